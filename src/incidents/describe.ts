@@ -19,6 +19,7 @@ import {
   type Run,
   type Severity,
 } from './record.ts'
+import { ongoing, tellStory } from './story.ts'
 import { hasOnlyRestarts, isMaintenance } from './rolling-restart.ts'
 import { minOutageMs, serverKey } from '../verdicts/failovers/server-loss.ts'
 
@@ -37,7 +38,22 @@ export function describeIncident(record: IncidentRecord, now: number): Incident 
     id,
     origin: 'exporter',
     kind,
+    ...tellStory({
+      ...impact,
+      groups: impact.groups,
+      origin: 'exporter',
+      kind,
+      until,
+      now,
+      dataLoss: dataLossOf(record.dataLoss),
+      isLowerBound: gaps.length > 0 || !record.isStartSeen,
+      periods: impact.span ? [spanOf(impact.span)] : [],
+      causes: [],
+      ending: until === undefined ? ongoing : { kind: 'unknown', at: until, text: '' },
+      symptom: titleWithoutServers(record),
+    }),
     title: titleOf(record, kind, until ?? now),
+    isProvisional: until === undefined,
     from,
     until,
     impact: impact.span && spanOf(impact.span),

@@ -21,9 +21,92 @@ export interface Event {
   readonly at: number
   readonly text: string
   readonly evidence?: readonly Evidence[] | undefined
+  /** Advice or a symptom of a few seconds. A report folds it away. */
+  readonly isBrief?: boolean | undefined
 }
 
-export interface Incident extends Span {
+/**
+ * What an incident is called. It refines `kind`:
+ * - `failover`: of kind `outage`. Servers failed, and Kafka alone ended the impact within its usual time.
+ * - `failover_test`: of kind `maintenance`.
+ */
+export type Category = Incident['kind'] | 'failover' | 'failover_test'
+
+export type CauseKind =
+  // A server was lost. `down`: it is not known how. `unconfirmed`: only the exporter missed it.
+  | 'crash'
+  | 'clean_stop'
+  | 'hung'
+  | 'unreachable'
+  | 'down'
+  | 'unconfirmed'
+  // A broker was running, but did not work.
+  | 'not_replicating'
+  | 'not_fetched_from'
+  | 'isolated'
+  | 'not_writing'
+  | 'slow'
+  | 'isr_flapping'
+  | 'disk_failed'
+  | 'disk_full'
+  | 'session_expired'
+  | 'link_broken'
+  | 'address_wrong'
+  // The cluster as a whole.
+  | 'quorum_lost'
+  | 'controller_down'
+  | 'min_isr_raised'
+  | 'throttled'
+
+/** A fault or a planned stop that nothing earlier in the incident explains. */
+export interface Cause {
+  readonly kind: CauseKind
+  readonly at: number
+  readonly servers: readonly Pick<ServerEpisode, 'kind' | 'id'>[]
+  /** A clause that can follow "when", such as "brokers 1 and 2 crashed". */
+  readonly text: string
+  /** The fault was already there at `at`. */
+  readonly isStartUnseen?: boolean | undefined
+}
+
+/** What ended the impact on clients or, if there was none, the incident. */
+export interface Ending {
+  /**
+   * - `failover`: Kafka moved leaders or shrank ISRs while the fault lasted.
+   * - `fault_cleared`: a fault other than a lost server ended.
+   */
+  readonly kind:
+    | 'failover'
+    | 'server_back'
+    | 'server_stopped'
+    | 'server_removed'
+    | 'quorum_back'
+    | 'fault_cleared'
+    | 'unclean_election'
+    | 'ongoing'
+    | 'unknown'
+  readonly at: number | undefined
+  /** A clause that can follow "when", such as "broker 2 came back". For `unknown`: the reason, or empty. */
+  readonly text: string
+}
+
+/** The opening of a postmortem. incidents/story.ts makes it. */
+export interface Story {
+  readonly category: Category
+  /** Begins with the first cause, such as "Brokers 1, 2 and 3 crashed", or says that no cause is known. */
+  readonly title: string
+  /** Three complete sentences: what clients suffered and for how long, what caused it, and what ended it. */
+  readonly summary: { readonly impact: string; readonly cause: string; readonly end: string }
+  /** The first cause first. Never a consequence or a repair. Empty: the cause is not known. */
+  readonly causes: readonly Cause[]
+  readonly ending: Ending
+  /** The periods in which clients were affected: ascending, and without overlap. */
+  readonly impactPeriods: readonly Span[]
+  /** Their sum until the last observation. It includes periods that the list has no room for. */
+  readonly impactMs: number
+}
+
+export interface Incident extends Span, Story {
   /** Stable, and safe in a URL and in a file name: the start in UTC, such as `20261226-031204`. */
   readonly id: string
   readonly origin: 'exporter' | 'logs'
@@ -33,11 +116,11 @@ export interface Incident extends Span {
    * - `unconfirmed`: the exporter could not reach brokers, and nothing showed that they had failed.
    */
   readonly kind: 'outage' | 'reduced_redundancy' | 'maintenance' | 'unconfirmed'
-  /** What happened, such as "Brokers 1, 2 and 3 crashed". */
-  readonly title: string
+  /** The incident can still change: it is open, or a relapse, lost records or the next restart may yet be added. */
+  readonly isProvisional: boolean
   /** From the first to the last moment at which clients were affected. */
   readonly impact: Span | undefined
-  /** `text` is complete, such as "All 3 brokers down for 91 s". */
+  /** What cost clients most. `text` is complete, such as "All 3 brokers down for 91 s". */
   readonly worst: (Span & { readonly text: string }) | undefined
   /** User topics first, the longest outage first. */
   readonly topics: readonly TopicImpact[]
@@ -98,6 +181,8 @@ export interface ServerEpisode extends Span {
   readonly causeText: string
   readonly evidence?: readonly Evidence[] | undefined
   readonly phases: readonly Event[]
+  /** A symptom of a few seconds that caused nothing. A report folds it away, with its phases. */
+  readonly isBrief?: boolean | undefined
 }
 
 export interface AlertEvent {

@@ -1,0 +1,202 @@
+/**
+ * Tells an incident's story: its category, its title and its three opening sentences. The exporter and `analyze` each
+ * find the causes, the periods and the ending, and this file words them for both.
+ */
+import { elapsedText } from '../model/elapsed.ts'
+import type { Category, Cause, CauseKind, Ending, Incident, Span, Story, TopicImpact } from '../model/incident.ts'
+import { brokers, capitalize, count, records, truncate } from '../model/text.ts'
+import { faultKinds } from '../verdicts/faults/kinds.ts'
+
+export interface StoryFacts extends Pick<
+  Incident,
+  | 'origin'
+  | 'kind'
+  | 'until'
+  | 'topics'
+  | 'moreTopics'
+  | 'groups'
+  | 'moreGroups'
+  | 'dataLoss'
+  | 'isLowerBound'
+  | 'causes'
+  | 'ending'
+> {
+  /** The time of the last observation. A period without an end counts until then. */
+  readonly now: number
+  /** The periods in which clients were affected, in any order. They may overlap. */
+  readonly periods: readonly Span[]
+  /** The sum of the periods, if not all of them are listed. */
+  readonly impactMs?: number | undefined
+  /** The title of planned work, such as "Rolling restart of brokers 1, 2 and 3". */
+  readonly plannedTitle?: string | undefined
+  /** What was seen, such as "Partitions were offline". It is in the title only if no cause is known. */
+  readonly symptom: string
+  readonly isTest?: boolean | undefined
+}
+
+type Told = StoryFacts & Pick<Story, 'impactPeriods' | 'impactMs'>
+
+export function tellStory(facts: StoryFacts): Story {
+  const { causes, ending, now } = facts
+  const impactPeriods = unionOf(facts.periods)
+  const impactMs =
+    facts.impactMs ?? impactPeriods.reduce((sum, { from, until = now }) => sum + Math.max(0, until - from), 0)
+  const told = { ...facts, impactPeriods, impactMs }
+  const summary = { impact: impactSentence(told), cause: causeSentence(told), end: endSentence(told) }
+  return { category: categoryOf(told), title: titleOf(told), summary, causes, ending, impactPeriods, impactMs }
+}
+
+/** Ascending, and without overlap. */
+export function unionOf<T extends Span>(spans: readonly T[]): readonly Pick<T, 'from' | 'until'>[] {
+  const result: Pick<T, 'from' | 'until'>[] = []
+  for (const { from, until } of spans.toSorted((a, b) => a.from - b.from)) {
+    const last = result.at(-1)
+    const reach = last?.until ?? Infinity
+    if (last === undefined || from > reach) result.push({ from, until })
+    else if ((until ?? Infinity) > reach) result[result.length - 1] = { from: last.from, until }
+  }
+  return result
+}
+
+/** Kafka's slowest ordinary failover: the removal of a silent follower from the ISR. */
+const maxFailoverMs = faultKinds.unreachable_isr.waitSeconds * 1_000
+const serverLosses: ReadonlySet<CauseKind> = new Set(['crash', 'hung', 'unreachable', 'down', 'clean_stop'])
+
+function categoryOf({ kind, isTest, causes, ending, impactMs, dataLoss }: Told): Category {
+  if (kind === 'maintenance' && isTest === true) return 'failover_test'
+  const isRoutine =
+    ending.kind === 'failover' &&
+    impactMs <= maxFailoverMs &&
+    dataLoss.state !== 'lost' &&
+    causes.length > 0 &&
+    causes.every((cause) => serverLosses.has(cause.kind))
+  return kind === 'outage' && isRoutine ? 'failover' : kind
+}
+
+function titleOf({ plannedTitle, causes: [first, second, ...rest], symptom }: Told): string {
+  if (plannedTitle !== undefined) return plannedTitle
+  if (first === undefined) return `${symptom}: cause not known`
+  if (second === undefined) return capitalize(first.text)
+  const more = rest.length > 0 ? ` (and ${rest.length} more)` : ''
+  return capitalize(`${first.text}; ${isTogether(first, second) ? '' : 'then '}${second.text}${more}`)
+}
+
+/** Polls cannot put faults in order that are closer than this. */
+export const togetherMs = 2_000
+
+const isTogether = (a: Cause, b: Cause): boolean => b.at - a.at < togetherMs
+
+// What clients suffered
+
+function impactSentence(told: Told): string {
+  const { state, records: lost } = told.dataLoss
+  const loss = lost === undefined ? 'acknowledged records' : records(lost)
+  const clauses = [
+    availabilityClause(told),
+    ...(state === 'lost' ? [`Kafka lost ${loss}`] : []),
+    ...timeoutClause(told),
+  ]
+  return `${clauses.join('; ')}.`
+}
+
+function availabilityClause(told: Told): string {
+  const { kind, origin, impactMs, impactPeriods, isLowerBound, dataLoss } = told
+  if (impactMs === 0) {
+    if (kind === 'unconfirmed') return 'Whether clients were affected is not known'
+    if (kind === 'outage' && dataLoss.state !== 'lost') return 'For how long clients were affected is not known'
+    const caveat = isLowerBound ? ', but part of the incident was not observed' : ''
+    return `No interruption of writes or reads was seen${caveat}`
+  }
+  const isOpen = impactPeriods.at(-1)?.until === undefined && impactPeriods.length > 0
+  const isOngoing = isOpen && origin === 'exporter'
+  const verb = isOngoing ? 'have been affected' : kind === 'maintenance' ? 'paused' : 'were affected'
+  const duration = `${isLowerBound || (isOpen && !isOngoing) ? 'at least ' : ''}${elapsedText(impactMs)}`
+  const periods = impactPeriods.length > 1 ? ` in ${impactPeriods.length} periods` : ''
+  const effects = [...topicEffects(told), ...groupEffects(told)].join(', and ')
+  return `Clients ${verb} for ${duration}${periods}${isOngoing ? ' so far' : ''}${effects === '' ? '' : `: ${effects}`}`
+}
+
+const maxNameLength = 80
+
+/** Leaves out a duration that the sentence has already given. */
+function forText(ms: number, subjects: number, { impactMs, isLowerBound }: Told): string {
+  if (elapsedText(ms) === elapsedText(impactMs)) return ''
+  return ` for ${isLowerBound ? 'at least ' : subjects > 1 ? 'up to ' : ''}${elapsedText(ms)}`
+}
+
+function namesText(names: readonly string[], more: number, what: string): string {
+  const shown = names.slice(0, 2).map((name) => truncate(name, maxNameLength))
+  const total = names.length + more
+  return total === shown.length ? shown.join(' and ') : `${shown[0] ?? ''} and ${count(total - 1, `other ${what}`)}`
+}
+
+/** Internal topics are named only if no user topic was affected. */
+function topicEffects(told: Told): readonly string[] {
+  const ofUsers = told.topics.filter(({ isInternal }) => !isInternal)
+  const topics = ofUsers.length > 0 ? ofUsers : told.topics
+  if (topics.length === 0) return []
+  const longest = (key: keyof TopicImpact & `${string}Ms`): number => Math.max(...topics.map((topic) => topic[key]))
+  const [writes, reads] = [longest('unwritableMs'), longest('unreadableMs')]
+  const names = namesText(
+    topics.map(({ topic }) => topic),
+    told.moreTopics,
+    'topic',
+  )
+  const partitions = topics.reduce((sum, topic) => sum + topic.partitions, 0)
+  const subject = `${told.moreTopics > 0 ? 'partitions' : count(partitions, 'partition')} of ${names}`
+  const lasting = (ms: number): string => forText(ms, topics.length, told)
+  const noReads = reads > 0 ? `, with reads interrupted${lasting(reads) || ' as well'}` : ''
+  return [`${subject} took no writes with acks=all${lasting(writes)}${noReads}`]
+}
+
+function groupEffects(told: Told): readonly string[] {
+  const { groups = [], moreGroups } = told
+  const [longest] = groups
+  if (longest === undefined) return []
+  const total = groups.length + moreGroups
+  const subject =
+    total === 1 ? `consumer group ${truncate(longest.group, maxNameLength)}` : count(total, 'consumer group')
+  return [`${subject} stalled${forText(longest.stalledMs, total, told)}`]
+}
+
+/** These faults leave connections open, so a client learns of the new leader only when its request times out. */
+const silentCauses: ReadonlySet<CauseKind> = new Set(['hung', 'unreachable', 'not_writing', 'isolated'])
+
+function timeoutClause({ causes }: Told): readonly string[] {
+  const servers = causes.flatMap((cause) => (silentCauses.has(cause.kind) ? cause.servers : []))
+  const ids = new Set(servers.flatMap(({ kind, id }) => (kind === 'broker' ? [Number(id)] : [])))
+  if (ids.size === 0) return []
+  return [
+    `a client with an open connection to ${brokers([...ids], 'or')} can wait up to its request.timeout.ms (30 s by default), even after a failover`,
+  ]
+}
+
+// What caused it, and what ended it
+
+const maxCausesTold = 4
+
+function causeSentence({ causes, kind, origin, isTest }: Told): string {
+  if (causes.length === 0) {
+    return `The cause is not known: ${origin === 'logs' ? 'these logs show' : 'the exporter saw'} no failure that explains it.`
+  }
+  const clauses = causes.slice(0, maxCausesTold).map((cause, index) => {
+    const previous = causes[index - 1]
+    if (previous === undefined) return cause.text
+    return `${isTogether(previous, cause) ? 'at the same time' : `${elapsedText(cause.at - previous.at)} later`} ${cause.text}`
+  })
+  const more = causes.length - clauses.length
+  const text = [...clauses, ...(more > 0 ? [`${more} more followed`] : [])].join('; ')
+  if (kind === 'maintenance') return `This was ${isTest === true ? 'a failover test' : 'maintenance'}: ${text}.`
+  if (kind === 'unconfirmed') return `The cause is not known: ${text}, but Kafka showed no sign of a failure.`
+  return causes[0]?.isStartUnseen === true ? `How it began is not known: ${text}.` : `It began when ${text}.`
+}
+
+function endSentence({ ending, impactMs, origin, until }: Told): string {
+  const subject = impactMs > 0 ? 'the impact' : 'it'
+  if (ending.kind === 'ongoing') return origin === 'logs' ? 'These logs do not show its end.' : 'It has not ended yet.'
+  const rest = until === undefined && origin === 'exporter' ? '; the cluster has not fully recovered yet' : ''
+  if (ending.kind === 'unknown') return `What ended ${subject} is not known${ending.text && `: ${ending.text}`}${rest}.`
+  return `${capitalize(subject)} ended when ${ending.text}${rest}.`
+}
+
+export const ongoing: Ending = { kind: 'ongoing', at: undefined, text: '' }
