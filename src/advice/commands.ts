@@ -13,3 +13,8 @@ export function tool(name: string, { judgement }: Situation): string {
 export function code(command: string): string {
   return `\`${command}\``
 }
+
+/** For a text without room for its commands. Half a command must never be shown. */
+export function withoutCommands(text: string): string {
+  return text.replaceAll(/`[^`]*`/g, 'the command on the status page')
+}

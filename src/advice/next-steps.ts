@@ -57,7 +57,7 @@ import {
   throttleSteps,
 } from './replication-faults.ts'
 import { firstToStart } from '../verdicts/what-if/start-order.ts'
-import { besideRestart, inSafeOrder, withoutMaintenanceStarts, restartsBroker } from './step-guards.ts'
+import { inAgreementWith, inSafeOrder, withoutMaintenanceStarts } from './step-guards.ts'
 
 export type ProblemKind = KindWith<{ readonly shows: 'steps' }>
 
@@ -141,9 +141,9 @@ const planners: { readonly [Kind in ProblemKind]: Planner<Kind> } = {
   isr_not_expanding: together(isrExpansionSteps),
   replicas_stuck: together(stuckReplicaSteps),
   // Check the network first, because a broker cannot start if it cannot reach ZooKeeper or the controllers.
-  broker_unregistered: together((_, brokers) => [
+  broker_unregistered: together((situation, brokers) => [
     brokerStep('check_network', brokers, 'not_registered'),
-    brokerStep('restart', brokers, 'not_registered'),
+    ...(lostQuorum(situation) === undefined ? [brokerStep('restart', brokers, 'not_registered')] : []),
   ]),
   broker_down: together((situation, brokers) => recoverBrokers(situation, brokers, 'down')),
   log_dir_offline: logDirs,
@@ -178,11 +178,11 @@ export const problemsOf = memoize((situation: Situation): readonly Problem[] => 
     const isPlanned = faults.some((fault) => fault.isPlanned)
     return plansFor(situation, kind, faults).map((plan) => ({ problem: { kind, ...plan }, isPlanned }))
   })
-  const hasRestart = found.some(({ problem }) => problem.steps.some(restartsBroker))
+  const all = found.flatMap(({ problem }) => problem.steps)
   return found.map(({ problem, isPlanned }) => {
     const ordered = inSafeOrder(situation, problem.steps)
     const steps = isPlanned ? withoutMaintenanceStarts(ordered, serversInMaintenance(situation.turns)) : ordered
-    return { ...problem, steps: hasRestart ? besideRestart(steps) : steps }
+    return { ...problem, steps: inAgreementWith(all, steps) }
   })
 })
 
@@ -474,18 +474,20 @@ function readyToStart(situation: Situation): readonly number[] {
 
 // Brokers respond, but writes or replication do not work.
 
-/** The quorum comes first, because no ISR can shrink without it. */
+/** A lost quorum comes first and counts as a cause, because no ISR can shrink without it. */
 function writesStalled(situation: Situation, leaders: Brokers): readonly Step[] {
   const { isThrottled, isComplete } = stallCauses(situation)
   const cures = causeSteps(situation)
+  const lost = lostQuorum(situation)
+  const quorum = lost === undefined ? [] : recoverQuorum(situation, lost)
   const others =
-    cures.length > 0 || isComplete
+    cures.length > 0 || isComplete || lost !== undefined
       ? cures
       : stepsWithoutCause(situation, leaders, canaryFailures(situation, isOutageInMetadata(situation)))
   const throttles = throttleSteps(situation).filter(
     ({ action }) => isThrottled || (action === 'remove_throttle' && cures.length === 0),
   )
-  return [...quorumFirst(situation), ...stallingDirs(situation).flatMap(({ steps }) => steps), ...throttles, ...others]
+  return [...quorum, ...stallingDirs(situation).flatMap(({ steps }) => steps), ...throttles, ...others]
 }
 
 function logDirs(situation: Situation, faults: Faults): readonly Plan[] {
@@ -499,7 +501,7 @@ function logDirs(situation: Situation, faults: Faults): readonly Plan[] {
 function waitForMaintenance({ turns }: Situation): readonly Step[] {
   const { brokers, controllers, zookeepers } = serversInMaintenance(turns)
   const waitFor = (kind: Step['kind'], ids: readonly string[]): readonly Step[] => {
-    const targets = ids.map((id) => ({ id, name: id }))
+    const targets = ids.map((id) => ({ id, name: kind === 'controller' ? `controller ${id}` : id }))
     return ids.length === 0 ? [] : [{ action: 'wait', kind, targets, needed: ids.length, reason: 'maintenance' }]
   }
   // A combined node is named once, as a broker.

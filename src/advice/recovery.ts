@@ -156,8 +156,13 @@ export interface Step {
   readonly isUnprobed?: boolean
   /** The broker accepts requests but does not finish them, which may be the fault of its disk. */
   readonly hangs?: boolean
-  /** Another step recommends restarting a broker, so this step's sentence must not forbid all restarts. */
-  readonly isBesideRestart?: boolean
+  /** Another step starts or restarts a broker, so this step's sentence must not seem to forbid that. */
+  readonly beside?: 'start' | 'restart'
+}
+
+/** The brokers that a step's "Do not restart" is about. */
+export function sparedBrokers({ beside }: Step, otherwise = 'brokers'): string {
+  return beside === undefined ? otherwise : { start: 'running brokers', restart: 'other brokers' }[beside]
 }
 
 export function isRecovery({ action }: Step): boolean {

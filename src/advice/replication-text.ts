@@ -8,7 +8,7 @@ import type { DegradedReason } from '../verdicts/brokers/degraded.ts'
 import type { ThrottleKeys } from '../verdicts/partitions/throttles.ts'
 import type { Situation } from '../verdicts/situation.ts'
 import { code, tool } from './commands.ts'
-import { idsOf, type Reason, type Step } from './recovery.ts'
+import { idsOf, sparedBrokers, type Reason, type Step } from './recovery.ts'
 
 /** What to examine on a degraded broker, as the object of "check". */
 const suspects: Readonly<Record<DegradedReason, (broker: string) => string>> = {
@@ -82,7 +82,7 @@ export const replicationRemarks: Readonly<Partial<Record<Reason, Remark>>> = {
   stalled: (step) => [
     'Kafka removes a follower that does not fetch from the ISR, by default within 45 s.',
     `If the stall lasts longer, check the log of ${named(step)}.`,
-    'Do not restart brokers until the cause is known.',
+    `Do not restart ${sparedBrokers(step)} until the cause is known.`,
   ],
   canary_failing: (step) => [`Check the log and the disk of ${named(step)}.`],
   throttled: throttleSentences,

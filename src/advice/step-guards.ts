@@ -7,7 +7,7 @@ import { list, truncate } from '../model/text.ts'
 import { seemsAvailable } from '../verdicts/quorum/quorum.ts'
 import { combinedVoters } from '../verdicts/servers/controllers.ts'
 import type { Situation } from '../verdicts/situation.ts'
-import { brokerStep, idsOf, isRecovery, recoverBrokers, type Step } from './recovery.ts'
+import { brokerStep, idsOf, isRecovery, recoverBrokers, type Reason, type Step } from './recovery.ts'
 import { startOrderOf, type StartOrder } from '../verdicts/what-if/start-order.ts'
 
 const startsBrokers = (step: Step): boolean => step.kind === 'broker' && isRecovery(step)
@@ -77,16 +77,15 @@ export function withoutMaintenanceStarts(steps: readonly Step[], maintenance: St
   })
 }
 
-export function restartsBroker({ action, kind }: Step): boolean {
+function restartsBroker({ action, kind }: Step): boolean {
   return ['restart', 'stop', 'kill'].includes(action) && kind === 'broker'
 }
 
-/**
- * Used when one step recommends a restart and another says "do not restart brokers". Marks the second step, so that it
- * says "do not restart other brokers" instead.
- */
-export function besideRestart(steps: readonly Step[]): readonly Step[] {
-  return steps.map((step) =>
-    ['catching_up', 'out_of_sync'].includes(step.reason) ? { ...step, isBesideRestart: true } : step,
-  )
+const forbidsRestarts: readonly Reason[] = ['catching_up', 'out_of_sync', 'stalled', 'cut_off', 'not_electing']
+
+/** Narrows each "do not restart brokers" in `steps`, so that it agrees with the starts and restarts in `all`. */
+export function inAgreementWith(all: readonly Step[], steps: readonly Step[]): readonly Step[] {
+  const beside = all.some(restartsBroker) ? 'restart' : all.some(startsBrokers) ? 'start' : undefined
+  if (beside === undefined) return steps
+  return steps.map((step) => (forbidsRestarts.includes(step.reason) ? { ...step, beside } : step))
 }

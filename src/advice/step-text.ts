@@ -13,7 +13,7 @@ import { topicsWithLostCopies } from '../verdicts/data-loss/lost-copies.ts'
 import { outdatedIsrs, type OutdatedIsrs } from '../verdicts/what-if/start-order.ts'
 import { electionRemarks, minIsrCaution } from './election-steps.ts'
 import { formatText, newVoterSentences } from './new-disk-text.ts'
-import { idsOf, isRecovery, sessionWaitBefore, type Action, type Reason, type Step } from './recovery.ts'
+import { idsOf, isRecovery, sessionWaitBefore, sparedBrokers, type Action, type Reason, type Step } from './recovery.ts'
 import { degradedRepairs, replicationRemarks, type Remark } from './replication-text.ts'
 import { stepReasons } from './step-reasons.ts'
 
@@ -126,6 +126,13 @@ const instructionBefore: Readonly<Partial<Record<Reason, (step: Step) => string>
     step.action === 'check_network'
       ? 'Check whether clients are served.'
       : `If clients are not served, ${clauseText(step)}.`,
+}
+
+/** The instruction for a wait whose remark only says what Kafka will do. */
+export function waitInstructionOf(step: Step): string | undefined {
+  return ['failover', 'leaves_isr', 'election'].includes(step.reason)
+    ? instructionBefore[step.reason]?.(step)
+    : undefined
 }
 
 /** The remarks that already contain their reason. */
@@ -335,10 +342,10 @@ const reasons: Readonly<Partial<Record<Reason, (step: Step) => string>>> = {
   voter: (step) =>
     `${byNumber(step, 'it is also a controller', 'they are also the controllers')}, and a node that is started alone exits after a minute`,
   starting: (step) => byNumber(step, 'it is starting', 'they are starting'),
-  not_electing: ({ action }) =>
-    action === 'restart'
+  not_electing: (step) =>
+    step.action === 'restart'
       ? 'another controller then takes over'
-      : 'the brokers then elect a new controller. Until then, do not restart any broker',
+      : `the brokers then elect a new controller. Until then, do not restart ${sparedBrokers(step, 'any broker')}`,
   not_registered: () => 'a broker registers again only when it restarts',
 }
 
@@ -385,9 +392,9 @@ const remarks: Readonly<Partial<Record<Reason, Remark>>> = {
   },
   host_silent: () => ['First check whether only the network between the exporter and the brokers is down.'],
   no_majority: () => ["The quorum's servers answer, but cannot form a majority.", 'Check the network between them.'],
-  cut_off: (_, state) => [
+  cut_off: (step, state) => [
     `Check the network between the brokers and ${quorumName(state)}.`,
-    'Do not restart any broker.',
+    `Do not restart ${sparedBrokers(step, 'any broker')}.`,
   ],
   znodes_lost: () => [
     'Stop ZooKeeper, restore its dataDir and dataLogDir, and start it.',
@@ -444,8 +451,8 @@ function hasQuorumText(state: Judged): string {
   return `${quorumName(state)} ${state.judgement.coordinator === 'kraft' ? 'have' : 'has'} a quorum`
 }
 
-function noRestartText({ isBesideRestart }: Step): string {
-  return `Do not restart ${isBesideRestart === true ? 'other ' : ''}brokers until the ISR has recovered.`
+function noRestartText(step: Step): string {
+  return `Do not restart ${sparedBrokers(step)} until the ISR has recovered.`
 }
 
 function holdClauses(step: Step): readonly [instruction: string, reason: string] {

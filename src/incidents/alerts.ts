@@ -195,9 +195,18 @@ export function isFiring({ startsAt, endsAt }: Alert): boolean {
   return startsAt !== undefined && endsAt === undefined
 }
 
+/** How each label of an alert reads. Any other label, such as an address or a path, reads as its value. */
+const labelTexts: Readonly<Record<string, (value: string) => string>> = {
+  broker: (id) => `broker ${id}`,
+  topic: (name) => `topic ${name}`,
+  consumergroup: (name) => `consumer group ${name}`,
+  kind: (kind) => (kind === 'kraft' ? 'KRaft' : 'ZooKeeper'),
+  problem: (problem) => problem.replaceAll('_', ' '),
+}
+
 /** An alert's labels as words, such as `broker 2`. */
 export function labelWords(labels: AlertSubject['labels']): readonly string[] {
-  return Object.entries(labels).map(([label, value]) => `${label} ${truncate(value, 60)}`)
+  return Object.entries(labels).map(([label, value]) => (labelTexts[label] ?? String)(truncate(value, 60)))
 }
 
 /** The alert's last change, for an incident's record. undefined if it has not fired. */

@@ -1,11 +1,10 @@
 /** The wording of each kind of fault that has steps. advice/next-steps.ts decides on the steps. */
 import { soonUnderMinIsr } from '../verdicts/what-if/pending-failover.ts'
-import { stallingDirs, type Deferral } from '../advice/disk-steps.ts'
-import { minIsrCaution } from '../advice/election-steps.ts'
+import { cautionOf, obstaclesOf } from '../advice/cautions.ts'
 import { offlinePartitions } from '../verdicts/data-loss/offline-partitions.ts'
 import type { Problem, ProblemKind } from '../advice/next-steps.ts'
-import { idsOf, type Step } from '../advice/recovery.ts'
-import { degradedAdvice, maxNamedFaults, type DegradedAdvice } from '../advice/replication-faults.ts'
+import type { Step } from '../advice/recovery.ts'
+import { degradedAdvice, maxNamedFaults } from '../advice/replication-faults.ts'
 import { canaryFailures, unexplainedStalls } from '../verdicts/partitions/stalled-writes.ts'
 import { adviceOf, sessionAliveText } from '../advice/step-text.ts'
 import { asFlag, type OptionName } from '../model/option-names.ts'
@@ -27,7 +26,6 @@ import {
   degradedClause,
   linkClause,
   notAdmittedClause,
-  obstacleSuffix,
   offlineDirClause,
   replicaLagSuffix,
   stuckClause,
@@ -37,7 +35,7 @@ import {
 /** `serves` is true if no finding is critical or unknown. Only then may the text say "Serving". */
 export function findingOf(situation: Situation, problem: Problem, serves: boolean, option = asFlag): TypedFinding {
   const { kind, steps } = problem
-  const { caution = '', advice, ...wording } = problemTexts[kind](situation, { ...problem, serves, option })
+  const { advice, ...wording } = problemTexts[kind](situation, { ...problem, serves, option })
   const finding = {
     kind,
     problem,
@@ -46,34 +44,35 @@ export function findingOf(situation: Situation, problem: Problem, serves: boolea
     ...wording,
   }
   if (advice !== undefined) return { ...finding, advice }
+  const warning = cautionOf(situation, problem)
+  const caution = warning === undefined ? '' : ` ${warning}`
   const ofSteps = `${adviceOf(steps, situation, option)}${obstaclesSuffix(situation, steps)}`
   return { ...finding, advice: `${ofSteps}${caution}`, steps, caution }
 }
 
 /** The warnings against stopping the degraded brokers that these steps are about, each with a leading space. */
 export function obstaclesSuffix(situation: Situation, steps: readonly Step[]): string {
-  const isAbout = ({ broker, reason }: DegradedAdvice): boolean =>
-    steps.some((step) => step.reason === reason && idsOf(step).includes(broker))
-  return degradedAdvice(situation).filter(isAbout).map(obstacleSuffix).join('')
+  return obstaclesOf(situation, steps).join('')
+}
+
+/** The problem's text for a message that names the brokers that are down in a sentence of its own. */
+export function textBesideDownBrokers(situation: Situation, problem: Problem): string {
+  return problemTexts[problem.kind](situation, { ...problem, serves: false, option: asFlag, omitsDown: true }).text
 }
 
 /** By default the advice is the steps, and the table of faults has the runbook. */
-interface ProblemWording extends Pick<Finding, 'text'>, Partial<Pick<Finding, 'advice' | 'runbook'>> {
-  /** Follows the steps, and begins with a space. */
-  readonly caution?: string
-}
+type ProblemWording = Pick<Finding, 'text'> & Partial<Pick<Finding, 'advice' | 'runbook'>>
 
 type ProblemText = (
   situation: Situation,
-  problem: Problem & { readonly serves: boolean; readonly option: OptionName },
+  problem: Problem & { readonly serves: boolean; readonly option: OptionName; readonly omitsDown?: boolean },
 ) => ProblemWording
 
 export const quorumHas = { zookeeper: 'ZooKeeper has', kraft: "Kafka's controllers have" } as const
 
-const offlineLogDir: ProblemText = (_, { disk, deferral }) => {
-  const text = disk === undefined ? '' : `${capitalize(offlineDirClause(disk))}.`
-  return { text, caution: deferral === undefined ? '' : ` ${deferralText(deferral)}` }
-}
+const offlineLogDir: ProblemText = (_, { disk }) => ({
+  text: disk === undefined ? '' : `${capitalize(offlineDirClause(disk))}.`,
+})
 
 const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
   cluster_unreachable: (situation, { brokers: ids, steps, option }) => {
@@ -92,14 +91,7 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
       }
     }
     const areSilent = steps.some(({ reason }) => reason === 'host_silent')
-    const isWaiting = steps.some(({ action, reason }) => action === 'wait' && reason !== 'unclean_election')
-    const quorumName = situation.judgement.mode === 'kraft' ? 'The controllers' : 'ZooKeeper'
-    const unwatched =
-      situation.judgement.quorums.size > 0 || isWaiting
-        ? ''
-        : ` ${quorumName} must be running before brokers can start.`
-    const text = areSilent ? 'No broker answers: their hosts are unreachable.' : 'No broker answers.'
-    return { text, caution: unwatched }
+    return { text: areSilent ? 'No broker answers: their hosts are unreachable.' : 'No broker answers.' }
   },
   leaderless: (situation) => {
     const { text, count: number } = partitionsIn(situation, states.leaderless)
@@ -108,15 +100,14 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const which = withoutCandidate < number ? `${withoutCandidate} of them` : number === 1 ? 'it' : 'them'
     const stuck =
       withoutCandidate === 0 ? '' : ` No replica is eligible to lead ${which}, so an unclean election is needed.`
-    const areWritesRejected = (situation.judgement.replication?.underMinIsr ?? 0) > 0
-    return {
-      text: `${capitalize(text)} ${has} no leader.${stuck}`,
-      caution: areWritesRejected ? minIsrSuffix(situation) : '',
-    }
+    return { text: `${capitalize(text)} ${has} no leader.${stuck}` }
   },
-  unreachable_leader: (situation, { brokers: leaders }) => {
+  unreachable_leader: (situation, { brokers: leaders, omitsDown }) => {
     const { text, count: number } = partitionsIn(situation, states.unreachableLeader)
-    const led = `${number === 1 ? 'is' : 'are'} led by ${brokers(leaders)}, which ${doOrDoes(leaders)} not answer`
+    const led =
+      omitsDown === true
+        ? `${number === 1 ? 'has' : 'have'} an unreachable leader`
+        : `${number === 1 ? 'is' : 'are'} led by ${brokers(leaders)}, which ${doOrDoes(leaders)} not answer`
     return { text: `${capitalize(text)} ${led}.${causeSuffix(situation)}` }
   },
   quorum_lost: (situation, { quorum = 'zookeeper' }) => {
@@ -124,7 +115,7 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     // quorum.
     if (!situation.judgement.reachable) return { text: `${quorumHas[quorum]} no quorum.`, advice: '' }
     const text = `${noFailoverText(situation)}: ${quorumHas[quorum]} no quorum.`
-    return { text, caution: ' Do not restart running brokers.' }
+    return { text }
   },
   no_elections: (situation) => {
     const quorumName = situation.judgement.coordinator === 'kraft' ? 'the controllers' : 'ZooKeeper'
@@ -149,17 +140,17 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const refused = `Writes with acks=all are rejected by ${text}: too few replicas are in sync (under min ISR).`
     return {
       text: `${refused}${causeSuffix(situation)}${replicaLagSuffix(situation)}${unreadable(situation)}`,
-      caution: minIsrSuffix(situation),
     }
   },
-  unreachable_isr: (situation, { brokers: ids }) => {
+  unreachable_isr: (situation, { brokers: ids, omitsDown }) => {
     const refusing = soonUnderMinIsr(situation)
     const partitions = situation.judgement.health
     const soon =
       partitions && refusing.size > 0
         ? ` Once ${ids.length === 1 ? 'it leaves' : 'they leave'} the ISR, ${subjectOf(partitions, (row) => refusing.has(row)).text} will be under min ISR.`
         : ''
-    const text = `Writes with acks=all wait for ${brokers(ids)}, which ${doOrDoes(ids)} not answer.${unreadable(situation)}${soon}`
+    const which = omitsDown === true ? '' : `, which ${doOrDoes(ids)} not answer`
+    const text = `Writes with acks=all wait for ${brokers(ids)}${which}.${unreadable(situation)}${soon}`
     return { text }
   },
   writes_stalled: (situation) => {
@@ -167,11 +158,11 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const { stalls } = situation.judgement
     const partitions = stalls === undefined ? 'partitions' : subjectOf(stalls, (row) => rows.has(row)).text
     const text = `Writes with acks=all to ${partitions} are stalled.${causeSuffix(situation)}${unreadable(situation)}`
-    return { text, caution: deferralSuffix(situation) }
+    return { text }
   },
   canary_failing: (situation, { brokers: leaders }) => {
     const failures = canaryFailures(situation, false).filter(([leader]) => leaders.includes(leader))
-    return { text: `${canaryText(failures)}${causeSuffix(situation)}`, caution: deferralSuffix(situation) }
+    return { text: `${canaryText(failures)}${causeSuffix(situation)}` }
   },
   broker_degraded: (situation, { brokers: [id], serves }) => {
     const found = degradedAdvice(situation).find(({ broker }) => broker === id)
@@ -276,11 +267,6 @@ export function partitionsIn(
   return subjectIn(health, state)
 }
 
-function minIsrSuffix(situation: Situation): string {
-  const caution = minIsrCaution(situation)
-  return caution === undefined ? '' : ` ${caution}`
-}
-
 /** Reports records above the high watermark. Consumers cannot read them, and producers with acks=1 see no error. */
 function unreadable({ judgement: { unreadable: waiting = 0 } }: Situation): string {
   return waiting === 0 ? '' : ` Consumers are blocked: ${records(waiting)} cannot be read yet.`
@@ -313,27 +299,4 @@ function fillingText({ judgement }: Situation, disk: DiskProblem): string {
   const free = usableBytes === undefined ? '' : ` ${bytesText(usableBytes)}${ofTotal} are free.`
   if (fullInMs === undefined) return `${name} is nearly full.${free}`
   return `At the current rate, the disk of ${path} on broker ${broker} will be full in about ${durationText(Math.round(fullInMs / 1_000))}.${free}`
-}
-
-/** Says why the steps for a stall lack the restart that a repaired directory needs. */
-function deferralSuffix(situation: Situation): string {
-  const [only, ...others] = stallingDirs(situation)
-  return only?.deferral === undefined || others.length > 0 ? '' : ` ${deferralText(only.deferral)}`
-}
-
-function deferralText(deferral: Deferral): string {
-  switch (deferral.until) {
-    case 'failover_works':
-      return 'Do not restart this broker until failover works again.'
-    case 'others_replicate':
-      return 'Do not restart this broker yet: another in-sync replica may not be working. If writes still stall in a minute and no other broker is named, restart it.'
-    case 'restarted':
-      return `When broker ${deferral.broker} is back in sync, restart this broker.`
-    case 'in_sync': {
-      const need = deferral.partitions === 1 ? 'needs' : 'need'
-      const until =
-        deferral.faulty === undefined ? 'other replicas are in sync' : `broker ${deferral.faulty} replicates again`
-      return `Do not restart this broker yet: ${count(deferral.partitions, 'partition')} ${need} it until ${until}.`
-    }
-  }
 }
