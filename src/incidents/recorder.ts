@@ -5,12 +5,12 @@
 import type { AlertEvent, Incident, Lane } from '../model/incident.ts'
 import type { Instant } from '../model/instant.ts'
 import { memoize } from '../model/memoize.ts'
+import { ClockFollower, time, type ClockStep, type WithClockSteps } from '../model/time-shift.ts'
 import { maxBridgedGapMs } from './client-impact.ts'
 import { describeIncident, kindOf } from './describe.ts'
 import { Draft, isDataAtRisk, type SavedDraft } from './draft.ts'
 import { isDown } from './episodes.ts'
 import { dataLossBetween } from './events.ts'
-import { clockStepMs } from '../verdicts/failovers/failovers.ts'
 import { chronicMs, maxBackdatingMs, maxJudgementGapMs } from '../verdicts/ledger/ledger.ts'
 import { lengthOf, maxItems, newId, type IncidentRecord, type Period } from './record.ts'
 import { continuesRollingRestart, joined } from './rolling-restart.ts'
@@ -39,10 +39,11 @@ const firstProofMs = 15_000
 /** While the cluster is calm and nothing changes, the lanes are extended this often. */
 const calmIntervalMs = 900
 const pruneIntervalMs = 60_000
-/** After the system clock has jumped ahead, no record expires for this long. The clock may be wrong, and be corrected. */
-const clockProbationMs = 86_400_000
 /** An incident's lanes reach this share of its length beyond each end, to show the healthy state around it. */
 const laneMargin = 0.05
+
+const clockNote =
+  'The system clock was set during this incident. All times follow the new clock, and the durations leave out the jump.'
 
 /** What a restarted exporter needs to continue, apart from the finished records. */
 export interface SavedProgress {
@@ -72,10 +73,13 @@ export class IncidentRecorder {
   /** When the cluster was first proven healthy since `#observedSince`. */
   #provenAt: number | undefined
   #prunedAt = -Infinity
-  /** No record expires before this time (`mono` ms). */
-  #keepsAllUntil = -Infinity
+  readonly #clock = new ClockFollower()
+  /** Since when (`mono` ms) this process has seen the system clock run without a step. */
+  #steadySince: number | undefined
   #test: { readonly servers: string; readonly startedAt: number } | undefined
   #recordedSince: number | undefined
+  /** The last long gap, and the start of the list before it. A wrong clock at boot looks like such a gap. */
+  #unrecorded: (Period & { readonly recordedSince: number | undefined }) | undefined
 
   get finished(): readonly IncidentRecord[] {
     return this.#finished
@@ -95,11 +99,10 @@ export class IncidentRecorder {
     return this.#draft !== undefined && this.#draft.facts.until === undefined
   }
 
-  observe(state: Observed, before: Observed): void {
+  observe(state: Observed & WithClockSteps, before: Observed): void {
     if (state.judgement.reachable === undefined) return
     const now = state.at.wall
-    this.#followClock(state, before)
-    this.#noticeJumpAhead(state, before)
+    this.#followClock(state)
     if (this.#isCalm(state, before)) return
     // The state before was observed too, even if it was too calm to be sampled.
     const observedAt = Math.max(this.#sampledAt ?? now, before.at.wall)
@@ -114,10 +117,13 @@ export class IncidentRecorder {
       sample.counts.unwritable > 0 ? this.#draft?.unwritableSince : undefined,
     )
     this.#timeline.add(readings, now, previousAt)
-    if (now - (this.#sampledAt ?? now) > maxUnrecordedMs) this.#recordedSince = now
+    if (this.#sampledAt !== undefined && now - this.#sampledAt > maxUnrecordedMs) {
+      this.#unrecorded = { from: this.#sampledAt, until: now, recordedSince: this.#recordedSince }
+      this.#recordedSince = now
+    }
     this.#sampledAt = now
     this.#isRunning = true
-    this.#recordedSince = Math.min(now, this.#recordedSince ?? now)
+    this.#recordedSince ??= now
     if (Math.abs(now - this.#prunedAt) >= pruneIntervalMs) this.#prune(state.at)
   }
 
@@ -194,31 +200,37 @@ export class IncidentRecorder {
     this.#prunedAt = -Infinity
   }
 
-  #resume(progress: SavedProgress | undefined, steppedAt?: number): void {
-    this.#draft = progress?.draft && new Draft(progress.draft, steppedAt)
+  #resume(progress: SavedProgress | undefined): void {
+    this.#draft = progress?.draft && new Draft(progress.draft)
     this.#timeline = new Timeline(progress?.lanes)
     this.#sampledAt = progress?.sampledAt
     this.#knownAt = progress?.knownAt
     this.#recordedSince = progress?.recordedSince
   }
 
-  /** If the system clock was set back, moves the recent past with it, so that no duration is negative. */
-  #followClock(state: Observed, before: Observed): void {
-    const stepMs = clockStepMs(before, state) || Math.min(0, state.at.wall - (this.#sampledAt ?? 0))
-    if (stepMs === 0) return
-    const saved = this.save()
-    const shifted = saved && shiftProgress(saved, stepMs)
-    this.#resume(shifted, shifted?.knownAt)
-    this.#observedSince &&= this.#observedSince + stepMs
-    this.#provenAt &&= this.#provenAt + stepMs
-    this.#lastGap &&= shiftPeriod(this.#lastGap, stepMs)
+  #followClock(state: Observed & WithClockSteps): void {
+    this.#steadySince ??= state.at.mono
+    for (const step of this.#clock.newSteps(state)) {
+      this.#shift(step)
+      this.#steadySince = state.at.mono
+      if (this.isOpen) this.#draft?.addNote(clockNote)
+    }
+    // A step that is too small for the store to notice must not make a duration negative.
+    const aheadMs = (this.#sampledAt ?? -Infinity) - state.at.wall
+    if (aheadMs > 0) this.#shift({ byMs: -aheadMs })
   }
 
-  /** Across a restart, a long absence of the exporter looks the same as a jump. */
-  #noticeJumpAhead({ at }: Observed, before: Observed): void {
-    const elapsedMs = this.#isRunning ? at.mono - before.at.mono : 0
-    const jumpMs = at.wall - (this.#sampledAt ?? at.wall) - elapsedMs
-    if (jumpMs > maxUnrecordedMs) this.#keepsAllUntil = at.mono + clockProbationMs
+  #shift(step: ClockStep): void {
+    const saved = this.save()
+    this.#resume(saved && shiftProgress(saved, step))
+    this.#observedSince &&= time(this.#observedSince, step)
+    this.#provenAt &&= time(this.#provenAt, step)
+    this.#lastGap &&= shiftPeriod(this.#lastGap, step)
+    this.#test &&= { ...this.#test, startedAt: time(this.#test.startedAt, step) }
+    this.#unrecorded &&= { ...this.#unrecorded, ...shiftPeriod(this.#unrecorded, step) }
+    if (this.#unrecorded === undefined || lengthOf(this.#unrecorded) > maxUnrecordedMs) return
+    this.#recordedSince = this.#unrecorded.recordedSince
+    this.#unrecorded = undefined
   }
 
   #isCalm(state: Observed, before: Observed): boolean {
@@ -291,7 +303,7 @@ export class IncidentRecorder {
     ]
     let firstSign = Math.min(at, ...signs)
     for (const { since } of unwritable.values()) firstSign = Math.min(firstSign, since)
-    const previousEnd = Math.min(at, this.#finished.at(-1)?.until ?? -Infinity)
+    const previousEnd = this.#finished.findLast(({ until = at }) => until <= at)?.until ?? -Infinity
     return { firstSign, from: Math.max(firstSign, at - maxBackdatingMs, this.#observedSince ?? at, previousEnd) }
   }
 
@@ -350,7 +362,8 @@ export class IncidentRecorder {
     if (this.#draft?.facts.isListed !== true) return this.#finished
     const own = this.#draft.record(now)
     const previous = this.#finished.at(-1)
-    const isJoined = previous !== undefined && continuesRollingRestart(previous, own, now)
+    const isJoined =
+      previous !== undefined && own.from >= (previous.until ?? 0) && continuesRollingRestart(previous, own, now)
     const record = isJoined ? joined(previous, own) : own
     const { from, until = now } = record
     const marginMs = (until - from) * laneMargin
@@ -369,10 +382,12 @@ export class IncidentRecorder {
     return this.#timeline.lanes(period, from === undefined ? undefined : { from, until: Infinity })
   }
 
+  /** The system clock may be wrong, so nothing counts as older than the time for which it was seen to run steadily. */
   #prune({ wall: now, mono }: Instant): void {
     this.#prunedAt = now
-    this.#timeline.forgetBefore(Math.min(now - timelineMs, this.#draft?.facts.from ?? now))
-    const kept = withinLimits(this.#finished, now, mono < this.#keepsAllUntil ? Infinity : retentionMs)
+    const steadyMs = mono - (this.#steadySince ?? mono)
+    if (steadyMs >= timelineMs) this.#timeline.forgetBefore(Math.min(now - timelineMs, this.#draft?.facts.from ?? now))
+    const kept = withinLimits(this.#finished, now, steadyMs < retentionMs ? Infinity : retentionMs)
     if (kept.length === this.#finished.length) return
     const newestDropped = this.#finished.findLast((record) => !kept.includes(record))
     this.#recordedSince = Math.max(this.#recordedSince ?? 0, newestDropped?.until ?? 0)

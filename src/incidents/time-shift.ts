@@ -1,4 +1,4 @@
-/** Names the points in time of the incident that is being recorded. They move when the system clock is set back. */
+/** Names the points in time of the incident that is being recorded. They move when the system clock is set. */
 import type { AlertEvent, Event } from '../model/incident.ts'
 import { eachOf, fieldsOf, fixed, time } from '../model/time-shift.ts'
 import { lostMemberShifts } from '../verdicts/failovers/server-loss.ts'
@@ -52,8 +52,7 @@ const doubt = fieldsOf<NonNullable<SavedDraft['doubt']>>({
 const segments = eachOf(fieldsOf<StoredLane['segments'][number]>({ ...period, size: fixed }))
 
 export const shiftProgress = fieldsOf<SavedProgress>({
-  // This time refers to the finished records, which keep their times.
-  recordedSince: fixed,
+  recordedSince: time,
   sampledAt: time,
   knownAt: time,
   draft: fieldsOf<SavedDraft>({ facts, impact: shiftImpact, doubt }),

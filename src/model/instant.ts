@@ -1,3 +1,5 @@
+import { uptime } from 'node:os'
+
 /**
  * One moment, read from both the monotonic clock and the system clock. Ages are computed from `mono`. `wall` is only
  * for timestamps that leave the process.
@@ -11,7 +13,46 @@ export interface Instant {
 
 export type Clock = () => Instant
 
-export const systemClock: Clock = () => ({ mono: performance.now(), wall: Date.now() })
+/** Smaller differences between the two clocks come from reading them one after the other. */
+const minClockStepMs = 1_000
+
+/** How far the system clock was set between two moments: negative if back, and 0 if it was not set. */
+export function clockStepMs(before: Instant, now: Instant): number {
+  const stepMs = Math.round(now.wall - before.wall - (now.mono - before.mono))
+  return Math.abs(stepMs) < minClockStepMs ? 0 : stepMs
+}
+
+/**
+ * The monotonic clock stands still while the machine is suspended, which looks like a step of the system clock. The
+ * uptime goes on, so it shows how much of a step has really passed. That time is added to `mono`.
+ */
+export function countingSuspension(clock: Clock, uptimeMs: () => number): Clock {
+  let last = clock()
+  let bootedAt = last.mono - uptimeMs()
+  let suspendedMs = 0
+  return () => {
+    const now = clock()
+    const stepMs = clockStepMs(last, now)
+    last = now
+    if (stepMs > 0) {
+      const missedMs = bootedAt - (now.mono - uptimeMs())
+      bootedAt -= missedMs
+      if (missedMs >= minClockStepMs) suspendedMs += Math.min(missedMs, stepMs)
+    }
+    return { mono: now.mono + suspendedMs, wall: now.wall }
+  }
+}
+
+/** NaN in a sandbox that hides the uptime. */
+function machineUptimeMs(): number {
+  try {
+    return uptime() * 1_000
+  } catch {
+    return Number.NaN
+  }
+}
+
+export const systemClock = countingSuspension(() => ({ mono: performance.now(), wall: Date.now() }), machineUptimeMs)
 
 /** Converts a monotonic time to Unix ms. */
 export const wallOf = (mono: number, at: Instant): number => at.wall - at.mono + mono

@@ -74,7 +74,7 @@ export function dataLossSection(store: Store, clock: Clock, maxCost = maxWaterma
         watermarks instanceof WatermarkRows
           ? { clusterId, ends: watermarks.ends(now.wall - writtenAt, now) }
           : undefined
-      store.restoreHistory({ epochHistory, dataLoss: eventsOf(saved, now) })
+      store.restoreHistory({ epochHistory, dataLoss: eventsOf(saved, writtenAt, now) })
     },
   }
 }
@@ -94,15 +94,13 @@ const truncation = z.object({
 const uncleanElection = z.object({ ...topicEvent, partitions: z.array(z.object(elected)).max(maxListedPartitions) })
 
 /** Restores the events only. The counters of lost records start at zero in each process. */
-function eventsOf(saved: Readonly<Record<string, unknown>>, now: Instant): DataLoss {
+function eventsOf(saved: Readonly<Record<string, unknown>>, writtenAt: number, now: Instant): DataLoss {
   const parse = <Event extends { readonly at: number }>(part: unknown, event: z.ZodType<Event>): readonly Event[] => {
     const rows = z.array(z.unknown()).parse(part ?? [])
     const events = rows.slice(-maxEvents).map((row) => event.parse(row))
-    // Clamp the times to now, because the system clock may have been set back.
-    return eventsWithin(events, dataLossNoteMs, now.wall).map((restored) => ({
-      ...restored,
-      at: Math.min(restored.at, now.wall),
-    }))
+    // The system clock may have been set back. If it is ahead, it may be corrected, so no event is dropped by it.
+    const setBackMs = Math.max(0, writtenAt - now.wall)
+    return events.map((restored) => ({ ...restored, at: Math.min(restored.at - setBackMs, now.wall) }))
   }
   return {
     ...noDataLoss,

@@ -29,9 +29,10 @@ export function failoverSection(store: Store): Section {
       const steps = records.map(({ from, until, members }) => ({ from, until, members }))
       return { parts: { failovers: { records, served: [...seen] } }, changes: [JSON.stringify(steps), seen] }
     },
-    read(found) {
+    read(found, writtenAt) {
       const { records, served } = failovers.parse(found['failovers'] ?? { records: [], served: [] })
       store.restoreFailovers({ records: records as unknown as readonly Failover[], seen: new Set(served) })
+      if (found['failovers'] !== undefined) store.continueFrom(writtenAt)
     },
   }
 }

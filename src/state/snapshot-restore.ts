@@ -8,6 +8,7 @@ import type { LogDir } from '../model/disks.ts'
 import type { Instant } from '../model/instant.ts'
 import type { KnownBroker } from '../model/liveness.ts'
 import type { FailureReason } from '../model/result.ts'
+import { times, type ClockStep } from '../model/time-shift.ts'
 import { noLeader, reportsIsr, type Topology } from '../model/topology.ts'
 import { arrayOf, savedTime } from './schemas.ts'
 import type { TopicRows } from './snapshot-topics.ts'
@@ -119,6 +120,7 @@ export function restoreSnapshot(
   })
   const strict = new Set(brokers.flatMap(({ id, isStrict }) => (isStrict === true ? [id] : [])))
   const writtenInstant = { mono: now.mono - downtimeMs, wall: now.wall - downtimeMs }
+  const step = { byMs: Math.min(0, now.wall - writtenAt) }
   const kraft = saved.kraft && restoreKraft(saved.kraft, now)
   const zookeeper = saved.zookeeper && restoreZookeeper(saved.zookeeper, now)
   return {
@@ -129,7 +131,7 @@ export function restoreSnapshot(
     quorums: { kraft, zookeeper },
     applyTo: (history) => ({
       ...withBrokers(history, brokers, now),
-      ...partitionsOf({ clusterId, brokers: registered }, topics, strict, now),
+      ...partitionsOf({ clusterId, brokers: registered }, topics, strict, now, step),
       uncleanTopics: uncleanTopicsOf(topics.uncleanTopics),
       disks: withRestoredLogDirs(
         history.disks,
@@ -223,6 +225,7 @@ function partitionsOf(
   saved: TopicRows,
   strict: ReadonlySet<number>,
   now: Instant,
+  step: ClockStep,
 ): Pick<History, 'topology' | 'partitions' | 'leaderEnds'> {
   const layout = saved.layout()
   const partitions = {
@@ -256,9 +259,9 @@ function partitionsOf(
     ...judged.health.value,
     // The file has these values only for unhealthy topics, so the other topics get defaults.
     known: new Uint8Array(saved.column('state', states.fine)),
-    since: saved.column('since', now.wall),
-    unusableSince: saved.column('unusableSince', now.wall),
-    unwritableSince: saved.column('unwritableSince'),
+    since: times(saved.column('since', now.wall - step.byMs), step),
+    unusableSince: times(saved.column('unusableSince', now.wall - step.byMs), step),
+    unwritableSince: times(saved.column('unwritableSince'), step),
   }
   const raised = new Map([...saved.minIsrRaised].map(([name, change]) => [name, { ...change, since: now.mono }]))
   return {

@@ -8,6 +8,7 @@
  */
 import type { Clock, Instant } from '../model/instant.ts'
 import type { SourceStatus } from '../model/source-status.ts'
+import type { ClockStep, WithClockSteps } from '../model/time-shift.ts'
 import type { Topology } from '../model/topology.ts'
 import type { Turn } from '../model/turns.ts'
 import { emptyView, factNames, type FactName, type Facts, type Observed, type View } from '../model/view.ts'
@@ -23,10 +24,18 @@ import { steadyUntil } from '../verdicts/steady.ts'
 import { maxJudgementGapMs, nextLedger, emptyLedger, type Ledger } from '../verdicts/ledger/ledger.ts'
 import { isSameCondition, nextConditions, type ConditionState } from '../verdicts/faults/conditions.ts'
 import { decidesFailover } from '../verdicts/quorum/metadata-mode.ts'
-import { nextFailovers, noFailovers, withoutSource, type FailoverHistory } from '../verdicts/failovers/failovers.ts'
+import {
+  nextFailovers,
+  noFailovers,
+  shiftFailovers,
+  withoutSource,
+  type FailoverHistory,
+} from '../verdicts/failovers/failovers.ts'
 import { sourceOfKind } from '../verdicts/failovers/server-loss.ts'
+import { shiftLedger, shiftSituation } from '../verdicts/time-shift.ts'
+import { ClockSteps } from './clock-steps.ts'
 
-export interface State {
+export interface State extends WithClockSteps {
   readonly at: Instant
   readonly view: View
   readonly history: History
@@ -87,6 +96,8 @@ const minRepeatIntervalMs = 900
 
 /** If the two clocks drift apart by more than this between two judgements, the system clock was set. */
 const maxClockDriftMs = 100
+/** Every follower reads the steps within seconds. */
+const maxClockSteps = 100
 
 /**
  * For this long after the start, a restored condition is kept even if no fact confirms it. The source that would
@@ -112,6 +123,7 @@ export class Store {
   readonly #counters = new Map<FactName, SourceCounters>()
   readonly #maxAgesMs = new Map<FactName, number>()
   readonly #listeners: Listener[] = []
+  readonly #clockSteps = new ClockSteps()
   #snapshot: Snapshot | undefined
   /** Conditions restored from the state file that have not been confirmed since the start. */
   #restoredConditions: readonly ConditionState[] = []
@@ -176,6 +188,7 @@ export class Store {
 
   /** Restores the failovers of an earlier process. Their counters start at zero in each process. */
   restoreFailovers({ records, seen }: Pick<FailoverHistory, 'records' | 'seen'>): void {
+    this.#now()
     // Remove a server from an ongoing failover if its source is now disabled, because its return would never be
     // reported.
     const known = records.map((record) => {
@@ -184,6 +197,33 @@ export class Store {
     })
     const failovers = { ...noFailovers, records: known.filter(({ members }) => members.length > 0), seen }
     this.#restore({ failovers })
+  }
+
+  /** Call after the failovers are restored from a file that was written at this time (Unix ms). */
+  continueFrom(writtenAt: number): void {
+    const step = this.#clockSteps.sinceWriting(writtenAt, this.#now())
+    // Earlier steps do not apply to what is restored now.
+    this.#restore({ clockSteps: [] })
+    if (step !== undefined) this.#publish(step)
+  }
+
+  /** Reads the clock. If it was set, moves the state with it first, so that no verdict or listener sees a jump. */
+  #now(): Instant {
+    const now = this.#options.clock()
+    const step = this.#clockSteps.between(this.#state.at, now)
+    if (step === undefined) return now
+    this.catchUp()
+    this.#restore({ ...shiftSituation(this.#state, step), ledger: shiftLedger(this.#state.ledger, step) })
+    this.#publish(step)
+    return now
+  }
+
+  #publish(step: ClockStep): void {
+    const { failovers, clockSteps = [] } = this.#state
+    this.#restore({
+      failovers: shiftFailovers(failovers, step),
+      clockSteps: [...clockSteps, step].slice(-maxClockSteps),
+    })
   }
 
   /** Merges restored state into the history. Listeners are not notified, because nothing new has happened. */
@@ -220,7 +260,8 @@ export class Store {
     this.catchUp()
     this.#counters.delete(name)
     this.#maxAgesMs.delete(name)
-    this.#restore({ failovers: withoutSource(this.#state.failovers, name, this.#options.clock().wall) })
+    const { wall } = this.#now()
+    this.#restore({ failovers: withoutSource(this.#state.failovers, name, wall) })
     this.#change(({ view, history }) => ({
       view: { ...view, [name]: undefined },
       history: forgetSource(history, name),
@@ -240,7 +281,7 @@ export class Store {
   }
 
   accept<Name extends FactName>(name: Name, report: Report<Facts[Name]>): void {
-    const now = this.#options.clock()
+    const now = this.#now()
     const { fact, startedAt } = report
     const last = this.#postponed.get(name)?.observed ?? this.#state.view[name]
     const isRepeat = fact !== undefined && fact === last?.value && repeatingSources.has(name)
@@ -277,7 +318,7 @@ export class Store {
 
   /** Call once a second. Judges unless a fact has just been judged, or the cluster is steady. */
   tickIfDue(): void {
-    const now = this.#options.clock()
+    const now = this.#now()
     if (now.mono - (this.#postponedAt ?? this.#state.at).mono < tickMs) return
     if (this.#mayPostpone(now)) this.#postponedAt = now
     else this.tick()
@@ -319,7 +360,8 @@ export class Store {
   /** Judges now, after a change that no source has reported. */
   #change(change: (state: State) => Known, turns?: readonly Turn[]): void {
     this.catchUp()
-    this.#update(change(this.#state), this.#options.clock(), turns)
+    const now = this.#now()
+    this.#update(change(this.#state), now, turns)
   }
 
   #apply({ view, history }: Known, { name, observed, at }: Arrival): Known {

@@ -181,7 +181,7 @@ describe('the impact', () => {
   it('keeps its durations, and moves all its times, if the system clock is set back', () => {
     const property = fc.property(phases, fc.integer({ min: 1, max: 86_400_000 }), (all, backMs) => {
       const earlier = impactOf(all, start - backMs, new ClientImpact(), { ...dating, from: start - backMs })
-      expect(shiftImpact(impactOf(all).save(), -backMs)).toEqual(earlier.save())
+      expect(shiftImpact(impactOf(all).save(), { byMs: -backMs })).toEqual(earlier.save())
     })
     fc.assert(property, runs(60))
   })

@@ -505,7 +505,7 @@ describe('retention', () => {
     const cluster = crash(watchedCluster(), 1).pass(130)
     cluster.store.setClock(365 * 86_400_000)
     expect(cluster.pass(70).incidents).toHaveLength(1)
-    cluster.store.pass(86_400_000)
+    cluster.store.pass(retentionMs)
     expect(cluster.pass(2).incidents).toEqual([])
   })
 

@@ -18,6 +18,7 @@ import {
   type CoordinatorRole,
 } from '../../model/coordinators.ts'
 import { offsetsTopic } from '../../model/groups.ts'
+import { clockStepMs, type Instant } from '../../model/instant.ts'
 import { failed } from '../../model/result.ts'
 import { topicsByName } from '../../model/topology.ts'
 import { answeringBrokers, type AnsweringBroker } from '../answering-brokers.ts'
@@ -49,9 +50,12 @@ interface CoordinatorLoadsSetup extends TimedBrokerSetup {
 export class CoordinatorLoadsSource extends BrokerSource<CoordinatorLoadsSetup> implements Source<CoordinatorLoads> {
   readonly apis = ['ApiVersions', 'ListGroups', 'ListTransactions']
   #last: CoordinatorLoads | undefined
+  /** The moment by whose system clock `#last` is dated. */
+  #datedAt: Instant | undefined
 
   async observe({ view, refreshAt }: Poll): Promise<CoordinatorLoads | undefined> {
     const { pace, clock } = this.setup
+    this.#followClock(clock())
     const alertPace = { ...pace, calmMs: pace.alertMs }
     this.pace = alertPace
     const partitions = view.topology?.value.partitions
@@ -80,6 +84,12 @@ export class CoordinatorLoadsSource extends BrokerSource<CoordinatorLoadsSetup> 
     if (!isSame) this.#last = { loads: known }
     if (!loads.some((load) => load?.state === 'loading')) this.pace = pace
     return this.#last
+  }
+
+  #followClock(now: Instant): void {
+    const byMs = clockStepMs(this.#datedAt ?? now, now)
+    this.#datedAt = now
+    if (byMs !== 0) this.#last &&= { loads: this.#last.loads.map((load) => ({ ...load, since: load.since + byMs })) }
   }
 
   async #readLoad(role: CoordinatorRole, broker: AnsweringBroker, until: number): Promise<CoordinatorLoad | undefined> {

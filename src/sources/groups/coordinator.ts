@@ -11,7 +11,9 @@ import { canFetchMany, offsetFetchCall } from '../../kafka/offset-fetch.ts'
 import type { Pool } from '../../kafka/pool.ts'
 import { groupBy } from '../../model/group-by.ts'
 import type { Group, GroupType } from '../../model/groups.ts'
+import { clockStepMs, type Instant } from '../../model/instant.ts'
 import { failed, success, type Result } from '../../model/result.ts'
+import { time, valuesOf } from '../../model/time-shift.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
 import type { TimedBrokerSetup } from '../broker-source.ts'
 import type { CommitsResponse, GroupCommits } from './commits.ts'
@@ -77,6 +79,8 @@ export class Coordinator {
   loading: ReadonlyMap<string, number> = new Map()
   /** False while the broker is loading a partition of `__consumer_offsets`, because its list may then be incomplete. */
   hasListedAll = false
+  /** The moment by whose system clock `notCoordinated` and `loading` are dated. */
+  #datedAt: Instant | undefined
   readonly #pool: Pool
   readonly #setup: GroupsSetup
   /** The deadline of the current poll, in `mono` ms. */
@@ -146,6 +150,17 @@ export class Coordinator {
     return true
   }
 
+  #followClock(): Instant {
+    const now = this.#setup.clock()
+    const byMs = clockStepMs(this.#datedAt ?? now, now)
+    this.#datedAt = now
+    if (byMs === 0) return now
+    const shift = valuesOf<string, number>(time)
+    this.notCoordinated = shift(this.notCoordinated, { byMs })
+    this.loading = shift(this.loading, { byMs })
+    return now
+  }
+
   /**
    * Returns, for each group, the response that holds its committed offsets. `missing` are known groups that the broker
    * no longer lists. They are requested too, to find out whether they were deleted.
@@ -154,7 +169,7 @@ export class Coordinator {
     missing: ReadonlySet<string>,
     canBatch: boolean,
   ): Promise<ReadonlyMap<string, Pick<GroupCommits, 'response' | 'index'>>> {
-    const { mono, wall } = this.#setup.clock()
+    const { mono, wall } = this.#followClock()
     for (const [id, until] of this.#deniedUntil) if (until <= mono) this.#deniedUntil.delete(id)
     const askable = this.#listed.filter(({ id }) => !this.#deniedUntil.has(id))
     const share = askable.filter(({ type }) => type === 'share').map(({ id }) => id)

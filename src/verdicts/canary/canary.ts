@@ -5,7 +5,7 @@
 import type { Canary, CanaryAttempt } from '../../model/canary.ts'
 import { exemptCanary } from '../../model/canary-topic.ts'
 import { minReplicationFactor } from '../../model/configs.ts'
-import type { Instant } from '../../model/instant.ts'
+import { clockStepMs, type Instant } from '../../model/instant.ts'
 import { listLength, listOf } from '../../model/int-lists.ts'
 import { findRow } from '../../model/topology.ts'
 import type { View } from '../../model/view.ts'
@@ -117,7 +117,7 @@ function lastingFailure(
   const isDelayed = failures !== undefined && now.mono < failures.delayedUntil
   const cause = causeOf(id, error, { view, history, now, wasHanging: failures?.isHanging === true, isDelayed })
   const followers = cause === 'waiting_for_follower' && last ? laggingFollowers(last, since, view, history) : []
-  const failure = { cause, followers, since: since.wall }
+  const failure = { cause, followers, since: since.wall + clockStepMs(since, now) }
   return isOwnFailure(id, failure, last, view, history) ? { ...failure, isOwn: true } : failure
 }
 

@@ -5,7 +5,7 @@
  * appends and replicates the record. The difference, the commit time, is therefore free of the exporter's own link.
  */
 import type { CanaryAttempt } from '../../model/canary.ts'
-import type { Instant } from '../../model/instant.ts'
+import { clockStepMs, type Instant } from '../../model/instant.ts'
 import type { CanaryPartition } from './causes.ts'
 
 export interface LatencySample {
@@ -50,7 +50,7 @@ export function slowBrokers(suspects: Suspects, now: Instant): ReadonlyMap<numbe
   const slow = [...suspects].filter(
     ([, { since, lastAt }]) => lastAt - since.mono >= minSlowMs && now.mono - lastAt <= slowHoldMs,
   )
-  return new Map(slow.map(([id, { since }]) => [id, since.wall]))
+  return new Map(slow.map(([id, { since }]) => [id, since.wall + clockStepMs(since, now)]))
 }
 
 type Writes = ReadonlyMap<number, { readonly samples: readonly LatencySample[]; readonly failures: object | undefined }>

@@ -11,7 +11,7 @@ import type { IntLists } from '../../model/int-lists.ts'
 import { memoize } from '../../model/memoize.ts'
 import { wallOf } from '../../model/instant.ts'
 import type { FactName } from '../../model/sources.ts'
-import { eachOf, fieldsOf, fixed, time } from '../../model/time-shift.ts'
+import { eachOf, fieldsOf, fixed, time, type Shift } from '../../model/time-shift.ts'
 import { pendingCoordinators } from '../groups/coordinators.ts'
 import type { Server } from '../quorum/metadata-mode.ts'
 import type { Situation } from '../situation.ts'
@@ -146,13 +146,10 @@ const crashLoopMs = 360_000
  */
 const repeatedStopMs = 60_000
 
-/** Smaller backward steps of the wall clock, such as NTP corrections, are ignored. */
-const minClockStepMs = 1_000
-
 export function nextFailovers(last: FailoverHistory, previous: Moment, current: Moment): FailoverHistory {
   // Nothing is known before the first probe of the brokers.
   if (current.judgement.reachable === undefined) return last
-  const before = withTruncations(withClockStep(last, previous, current), previous, current)
+  const before = withTruncations(last, previous, current)
   return withCost(withServers(before, previous, current), previous, current)
 }
 
@@ -203,7 +200,7 @@ function advanceRecords(
   const now = current.at.wall
   const byKey = new Map(servers.map((server) => [serverKey(server), server]))
   const causeOfUnwritten = records.findLast(
-    ({ cost, until = now }) => cost.unwritable > 0 && now - until <= estimatedWithinMs,
+    ({ cost, until = now }) => cost.unwritable > 0 && distanceMs(until, now) <= estimatedWithinMs,
   )
   return records.map((record) => {
     const next = isOpen(record) ? follow(record, byKey, previous, current) : record
@@ -218,21 +215,13 @@ function withoutOldest(records: readonly Failover[]): readonly Failover[] {
   return records.filter((record) => isOpen(record) || kept.has(record))
 }
 
-/** How far the system clock was set back between two moments, as a negative number. 0 if it was not. */
-export function clockStepMs(previous: Pick<Situation, 'at'>, current: Pick<Situation, 'at'>): number {
-  const stepMs = current.at.wall - current.at.mono - (previous.at.wall - previous.at.mono)
-  return stepMs > -minClockStepMs ? 0 : stepMs
-}
+export const shiftFailovers: Shift<FailoverHistory> = (history, step) => ({
+  ...history,
+  records: history.records.map((record) => (isOpen(record) ? shiftFailover(record, step) : record)),
+})
 
-/** If the system clock was set back, shifts the open records with it, so that they do not begin in the future. */
-function withClockStep(history: FailoverHistory, previous: Moment, current: Moment): FailoverHistory {
-  const stepMs = clockStepMs(previous, current)
-  if (stepMs === 0) return history
-  return {
-    ...history,
-    records: history.records.map((record) => (isOpen(record) ? shiftFailover(record, stepMs) : record)),
-  }
-}
+/** A finished record keeps its date, so it lies in the future after the system clock was set back. */
+const distanceMs = (until: number, now: number): number => Math.abs(now - until)
 
 /** Adds new data loss to the newest broker failover that is open or just finished. Does nothing if there is none. */
 function withTruncations(history: FailoverHistory, previous: Moment, current: Moment): FailoverHistory {
@@ -240,7 +229,8 @@ function withTruncations(history: FailoverHistory, previous: Moment, current: Mo
   if (truncations.length === 0) return history
   const now = current.at.wall
   const cause = history.records.findLast(
-    ({ until = now, members }) => now - until <= lossFoundWithinMs && members.some(({ kind }) => kind === 'broker'),
+    ({ until = now, members }) =>
+      distanceMs(until, now) <= lossFoundWithinMs && members.some(({ kind }) => kind === 'broker'),
   )
   if (cause === undefined) return history
   const found = truncations.map(({ at, topic, records }) => ({ at, records, topics: [{ topic, records }] }))
@@ -366,7 +356,8 @@ function withCost(history: FailoverHistory, previous: Moment, current: Moment): 
   if (totalMs === attributedMs && unwritable.count === 0 && (groups?.open.size ?? 0) === 0) return history
   const from = unwritable.cluster.from ?? previous.ledger.unwritable.cluster.from
   const isRecent = from !== undefined && now - from < chronicMs
-  const overlaps = ({ until = Infinity }: Failover): boolean => isRecent && current.at.wall - until < now - from
+  const overlaps = ({ until = current.at.wall }: Failover): boolean =>
+    isRecent && distanceMs(until, current.at.wall) < now - from
   const causedMs = (record: Failover): number =>
     now - Math.min(now, causedFrom(record, current), causedFrom(record, previous))
   const owner = records.findLast(isOpen) ?? records.findLast((record) => overlaps(record) && causedMs(record) > 0)
@@ -476,6 +467,7 @@ function earlierOccurrence(records: readonly Failover[], last: Failover): Failov
     (record) =>
       record !== last &&
       record.until !== undefined &&
+      last.from >= record.from &&
       last.from - record.until <= withinMs &&
       signatureOf(record) === signatureOf(last),
   )

@@ -2,6 +2,7 @@
  * The list of partitions with uncommitted records that stalls.ts follows from poll to poll. It is packed into a typed
  * array, because one broken broker can put most partitions on it, and as many objects would block the event loop.
  */
+import { time, type ClockStep } from '../../model/time-shift.ts'
 
 export interface LedPartition {
   readonly row: number
@@ -90,6 +91,15 @@ export class Backlogs {
       since[count++] = stalledSince
     }
     return { rows: rows.subarray(0, count), since: since.subarray(0, count) }
+  }
+
+  shifted(step: ClockStep): Backlogs {
+    const shifted = new Backlogs(this.length)
+    for (let i = 0; i < this.length; i++) {
+      const entry = this.#entry(i)
+      shifted.push({ ...entry, stalledSince: time(entry.stalledSince, step) })
+    }
+    return shifted
   }
 
   #entry(index: number): Backlog {
