@@ -25,6 +25,7 @@ import { memoize } from './model/memoize.ts'
 import { selectorOf } from './model/name-filter.ts'
 import { machineZone } from './model/time-zone.ts'
 import { sources } from './model/sources.ts'
+import { availabilitySection } from './state/availability-section.ts'
 import { failoverSection } from './state/failovers-section.ts'
 import { outageSection } from './state/snapshot.ts'
 import type { DiskSlots } from './net/disk-slots.ts'
@@ -64,6 +65,7 @@ export interface ClusterView extends Pick<
   | 'incidents'
   | 'incident'
   | 'recordedSince'
+  | 'availability'
   | 'lanes'
   | 'lagSamples'
   | 'outputs'
@@ -147,6 +149,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     outageSection(store, clock),
     failoverSection(store),
     incidentSection(incidents.recorder, store),
+    availabilitySection(incidents.recorder.availability),
     dataLossSection(store, clock),
     turnSection(store, clock),
     optionalSection(() => alerts?.section),
@@ -392,6 +395,7 @@ export function viewOf(
     incidents: () => currentRecorder().incidents(),
     incident: (id) => currentRecorder().incident(id),
     recordedSince: () => recorder.recordedSince ?? store.state.at.wall,
+    availability: (topic) => currentRecorder().availability.report(topic),
     lagSamples: () => lagHistory,
     outputs: exporterState,
     lanes: (windowMs) => recorder.lanes(windowMs, currentState().at.wall),

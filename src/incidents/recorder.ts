@@ -6,6 +6,7 @@ import type { AlertEvent, Incident, Lane } from '../model/incident.ts'
 import type { Instant } from '../model/instant.ts'
 import { memoize } from '../model/memoize.ts'
 import { ClockFollower, time, type ClockStep, type WithClockSteps } from '../model/time-shift.ts'
+import { AvailabilityRecorder } from './availability.ts'
 import { maxBridgedGapMs } from './client-impact.ts'
 import { describeIncident, kindOf } from './describe.ts'
 import { Draft, isDataAtRisk, type SavedDraft } from './draft.ts'
@@ -59,6 +60,7 @@ const describeFinished = memoize((record: IncidentRecord) => describeIncident(re
 const sizeOf = memoize((record: IncidentRecord) => ({ bytes: JSON.stringify(record).length }))
 
 export class IncidentRecorder {
+  readonly availability = new AvailabilityRecorder()
   /** Oldest first. */
   #finished: readonly IncidentRecord[] = []
   #draft: Draft | undefined
@@ -110,6 +112,7 @@ export class IncidentRecorder {
     const sample = sampleOf(state)
     this.#followGaps(sample, previousAt !== undefined)
     this.#followIncident(sample, state, before)
+    this.availability.observe(state, this.#draft?.confirmation)
     const readings = readingsOf(
       sample,
       state,
