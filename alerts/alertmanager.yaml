@@ -76,23 +76,59 @@ inhibit_rules:
     target_matchers: ['alertname="KafkaCommitsBeyondEnd"']
     equal: [job, namespace, cluster, kafka_cluster, topic]
 
+# The alerts of a group have the same next steps. So each template shows one description in full, and only the problem of the others.
+# It takes the newest alert, whose steps are the most recent, and puts it first, because services cut or fold a long text.
 receivers:
   # Pages the on-call engineer. Alternatives to PagerDuty: https://prometheus.io/docs/alerting/latest/configuration/#receiver-integration-settings
   - name: page
     pagerduty_configs:
       - routing_key: FILL-IN
-        description: >-
-          {{ with .Alerts.Firing }}{{ range $i, $alert := . }}{{ if $i }} {{ end }}{{ $alert.Annotations.description }}{{ end }}
-          {{- else }}All alerts have resolved.{{ end }}
+        # PagerDuty shows 1,024 characters. The problem is cut if necessary, so that the steps and their cautions fit.
+        description: |-
+          {{ with .Alerts.Firing }}{{ $lead := index . 0 }}{{ range . -}}
+          {{ if and (match " To do: " .Annotations.description) (not .Labels.consumergroup) -}}
+          {{ if or (not (match " To do: " $lead.Annotations.description)) (.StartsAt.After $lead.StartsAt) }}{{ $lead = . }}{{ end -}}
+          {{ end }}{{ end -}}
+          {{ $text := $lead.Annotations.description }}{{ if gt (len $text) 980 }}{{ $text = reReplaceAll "(?s)^(.{360}).* To do: " "$1... To do: " $text }}{{ end -}}
+          {{ $more := false }}{{ range . }}{{ if ne .Annotations.description $lead.Annotations.description -}}
+          {{ $longer := printf "%s Also: %s" $text (reReplaceAll "(?s) (Affected|To do): .*" "" .Annotations.description) -}}
+          {{ if le (len $longer) 980 }}{{ $text = $longer }}{{ else }}{{ $more = true }}{{ end }}{{ end }}{{ end -}}
+          {{ $text }}{{ if $more }} More alerts are firing.{{ end -}}
+          {{ else }}These alerts have resolved. Others may still be firing.{{ end }}
+        links:
+          # PagerDuty rejects a link without a URL.
+          - text: '{{ if .CommonAnnotations.incident_url }}This incident{{ else }}Runbook{{ end }}'
+            href: '{{ or .CommonAnnotations.incident_url (index (or .Alerts.Firing .Alerts) 0).Annotations.runbook_url .ExternalURL }}'
   - name: chat
     slack_configs:
       - api_url: https://hooks.slack.com/services/FILL-IN
         channel: FILL-IN
         send_resolved: true
+        # Never green: a group that resolves says nothing about the cluster's other groups.
+        color: '{{ if not .Alerts.Firing }}#808080{{ else if eq .CommonLabels.severity "critical" }}danger{{ else }}warning{{ end }}'
+        # Keeps the underscores in topic names from being read as formatting.
+        mrkdwn_in: [pretext]
         title: >-
           {{ or .GroupLabels.kafka_cluster .GroupLabels.cluster .GroupLabels.job "Kafka" }}:
-          {{ if .Alerts.Firing }}{{ len .Alerts.Firing }} firing{{ else }}resolved{{ end }}
+          {{ with .Alerts.Firing }}{{ len . }} firing{{ else }}{{ len .Alerts }} resolved, others may still be firing{{ end }}
+        # The text of the push notification. The default is a list of label values.
+        fallback: >-
+          {{ or .GroupLabels.kafka_cluster .GroupLabels.cluster .GroupLabels.job "Kafka" }}:
+          {{ with .Alerts.Firing }}{{ (index . 0).Annotations.summary }}{{ else }}{{ len .Alerts }} resolved, others may still be firing{{ end }}
         text: |-
-          {{ range .Alerts.Firing }}{{ .Annotations.description | reReplaceAll "<" "&lt;" }} <{{ .Annotations.runbook_url }}|What to do>
-          {{ end }}{{ range .Alerts.Resolved }}Resolved in the last 15 minutes: {{ .Labels.alertname }}{{ with .Labels.broker }} {{ . }}{{ end }}
-          {{ end }}
+          {{ with .Alerts.Firing }}{{ $lead := index . 0 }}{{ range . -}}
+          {{ if and (match " To do: " .Annotations.description) (not .Labels.consumergroup) -}}
+          {{ if or (not (match " To do: " $lead.Annotations.description)) (.StartsAt.After $lead.StartsAt) }}{{ $lead = . }}{{ end -}}
+          {{ end }}{{ end -}}
+          {{ $lead.Annotations.description | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" | reReplaceAll " (Affected|To do): " "\n$1: " }}
+          {{ with $lead.Annotations.incident_url }}<{{ . }}|This incident> | {{ end }}<{{ $lead.Annotations.runbook_url }}|Runbook>
+          {{ range $i, $alert := . }}{{ if and (lt $i 8) (ne .Annotations.description $lead.Annotations.description) -}}
+          Also: {{ .Annotations.description | reReplaceAll "(?s) (Affected|To do): .*" "" | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" }}
+          {{- if ne .Labels.alertname $lead.Labels.alertname }} <{{ .Annotations.runbook_url }}|Its runbook>{{ end }}
+          {{ end }}{{ end }}{{ if gt (len .) 8 }}More alerts are firing.
+          {{ end }}{{ end -}}
+          {{ with .Alerts.Resolved }}Resolved in the last 15 minutes:{{ range $i, $alert := . }}{{ if lt $i 8 -}}
+          {{ if $i }},{{ end }} "{{ reReplaceAll "[.]( .*)?$" "" .Annotations.summary }}"
+          {{- with .Labels.broker }} (broker {{ . }}){{ end -}}
+          {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.instance }} ({{ . | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" }}){{ end -}}
+          {{ end }}{{ end }}{{ if gt (len .) 8 }} and more{{ end }}.{{ end }}

@@ -7,7 +7,8 @@
 # The clusters of a fleet (docs/fleet.md) share one `instance`, so a join on `instance` needs `kafka_cluster` too. Joins with `up` and with
 # the series of a fleet's process leave out `cluster`, which they lack if it comes from --kafka.labels.
 #
-# The exporter decides which conditions have lasted too long (kafka_ha_trouble_overdue) and what to do (kafka_ha_next_step).
+# The exporter decides which conditions have lasted too long (kafka_ha_trouble_overdue) and what to do (kafka_ha_advice_info).
+# A description has the problem, then "Affected:" and "To do:". The templates in alertmanager.yaml show these two once for a group.
 # An alert resolves only when its condition is known to be false. While the condition is unknown, the rule's last part (`or ... ALERTS`)
 # keeps the alert firing with the value -1 (docs/decisions/0007-unknown-is-absent.md).
 #
@@ -194,6 +195,19 @@ groups:
             unless on (job, namespace, cluster, kafka_cluster) kafka_ha_trouble_overdue,
             "step", "Broker $1 is down", "broker", "(.+)")
 
+      - record: kafka_ha:advice:info
+        # The first steps with their cautions, in the exporter's own sentences. Descriptions fall back on kafka_ha:next_step:info for older exporters.
+        expr: |
+          max by (job, namespace, cluster, kafka_cluster, advice) (
+            kafka_ha_advice_info
+            and on (job, namespace, cluster, kafka_cluster, instance) topk by (job, namespace, cluster, kafka_cluster) (
+              1,
+              sum by (job, namespace, cluster, kafka_cluster, instance) (
+                kafka_ha_broker_up + 0.01 or 0.001 * kafka_ha_trouble_planned or 0 * kafka_ha_advice_info
+              )
+            )
+          )
+
       - alert: KafkaHaClusterUnreachable
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:trouble:overdue{trouble="cluster_unreachable"})
         labels: { severity: critical, component: kafka }
@@ -202,8 +216,11 @@ groups:
           description: >-
             {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster -}}
             No broker of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} responds
-            {{- range printf "sort_desc(count by (reason) (max by (broker, reason) (kafka_ha_broker_down_reason{%s})))" $at | query }}, {{ .Value }} {{ .Labels.reason }}{{ end }}.
-            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}
+            {{- range printf "sort_desc(count by (reason) (max by (broker, reason) (kafka_ha_broker_down_reason{%s})))" $at | query }} ({{ .Labels.reason | reReplaceAll "_" " " | reReplaceAll "^(refused|closed|timeout)$" "connection $1" | reReplaceAll "^(tls|auth|protocol|dns)$" "$1 error" }} on {{ .Value }}){{ end }}.
+            Affected: all clients, unless only the exporters are cut off.
+            {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
+            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
+          incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkahaclusterunreachable'
 
       - alert: KafkaQuorumLost
@@ -215,11 +232,16 @@ groups:
           and on (job, namespace, cluster, kafka_cluster) kafka_ha:trouble:overdue{trouble="controller_down"}
         labels: { severity: critical, component: quorum }
         annotations:
-          summary: The quorum is lost. Nothing fails over. Do not restart brokers.
+          summary: The quorum is lost. Nothing fails over. Do not restart running brokers.
           description: >-
             {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster -}}
-            The {{ $labels.kind }} quorum of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} is lost. Nothing fails over. Do not restart running brokers.
-            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}
+            The {{ if eq $labels.kind "kraft" }}KRaft{{ else }}ZooKeeper{{ end }} quorum of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} is lost. Nothing fails over.
+            {{- range printf "max(kafka_ha_trouble_seconds{trouble=~\"cluster_unreachable|leaderless|unreachable_leader|unreachable_isr|under_min_isr|writes_stalled\",%s}) > 0 or max(kafka_ha_trouble_seconds{trouble=\"under_min_isr\",%s})" $at $at | query }} Affected:
+            {{- if eq .Value 0.0 }} no partition is unavailable.{{ else }} clients of the partitions that take no writes
+            {{- with printf "topk(3, count by (topic) (kafka_ha_partition_unhealthy_since_timestamp_seconds{topic!~\"__.+\",%s}))" $at | query | sortByLabel "topic" }}, such as those of {{ range $i, $one := . }}{{ if $i }}, {{ end }}{{ .Labels.topic }}{{ end }}{{ end }}.{{ end }}{{ end }}
+            {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }} Do not restart running brokers.
+            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
+          incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkaquorumlost'
 
       - alert: KafkaBrokerDown
@@ -231,9 +253,14 @@ groups:
           description: >-
             {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster -}}
             Broker {{ $labels.broker }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} is down
-            {{- range printf "topk(1, max by (reason) (kafka_ha_broker_down_reason{broker=%q,%s}))" $labels.broker $at | query }} ({{ .Labels.reason }}){{ end }}.
+            {{- range printf "topk(1, max by (reason) (kafka_ha_broker_down_reason{broker=%q,%s}))" $labels.broker $at | query }} ({{ .Labels.reason | reReplaceAll "_" " " | reReplaceAll "^(refused|closed|timeout)$" "connection $1" | reReplaceAll "^(tls|auth|protocol|dns)$" "$1 error" }}){{ end }}.
             {{- range printf "topk(1, min by (broker) (kafka_ha_broker_loss_leaderless_partitions{%s}) > 0)" $at | query }} Do not restart broker {{ .Labels.broker }}: that would take {{ .Value }} partition{{ if gt .Value 1.0 }}s{{ end }} offline.{{ end }}
-            {{- range printf "kafka_ha:next_step:info{%s} unless kafka_ha:next_step:info{kind=\"broker\",target!=%q}" $at $labels.broker | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}
+            {{- range printf "max(kafka_ha_trouble_seconds{trouble=~\"cluster_unreachable|leaderless|unreachable_leader|unreachable_isr|under_min_isr|writes_stalled\",%s}) > 0 or max(kafka_ha_trouble_seconds{trouble=\"under_min_isr\",%s})" $at $at | query }} Affected:
+            {{- if eq .Value 0.0 }} no partition is unavailable.{{ else }} clients of the partitions that take no writes
+            {{- with printf "topk(3, count by (topic) (kafka_ha_partition_unhealthy_since_timestamp_seconds{topic!~\"__.+\",%s}))" $at | query | sortByLabel "topic" }}, such as those of {{ range $i, $one := . }}{{ if $i }}, {{ end }}{{ .Labels.topic }}{{ end }}{{ end }}.{{ end }}{{ end }}
+            {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
+            {{- range printf "kafka_ha:next_step:info{%s} unless kafka_ha:next_step:info{kind=\"broker\",target!=%q}" $at $labels.broker | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
+          incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkabrokerdown'
 
       - alert: KafkaBrokerUnregistered
@@ -244,7 +271,9 @@ groups:
           description: >-
             {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster -}}
             Broker {{ $labels.broker }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} is running but not registered, so it serves no clients. It registers again only after a restart.
-            {{- range printf "kafka_ha:next_step:info{%s} unless kafka_ha:next_step:info{kind=\"broker\",target!=%q}" $at $labels.broker | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}
+            {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
+            {{- range printf "kafka_ha:next_step:info{%s} unless kafka_ha:next_step:info{kind=\"broker\",target!=%q}" $at $labels.broker | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
+          incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkabrokerunregistered'
 
       - alert: KafkaBrokerDegraded
@@ -258,7 +287,9 @@ groups:
             Broker {{ $labels.broker }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} is degraded
             {{- range printf "topk(1, max by (reason) (kafka_ha_broker_degraded{broker=%q,%s}))" $labels.broker $at | query }} ({{ .Labels.reason | reReplaceAll "_" " " }}){{ else }} (its current state is unknown){{ end }}.
             {{- range printf "max(kafka_ha_broker_loss_leaderless_partitions{broker=%q,%s}) > 0" $labels.broker $at | query }} Stopping it would take {{ .Value }} partition{{ if gt .Value 1.0 }}s{{ end }} offline.{{ end }}
-            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}
+            {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
+            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
+          incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkabrokerdegraded'
 
       - alert: KafkaPartitionsUnderReplicated
@@ -272,7 +303,9 @@ groups:
             Replicas on broker {{ $labels.broker }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} stay out of sync
             {{- range printf "max(kafka_ha_broker_replicas{broker=%q,%s} - kafka_ha_broker_in_sync_replicas) > 0" $labels.broker $at | query }}: {{ .Value }}{{ end }}.
             {{- range printf "max(kafka_ha_replica_lag_records{broker=%q,%s}) > 0" $labels.broker $at | query }} Lag in records: {{ printf "%.0f" .Value }}.{{ end }}
-            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}
+            {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
+            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
+          incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkapartitionsunderreplicated'
 
       - alert: KafkaPartitionsLeaderless
@@ -287,8 +320,10 @@ groups:
             {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster -}}
             Partitions of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} that are offline (no leader): {{ if lt $value 0.0 }}currently unknown{{ else }}{{ $value }}{{ end }}
             {{- with printf "bottomk(5, min by (topic, partition) (kafka_ha_partition_unhealthy_since_timestamp_seconds{state=\"leaderless\",%s}))" $at | query | sortByLabel "partition" | sortByLabel "topic" }} ({{ range $i, $one := . }}{{ if $i }}, {{ end }}{{ .Labels.topic }}-{{ .Labels.partition }}{{ end }}){{ end }}.
+            {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
             {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}
-            {{- if printf "last_over_time(kafka_ha_cluster_info{mode=\"kraft\",%s}[6h])" $at | query }} Do not change min.insync.replicas while partitions are offline: Kafka 4 then forgets their eligible leader replicas, and they can stay offline.{{ end }}
+            {{- if printf "last_over_time(kafka_ha_cluster_info{mode=\"kraft\",%s}[6h])" $at | query }} Do not change min.insync.replicas while partitions are offline: Kafka 4 then forgets their eligible leader replicas, and they can stay offline.{{ end }}{{ end }}
+          incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkapartitionsleaderless'
 
       - alert: KafkaPartitionLeadersUnreachable
@@ -303,7 +338,9 @@ groups:
             {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster -}}
             Partitions of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} that Kafka reports as healthy, but whose leader is unreachable: {{ if lt $value 0.0 }}currently unknown{{ else }}{{ $value }}{{ end }}
             {{- with printf "bottomk(5, min by (topic, partition) (kafka_ha_partition_unhealthy_since_timestamp_seconds{state=\"unreachable_leader\",%s}))" $at | query | sortByLabel "partition" | sortByLabel "topic" }} ({{ range $i, $one := . }}{{ if $i }}, {{ end }}{{ .Labels.topic }}-{{ .Labels.partition }}{{ end }}){{ end }}.
-            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}
+            {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
+            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
+          incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkapartitionleadersunreachable'
 
       - alert: KafkaAcksAllWritesStalled
@@ -328,7 +365,9 @@ groups:
             {{- range printf "min(kafka_ha_unreadable_records{%s}) > 0" $at | query }} Records not yet readable: {{ .Value }}.{{ end }}
             {{- with printf "bottomk(5, max by (broker) (kafka_ha_canary_up{%s}) == 0)" $at | query | sortByLabel "broker" }} Canary writes fail through broker {{ range $i, $one := . }}{{ if $i }}, {{ end }}{{ .Labels.broker }}{{ end }}.{{ end }}
             {{- range printf "topk(3, max by (broker, reason) (kafka_ha_broker_degraded{%s}))" $at | query | sortByLabel "broker" }} Broker {{ .Labels.broker }} is degraded ({{ .Labels.reason | reReplaceAll "_" " " }}).{{ end }}
-            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}
+            {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
+            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
+          incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkaacksallwritesstalled'
 
       - alert: KafkaPartitionsUnderMinIsr
@@ -344,8 +383,10 @@ groups:
             Partitions of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} that are under min ISR and reject writes with acks=all: {{ if lt $value 0.0 }}currently unknown{{ else }}{{ $value }}{{ end }}
             {{- with printf "bottomk(5, min by (topic, partition) (kafka_ha_partition_unhealthy_since_timestamp_seconds{state=\"under_min_isr\",%s}))" $at | query | sortByLabel "partition" | sortByLabel "topic" }} ({{ range $i, $one := . }}{{ if $i }}, {{ end }}{{ .Labels.topic }}-{{ .Labels.partition }}{{ end }}){{ end }}.
             {{- range printf "min(kafka_ha_unreadable_records{%s}) > 0" $at | query }} Records not yet readable: {{ .Value }}.{{ end }}
+            {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
             {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}
-            {{- if printf "last_over_time(kafka_ha_cluster_info{mode=\"kraft\",%s}[6h]) unless on () max(kafka_ha_leaderless_partitions{%s}) == 0" $at $at | query }} Do not change min.insync.replicas while partitions are offline: Kafka 4 then forgets their eligible leader replicas, and they can stay offline.{{ end }}
+            {{- if printf "last_over_time(kafka_ha_cluster_info{mode=\"kraft\",%s}[6h]) unless on () max(kafka_ha_leaderless_partitions{%s}) == 0" $at $at | query }} Do not change min.insync.replicas while partitions are offline: Kafka 4 then forgets their eligible leader replicas, and they can stay offline.{{ end }}{{ end }}
+          incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkapartitionsunderminisr'
 
       - alert: KafkaConsumerGroupsStalled
@@ -360,7 +401,9 @@ groups:
             {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster -}}
             Consumer groups of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} that can neither commit nor rebalance: {{ if lt $value 0.0 }}currently unknown{{ else }}{{ $value }}{{ end }}
             {{- with printf "bottomk(5, min by (consumergroup) (kafka_ha_consumergroup_stalled_since_timestamp_seconds{%s}))" $at | query | sortByLabel "consumergroup" }} ({{ range $i, $one := . }}{{ if $i }}, {{ end }}{{ .Labels.consumergroup }}{{ end }}){{ end }}. Do not restart consumers: that would prolong the stall.
-            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}
+            {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
+            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
+          incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkaconsumergroupsstalled'
 
       - alert: KafkaControllerUnableToAct
@@ -372,7 +415,9 @@ groups:
           description: >-
             {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster -}}
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }} has no controller that can elect leaders. If a broker fails, the partitions that it leads go offline. Restart a running broker only if a step says so.
-            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}
+            {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
+            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
+          incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkacontrollerunabletoact'
 
       - alert: KafkaRecordsTruncated
@@ -442,7 +487,9 @@ groups:
           description: >-
             {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster -}}
             If one more broker of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} fails, partitions go offline or reject writes with acks=all. Until every replica is in sync and every server works, restart a broker only if a step says so.
-            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}
+            {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
+            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
+          incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkanobrokerfailuremargin'
 
       - alert: KafkaQuorumNoFailureMargin
@@ -470,8 +517,10 @@ groups:
           summary: One more voter failure would lose the quorum.
           description: >-
             {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster -}}
-            The {{ $labels.kind }} quorum of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} tolerates no further failure. Do not restart other servers until the missing voter is back.
-            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}
+            The {{ if eq $labels.kind "kraft" }}KRaft{{ else }}ZooKeeper{{ end }} quorum of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} tolerates no further failure. Do not restart other servers until the missing voter is back.
+            {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
+            {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
+          incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkaquorumnofailuremargin'
 
       - alert: KafkaHaExporterDown
@@ -513,9 +562,9 @@ groups:
         annotations:
           summary: Prometheus cannot scrape an exporter.
           description: >-
-            {{ $labels.instance }} of job {{ $labels.job }} cannot be scraped{{ with $labels.kafka_cluster }} for {{ . }}{{ end }}.
+            The exporter at {{ $labels.instance }} ({{ $labels.job }}) cannot be scraped{{ with $labels.kafka_cluster }} for {{ . }}{{ end }}.
             {{- if printf "kafka_ha_clusters{job=%q,namespace=%q,instance=%q}" $labels.job $labels.namespace $labels.instance | query }} The process responds, so check its log for errors about this cluster.
-            {{- else }} The exporter responds even when Kafka is down, so check its process, host and network.{{ end }}
+            {{- else }} It responds even when Kafka is down, so check its process, host and network.{{ end }}
             {{- with printf "last_over_time(kafka_ha_clusters{job=%q,namespace=%q,instance=%q}[6h]) unless kafka_ha_clusters" $labels.job $labels.namespace $labels.instance | query }} Clusters that it watched: {{ (first .).Value }}.{{ end }}
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkahaexporterdown'
 
@@ -572,8 +621,14 @@ groups:
         annotations:
           summary: An address does not lead to the expected broker.
           description: >-
-            {{ $labels.address }}, an address of {{ or $labels.kafka_cluster $labels.cluster $labels.job }}, does not lead to the expected broker: {{ $labels.problem }}.
-            The broker itself may be healthy. The runbook has the fix for each problem.
+            {{ $labels.address }}, an address of {{ or $labels.kafka_cluster $labels.cluster $labels.job }}, does not lead to the expected broker:
+            {{- if eq $labels.problem "controller_port" }} it belongs to a KRaft controller. Give the exporter a broker's port.
+            {{- else if eq $labels.problem "not_kafka" }} it is not a Kafka listener. Correct the port.
+            {{- else if eq $labels.problem "other_cluster" }} it belongs to another cluster. Remove it from the exporter's bootstrap servers.
+            {{- else if eq $labels.problem "shared" }} several brokers advertise it. Give each its own address in advertised.listeners.
+            {{- else if eq $labels.problem "other_broker" }} a different broker answers there. Check advertised.listeners and any load balancer.
+            {{- else }} the exporter cannot reach the broker there. Check advertised.listeners.{{ end }}
+            The broker itself may be healthy.
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkaaddresswrong'
 
   - name: kafka-ha-consumers
@@ -714,7 +769,7 @@ groups:
           summary: A committed offset is beyond the log end. Records were lost.
           description: >-
             {{ if lt $value 0.0 }}{{ $labels.consumergroup }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} had committed offsets beyond the end of topic {{ $labels.topic }}. Its current state is unknown.{{ else -}}
-            {{ $value }} partition{{ if gt $value 1.0 }}s{{ end }} of topic {{ $labels.topic }} in {{ or $labels.kafka_cluster $labels.cluster $labels.job }} end{{ if eq $value 1.0 }}s{{ end }} before the offset that {{ $labels.consumergroup }} has committed: a disk was replaced, or an unclean election truncated the log. New records may go unread until the group's offsets are reset.
+            {{ $value }} partition{{ if gt $value 1.0 }}s{{ end }} of topic {{ $labels.topic }} in {{ or $labels.kafka_cluster $labels.cluster $labels.job }} end{{ if eq $value 1.0 }}s{{ end }} before the offset that {{ $labels.consumergroup }} has committed: a disk was replaced, or an unclean election truncated the log. New records may go unread until the group's offsets are reset. Stop its consumers, then reset the offsets as the runbook describes.
             {{- end }}
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkacommitsbeyondend'
 
@@ -819,7 +874,12 @@ groups:
           description: >-
             {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster -}}
             Broker {{ $labels.broker }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} has taken {{ $labels.log_dir }} offline after an error. It retries the directory only after a restart.
-            {{- range printf "kafka_ha:next_step:info{%s} unless kafka_ha:next_step:info{kind=\"broker\",target!=%q}" $at $labels.broker | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}
+            {{- range printf "max(kafka_ha_trouble_seconds{trouble=~\"cluster_unreachable|leaderless|unreachable_leader|unreachable_isr|under_min_isr|writes_stalled\",%s}) > 0 or max(kafka_ha_trouble_seconds{trouble=\"under_min_isr\",%s})" $at $at | query }} Affected:
+            {{- if eq .Value 0.0 }} no partition is unavailable.{{ else }} clients of the partitions that take no writes
+            {{- with printf "topk(3, count by (topic) (kafka_ha_partition_unhealthy_since_timestamp_seconds{topic!~\"__.+\",%s}))" $at | query | sortByLabel "topic" }}, such as those of {{ range $i, $one := . }}{{ if $i }}, {{ end }}{{ .Labels.topic }}{{ end }}{{ end }}.{{ end }}{{ end }}
+            {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
+            {{- range printf "kafka_ha:next_step:info{%s} unless kafka_ha:next_step:info{kind=\"broker\",target!=%q}" $at $labels.broker | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
+          incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkalogdiroffline'
 
       - alert: KafkaDiskFullSoon
@@ -883,8 +943,8 @@ groups:
           summary: Brokers respond, but no exporter can read the cluster's state.
           description: >-
             {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster -}}
-            Brokers of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} respond, but no exporter can read the cluster's state (source {{ $labels.source }}), so offline partitions would go unnoticed.
-            {{- range printf "topk(1, sum by (reason) (increase(kafka_ha_source_errors_total{source=%q,%s}[5m])) > 0)" $labels.source $at | query }} Reason: {{ .Labels.reason }}.{{ end }}
+            Brokers of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} respond, but no exporter can read the cluster's state, so offline partitions would go unnoticed.
+            {{- range printf "topk(1, sum by (reason) (increase(kafka_ha_source_errors_total{source=%q,%s}[5m])) > 0)" $labels.source $at | query }} Reason: {{ .Labels.reason | reReplaceAll "_" " " | reReplaceAll "^(refused|closed|timeout)$" "connection $1" | reReplaceAll "^(tls|auth|protocol|dns)$" "$1 error" }}.{{ end }}
             Check the exporter's log and its ACLs.
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkahablind'
 
@@ -918,7 +978,7 @@ groups:
             {{ if lt $value 0.0 }}Source {{ $labels.source }} of {{ $labels.instance }}{{ with $labels.kafka_cluster }} ({{ . }}){{ end }} has not recovered. Check that exporter's log.{{ else -}}
             {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster -}}
             Source {{ $labels.source }} of {{ $labels.instance }}{{ with $labels.kafka_cluster }} ({{ . }}){{ end }} last returned usable data {{ $value | humanizeDuration }} ago. The metrics that depend on it are absent.
-            {{- range printf "topk(1, sum by (target, reason) (increase(kafka_ha_source_errors_total{source=%q,instance=%q,%s}[5m])) > 0)" $labels.source $labels.instance $at | query }} Reason: {{ .Labels.reason }} {{ .Labels.target }}.{{ end }}
+            {{- range printf "topk(1, sum by (target, reason) (increase(kafka_ha_source_errors_total{source=%q,instance=%q,%s}[5m])) > 0)" $labels.source $labels.instance $at | query }} Reason: {{ .Labels.reason | reReplaceAll "_" " " | reReplaceAll "^(refused|closed|timeout)$" "connection $1" | reReplaceAll "^(tls|auth|protocol|dns)$" "$1 error" }}{{ with .Labels.target }} at {{ . }}{{ end }}.{{ end }}
             Check the exporter's log.
             {{- end }}
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkahasourcestale'
@@ -1004,7 +1064,7 @@ groups:
         annotations:
           summary: An exporter could not reload its configuration.
           description: >-
-            {{ $labels.instance }} of job {{ $labels.job }} rejected its new configuration{{ if lt $value 0.0 }}, and is down now{{ else }} and still uses the previous one{{ end }}.
+            The exporter at {{ $labels.instance }} ({{ $labels.job }}) rejected its new configuration{{ if lt $value 0.0 }}, and is down now{{ else }} and still uses the previous one{{ end }}.
             It may not start with this configuration. Its log has the error.
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkahaconfigreloadfailed'
 

@@ -18,6 +18,7 @@ tests:
             exp_annotations:
               summary: No redundancy is left for another broker failure.
               description: 'If one more broker of kafka-ha fails, partitions go offline or reject writes with acks=all. Until every replica is in sync and every server works, restart a broker only if a step says so.'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkanobrokerfailuremargin
       - { eval_time: 12m, alertname: KafkaNoBrokerFailureMargin }
 
@@ -145,6 +146,7 @@ tests:
             exp_annotations:
               summary: A broker has an offline log directory.
               description: 'Broker 1 of kafka-ha has taken /data1 offline after an error. It retries the directory only after a restart.'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkalogdiroffline
       - { eval_time: 12m, alertname: KafkaLogDirOffline }
 

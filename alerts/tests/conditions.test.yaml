@@ -47,6 +47,7 @@ tests:
             exp_annotations:
               summary: Partitions have no leader and are offline.
               description: 'Partitions of pay that are offline (no leader): 14 (audit-0, orders-10). Step 1: start zookeeper zk1:2181 (quorum). Step 2: start broker 2 (awaited).'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsleaderless
       - eval_time: 3m
         alertname: KafkaPartitionLeadersUnreachable
@@ -55,6 +56,7 @@ tests:
             exp_annotations:
               summary: Partition leaders are unreachable and have not failed over.
               description: 'Partitions of pay that Kafka reports as healthy, but whose leader is unreachable: 1 (audit-1). Step 1: start zookeeper zk1:2181 (quorum). Step 2: start broker 2 (awaited).'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionleadersunreachable
       - eval_time: 3m
         alertname: KafkaAcksAllWritesStalled
@@ -63,6 +65,7 @@ tests:
             exp_annotations:
               summary: Writes with acks=all are stalled.
               description: 'Partitions of pay whose writes are stalled: 2. Writes with acks=all time out, and consumers get no new records. Records not yet readable: 26960. Step 1: start zookeeper zk1:2181 (quorum). Step 2: start broker 2 (awaited).'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaacksallwritesstalled
       - eval_time: 3m
         alertname: KafkaPartitionsUnderMinIsr
@@ -71,6 +74,7 @@ tests:
             exp_annotations:
               summary: Partitions are under min ISR and reject writes with acks=all.
               description: 'Partitions of pay that are under min ISR and reject writes with acks=all: 3 (audit-2). Records not yet readable: 26960. Step 1: start zookeeper zk1:2181 (quorum). Step 2: start broker 2 (awaited).'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsunderminisr
       - eval_time: 3m
         alertname: KafkaConsumerGroupsStalled
@@ -79,6 +83,7 @@ tests:
             exp_annotations:
               summary: Consumer groups are stalled and can neither commit nor rebalance.
               description: 'Consumer groups of pay that can neither commit nor rebalance: 2 (billing). Do not restart consumers: that would prolong the stall. Step 1: start zookeeper zk1:2181 (quorum). Step 2: start broker 2 (awaited).'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaconsumergroupsstalled
       - eval_time: 3m
         alertname: KafkaControllerUnableToAct
@@ -87,14 +92,16 @@ tests:
             exp_annotations:
               summary: No controller is able to act. Nothing fails over.
               description: 'pay has no controller that can elect leaders. If a broker fails, the partitions that it leads go offline. Restart a running broker only if a step says so. Step 1: start zookeeper zk1:2181 (quorum). Step 2: start broker 2 (awaited).'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacontrollerunabletoact
       - eval_time: 3m
         alertname: KafkaQuorumLost
         exp_alerts:
           - exp_labels: { severity: critical, component: quorum, job: pay, kind: zookeeper }
             exp_annotations:
-              summary: The quorum is lost. Nothing fails over. Do not restart brokers.
-              description: 'The zookeeper quorum of pay is lost. Nothing fails over. Do not restart running brokers. Step 1: start zookeeper zk1:2181 (quorum). Step 2: start broker 2 (awaited).'
+              summary: The quorum is lost. Nothing fails over. Do not restart running brokers.
+              description: 'The ZooKeeper quorum of pay is lost. Nothing fails over. Do not restart running brokers. Step 1: start zookeeper zk1:2181 (quorum). Step 2: start broker 2 (awaited).'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaquorumlost
       - eval_time: 3m
         alertname: KafkaBrokerDown
@@ -102,7 +109,8 @@ tests:
           - exp_labels: { severity: warning, component: kafka, job: pay, broker: '2' }
             exp_annotations:
               summary: A broker is down.
-              description: 'Broker 2 of pay is down (refused). Do not restart broker 3: that would take 8 partitions offline. Step 1: start zookeeper zk1:2181 (quorum). Step 2: start broker 2 (awaited).'
+              description: 'Broker 2 of pay is down (connection refused). Do not restart broker 3: that would take 8 partitions offline. Step 1: start zookeeper zk1:2181 (quorum). Step 2: start broker 2 (awaited).'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokerdown
       - eval_time: 3m
         alertname: KafkaBrokerUnregistered
@@ -111,6 +119,7 @@ tests:
             exp_annotations:
               summary: A broker is running but not registered.
               description: 'Broker 1 of pay is running but not registered, so it serves no clients. It registers again only after a restart. Step 1: start zookeeper zk1:2181 (quorum).'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokerunregistered
 
   - name: 'the steps are readable text, and come from the exporter that reaches the most brokers'
@@ -164,6 +173,7 @@ tests:
             exp_annotations:
               summary: Partitions have no leader and are offline.
               description: 'Partitions of pay that are offline (no leader): 2. Broker 1 is down.'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsleaderless
       - eval_time: 2m
         alertname: KafkaBrokerDown
@@ -172,6 +182,7 @@ tests:
             exp_annotations:
               summary: A broker is down.
               description: 'Broker 1 of pay is down. Broker 1 is down.'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokerdown
 
   - name: 'a recovery resolves at the next scrape; an unknown condition keeps firing, even across an exporter restart'
@@ -278,6 +289,7 @@ tests:
             exp_annotations:
               summary: Partitions are under min ISR and reject writes with acks=all.
               description: 'Partitions of pay that are under min ISR and reject writes with acks=all: 3.'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsunderminisr
       - eval_time: 2m
         alertname: KafkaPartitionsUnderMinIsr
@@ -286,6 +298,7 @@ tests:
             exp_annotations:
               summary: Partitions are under min ISR and reject writes with acks=all.
               description: 'Partitions of pay that are under min ISR and reject writes with acks=all: 3. Do not change min.insync.replicas while partitions are offline: Kafka 4 then forgets their eligible leader replicas, and they can stay offline.'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsunderminisr
       - eval_time: 150s
         alertname: KafkaPartitionsLeaderless
@@ -294,6 +307,7 @@ tests:
             exp_annotations:
               summary: Partitions have no leader and are offline.
               description: 'Partitions of pay that are offline (no leader): 1. Do not change min.insync.replicas while partitions are offline: Kafka 4 then forgets their eligible leader replicas, and they can stay offline.'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsleaderless
       - eval_time: 3m
         alertname: KafkaPartitionsUnderMinIsr
@@ -302,6 +316,7 @@ tests:
             exp_annotations:
               summary: Partitions are under min ISR and reject writes with acks=all.
               description: 'Partitions of pay that are under min ISR and reject writes with acks=all: 3. Do not change min.insync.replicas while partitions are offline: Kafka 4 then forgets their eligible leader replicas, and they can stay offline.'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsunderminisr
 
   - name: 'steps about throttles, elections and voters are put into words'
@@ -324,4 +339,5 @@ tests:
             exp_annotations:
               summary: Partitions have no leader and are offline.
               description: 'Partitions of pay that are offline (no leader): currently unknown. Step 1: raise the throttle of broker 2 (throttled). Step 2: reorder the replicas of topic orders (no eligible leader). Step 3: elect the leader of topic orders (no eligible leader). Step 4: replace the voter of controller 103 (new disk).'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsleaderless

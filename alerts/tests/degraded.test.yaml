@@ -36,6 +36,7 @@ tests:
             exp_annotations:
               summary: Writes with acks=all are stalled.
               description: 'Partitions of k whose writes are stalled: 8. Writes with acks=all time out, and consumers get no new records. Broker 3 is degraded (not replicating). Step 1: stop broker 3 (not replicating). Step 2: check broker 3 (not replicating).'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaacksallwritesstalled
       - eval_time: 1m
         alertname: KafkaBrokerDegraded
@@ -44,6 +45,7 @@ tests:
             exp_annotations:
               summary: A broker is running but does not work properly.
               description: 'Broker 3 of k is degraded (not replicating). Step 1: stop broker 3 (not replicating). Step 2: check broker 3 (not replicating).'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokerdegraded
 
   - name: 'both conditions of a stall are one alert, with the larger count'
@@ -69,6 +71,7 @@ tests:
             exp_annotations:
               summary: Writes with acks=all are stalled.
               description: 'Partitions of k whose writes are stalled: 12. Writes with acks=all time out, and consumers get no new records.'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaacksallwritesstalled
       - eval_time: 1m
         alertname: KafkaAcksAllWritesStalled
@@ -77,6 +80,7 @@ tests:
             exp_annotations:
               summary: Writes with acks=all are stalled.
               description: 'Partitions of k whose writes are stalled: 30. Writes with acks=all time out, and consumers get no new records.'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaacksallwritesstalled
 
   - name: 'a stall that only one exporter sees with its canary fires, and survives a missed scrape'
@@ -104,6 +108,7 @@ tests:
             exp_annotations:
               summary: Writes with acks=all are stalled.
               description: 'Partitions of k whose writes are stalled: currently unknown. Writes with acks=all time out, and consumers get no new records. Canary writes fail through broker 3.'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaacksallwritesstalled
     promql_expr_test:
       - expr: count by (job) (ALERTS{alertname="KafkaAcksAllWritesStalled",alertstate="firing"})
@@ -131,6 +136,7 @@ tests:
             exp_annotations:
               summary: Writes with acks=all are stalled.
               description: Writes with acks=all to k were stalled until a moment ago. The alert resolves unless the stall recurs.
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaacksallwritesstalled
 
   - name: 'a stall during an ordinary failover fires nothing'
@@ -209,6 +215,7 @@ tests:
             exp_annotations:
               summary: A broker is running but does not work properly.
               description: 'Broker 3 of k is degraded (isolated). Stopping it would take 4 partitions offline. Step 1: check the network of broker 3 (isolated).'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokerdegraded
     promql_expr_test:
       - expr: count by (broker) (ALERTS{alertname="KafkaBrokerDegraded",alertstate="firing"})
@@ -247,6 +254,7 @@ tests:
             exp_annotations:
               summary: Replicas stay out of sync although their broker is up.
               description: 'Replicas on broker 2 of k stay out of sync: 3. Lag in records: 2500000. Step 1: remove the throttle of broker 2 (throttled).'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsunderreplicated
     promql_expr_test:
       - expr: count by (broker) (ALERTS{alertname="KafkaPartitionsUnderReplicated",alertstate="firing"})

@@ -16,7 +16,7 @@ tests:
           - exp_labels: { severity: critical, component: exporter, job: kafka-ha, source: topology }
             exp_annotations:
               summary: Brokers respond, but no exporter can read the cluster's state.
-              description: "Brokers of kafka-ha respond, but no exporter can read the cluster's state (source topology), so offline partitions would go unnoticed. Check the exporter's log and its ACLs."
+              description: "Brokers of kafka-ha respond, but no exporter can read the cluster's state, so offline partitions would go unnoticed. Check the exporter's log and its ACLs."
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahablind
       - { eval_time: 7m, alertname: KafkaHaBlind }
 
@@ -98,7 +98,7 @@ tests:
           - exp_labels: { severity: warning, component: exporter, job: kafka, instance: a }
             exp_annotations:
               summary: Prometheus cannot scrape an exporter.
-              description: 'a of job kafka cannot be scraped. The exporter responds even when Kafka is down, so check its process, host and network.'
+              description: 'The exporter at a (kafka) cannot be scraped. It responds even when Kafka is down, so check its process, host and network.'
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaexporterdown
       - { eval_time: 4m, alertname: KafkaHaExporterDown }
       # The other exporter still watches the cluster.

@@ -70,7 +70,7 @@ tests:
           - exp_labels: { severity: warning, component: exporter, job: k, instance: a, scope: fleet }
             exp_annotations:
               summary: Prometheus cannot scrape an exporter.
-              description: 'a of job k cannot be scraped. The exporter responds even when Kafka is down, so check its process, host and network. Clusters that it watched: 3.'
+              description: 'The exporter at a (k) cannot be scraped. It responds even when Kafka is down, so check its process, host and network. Clusters that it watched: 3.'
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaexporterdown
 
   - name: 'a process whose targets vanish pages for each cluster'
@@ -149,7 +149,7 @@ tests:
           - exp_labels: { severity: warning, component: exporter, job: k, instance: a, kafka_cluster: pay }
             exp_annotations:
               summary: Prometheus cannot scrape an exporter.
-              description: 'a of job k cannot be scraped for pay. The process responds, so check its log for errors about this cluster.'
+              description: 'The exporter at a (k) cannot be scraped for pay. The process responds, so check its log for errors about this cluster.'
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaexporterdown
 
   - name: 'a cluster that Prometheus has no target for pages'
@@ -301,7 +301,7 @@ tests:
           - exp_labels: { severity: warning, component: exporter, job: k, instance: a }
             exp_annotations:
               summary: An exporter could not reload its configuration.
-              description: 'a of job k rejected its new configuration and still uses the previous one. It may not start with this configuration. Its log has the error.'
+              description: 'The exporter at a (k) rejected its new configuration and still uses the previous one. It may not start with this configuration. Its log has the error.'
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaconfigreloadfailed
 
   - name: 'an alert about one cluster resolves although the scrape of another cluster fails'

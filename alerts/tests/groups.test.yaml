@@ -188,7 +188,7 @@ tests:
           - exp_labels: { severity: warning, component: kafka, job: kafka-ha, consumergroup: etl, topic: solo }
             exp_annotations:
               summary: A committed offset is beyond the log end. Records were lost.
-              description: "1 partition of topic solo in kafka-ha ends before the offset that etl has committed: a disk was replaced, or an unclean election truncated the log. New records may go unread until the group's offsets are reset."
+              description: "1 partition of topic solo in kafka-ha ends before the offset that etl has committed: a disk was replaced, or an unclean election truncated the log. New records may go unread until the group's offsets are reset. Stop its consumers, then reset the offsets as the runbook describes."
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacommitsbeyondend
 
   - name: 'KafkaPartitionNeverCommitted: fires for a first record that blocks the consumer, silent for an idle partition'

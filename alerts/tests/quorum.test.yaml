@@ -16,7 +16,8 @@ tests:
           - exp_labels: { severity: warning, component: quorum, job: kafka-ha, kind: zookeeper }
             exp_annotations:
               summary: One more voter failure would lose the quorum.
-              description: 'The zookeeper quorum of kafka-ha tolerates no further failure. Do not restart other servers until the missing voter is back.'
+              description: 'The ZooKeeper quorum of kafka-ha tolerates no further failure. Do not restart other servers until the missing voter is back.'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaquorumnofailuremargin
       - { eval_time: 8m, alertname: KafkaQuorumNoFailureMargin }
 

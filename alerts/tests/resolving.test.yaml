@@ -48,6 +48,7 @@ tests:
             exp_annotations:
               summary: No exporter can reach any broker.
               description: 'No broker of k responds, 3 refused.'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaclusterunreachable
 
   - name: 'the exporter is down from minute 23 to 36: every alert keeps firing until the exporter reports the recovery'
@@ -131,6 +132,7 @@ tests:
             exp_annotations:
               summary: Partitions have no leader and are offline.
               description: 'Partitions of k that are offline (no leader): currently unknown.'
+              incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsleaderless
       - eval_time: 34m
         alertname: KafkaConsumerGroupBehind

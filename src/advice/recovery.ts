@@ -9,7 +9,7 @@ import type { ExitCause } from '../verdicts/brokers/exit-causes.ts'
 import { presenceOf } from '../verdicts/brokers/presence.ts'
 import { lostQuorum } from '../verdicts/quorum/proof.ts'
 import type { QuorumKind } from '../verdicts/quorum/quorum.ts'
-import { combinedVoters } from '../verdicts/servers/controllers.ts'
+import { combinedVoters, controllerIdAt } from '../verdicts/servers/controllers.ts'
 import { quorumServers } from '../verdicts/servers/quorum-servers.ts'
 import { isPortClosed, downReasonOf, type Situation } from '../verdicts/situation.ts'
 import { slowStartMs, sessionStateOf } from '../verdicts/brokers/session-state.ts'
@@ -369,7 +369,7 @@ export function recoverQuorum(situation: Situation, quorum: QuorumKind): readonl
   if (steps.length > 0) return steps
   if (voters !== undefined) return [brokerStep('check_network', voters, 'no_majority')]
   const all = quorumServers(situation, quorum)
-  const step = { kind: serverKinds[quorum], targets: shortNames(all, all), needed: all.length }
+  const step = { kind: serverKinds[quorum], targets: targetsOf(situation, quorum, all), needed: all.length }
   // If the exporter watches none of the quorum's servers, it cannot name the ones that are down.
   return [
     all.length === 0
@@ -398,7 +398,7 @@ function startServers(situation: Situation, quorum: QuorumKind): readonly Step[]
   return groupsByAction(silent, ({ reason }) => reason, needed).map(([action, group]) => ({
     action,
     kind: serverKinds[quorum],
-    targets: shortNames(group, all),
+    targets: targetsOf(situation, quorum, group),
     needed: Math.min(needed, group.length),
     reason: action === 'check_settings' ? 'refused' : 'quorum',
   }))
@@ -421,10 +421,13 @@ function waitForLaggingVoters({ judgement }: Situation, quorum: QuorumKind): rea
   return [{ action: 'wait', kind: 'controller', targets, needed: targets.length, reason: 'catching_up' }]
 }
 
-/** Names each server by its host, and adds the port only if several servers share the host. */
-function shortNames(servers: readonly Server[], all: readonly Server[]): readonly Target[] {
+/** Names each server by its host, with the port if several servers share the host. A controller also gets its id. */
+function targetsOf(situation: Situation, quorum: QuorumKind, servers: readonly Server[]): readonly Target[] {
+  const all = quorumServers(situation, quorum)
   return servers.map(({ id, host }) => {
     const isAlone = all.filter((server) => server.host === host).length === 1
-    return { id, name: isAlone ? host : id }
+    const place = isAlone ? host : id
+    const voter = quorum === 'kraft' ? controllerIdAt(situation, id) : undefined
+    return { id, name: voter === undefined ? place : `controller ${voter} (${place})` }
   })
 }

@@ -2,17 +2,19 @@
  * Builds the labels and texts of the alerts that the exporter sends itself, without Prometheus. Each alert describes
  * only its own subject. The status headline and the next steps appear once per message.
  */
-import { nextSteps } from '../advice/next-steps.ts'
+import { briefAdviceOf } from '../advice/full-advice.ts'
 import { downBrokers } from '../advice/recovery.ts'
-import { adviceOf } from '../advice/step-text.ts'
 import type { Labels } from '../incidents/alert-conditions.ts'
-import { labelWords, type Alert } from '../incidents/alerts.ts'
+import type { Alert } from '../incidents/alerts.ts'
 import { alertRules, type AlertRule, type AlertSubject } from '../verdicts/faults/alerts.ts'
+import { memoize } from '../model/memoize.ts'
 import type { Stop } from '../model/turns.ts'
 import { withoutControlCharacters } from '../model/text.ts'
 import type { State } from '../state/store.ts'
-import { findingsOfAlert, headlineOf } from '../status/findings.ts'
+import { findingsOf, headlineOf } from '../status/findings.ts'
 import { serversInMaintenance } from '../verdicts/turn-phases.ts'
+import { affectedText } from './affected.ts'
+import { alertTextOf, isFixedByNextSteps, savesLostRecords, sharedTextOf, titleOf } from './alert-text.ts'
 
 export interface AlertTexts {
   readonly annotations: {
@@ -22,8 +24,11 @@ export interface AlertTexts {
     readonly cluster_id?: string
     readonly incident_url?: string
   }
-  /** The sentences that describe the problem, without the advice. */
+  /** The problem, for a message that itself says which brokers are down. */
   readonly texts: readonly string[]
+  /** Advice beyond the cluster's next steps. Can be empty. */
+  readonly advice: string
+  readonly isFixedByNextSteps: boolean
 }
 
 /** An alert as receivers see it. */
@@ -37,7 +42,7 @@ export interface OutgoingAlert {
   readonly startsAt: number
   /** Unix ms. Set only for a resolved alert. */
   readonly endsAt: number | undefined
-  /** Such as `KafkaBrokerDown broker 2`. */
+  /** Such as `broker 2 down`. */
   readonly name: string
   /** The time at which `holds` last changed (monotonic ms). */
   readonly since: number
@@ -52,9 +57,15 @@ export interface OutgoingAlert {
 export interface StatusSummary {
   readonly level: 'ok' | 'warning' | 'unknown' | 'critical'
   readonly summary: string
+  /** The headline's advice, for a problem without steps. */
+  readonly advice: string
+  /** The headline's problem if it is critical or unknown, in the form of `AlertTexts.texts`. Otherwise empty. */
+  readonly outage: string
+  readonly affected: string
+  readonly isUnreachable: boolean
   /** The brokers that are down, except those in maintenance. */
   readonly downBrokers: readonly number[]
-  /** The next steps as text. Empty if there is nothing to do. */
+  /** The next steps with their cautions. Empty if there is nothing to do. */
   readonly todo: string
 }
 
@@ -70,14 +81,35 @@ export interface AlertContext {
   readonly incidentOf?: ((alert: Alert) => string | undefined) | undefined
 }
 
-export function statusSummaryOf(state: State, maintenance: Stop = serversInMaintenance(state.turns)): StatusSummary {
-  const { level, summary, advice } = headlineOf(state)
+export const calmSummary: StatusSummary = {
+  level: 'ok',
+  summary: '',
+  advice: '',
+  outage: '',
+  affected: '',
+  isUnreachable: false,
+  downBrokers: [],
+  todo: '',
+}
+
+/** A hundred alerts may ask for it at once. */
+const clusterTextsOf = memoize((state: State): Omit<StatusSummary, 'downBrokers'> => {
+  const findings = findingsOf(state)
+  const { level, summary, advice } = headlineOf(state, findings)
+  const outage = findings.find(({ severity }) => severity === 'critical' || severity === 'unknown')
   return {
     level,
     summary: chatSafe(summary),
-    downBrokers: downBrokers(state).filter((id) => !maintenance.brokers.has(id)),
-    todo: chatSafe(adviceOf(nextSteps(state), state) || advice),
+    advice: chatSafe(advice),
+    outage: outage === undefined ? '' : chatSafe(sharedTextOf(outage, state)),
+    affected: chatSafe(affectedText(state, findings)),
+    isUnreachable: state.judgement.reachable === false,
+    todo: chatSafe(briefAdviceOf(state)),
   }
+})
+
+export function statusSummaryOf(state: State, maintenance: Stop = serversInMaintenance(state.turns)): StatusSummary {
+  return { ...clusterTextsOf(state), downBrokers: downBrokers(state).filter((id) => !maintenance.brokers.has(id)) }
 }
 
 /**
@@ -102,18 +134,21 @@ export function outgoingAlerts(
   context: AlertContext,
 ): readonly OutgoingAlert[] {
   return alerts.map((alert): OutgoingAlert => {
-    const { name, labels, holds, since, isPlanned = false, isInherited = false } = alert
+    const { name, holds, since, isPlanned = false, isInherited = false } = alert
     const status = statusOf(alert)
     let words: AlertTexts | undefined
     // Add a remark to a resolved data loss alert, because "resolved" alone would suggest that the records came back.
-    const remark = status === 'resolved' && alertRules[name].isAboutDataLoss === true ? ['(none for an hour)'] : []
+    const remark =
+      status === 'resolved' && alertRules[name].isAboutDataLoss === true
+        ? ' (none for an hour; lost records stay lost)'
+        : ''
     return {
       labels: labelsOf(alert, context.earlierLabelsOf?.(alert) ?? context.labels),
       status,
       holds,
       startsAt: alert.startsAt ?? state.at.wall,
       endsAt: status === 'resolved' ? alert.endsAt : undefined,
-      name: chatSafe([name, ...labelWords(labels), ...remark].join(' ')),
+      name: chatSafe(`${titleOf(alert)}${remark}`),
       since,
       rule: alertRules[name],
       isPlanned,
@@ -129,40 +164,28 @@ function statusOf({ startsAt, endsAt, holds }: Alert): OutgoingAlert['status'] {
   return holds === false ? 'resolved' : 'pending'
 }
 
-interface Sentences {
-  readonly text: string
-  readonly advice: string
-}
-
 function wordsOf(alert: Alert, state: State, { runbookUrl, externalUrl, incidentOf }: AlertContext): AlertTexts {
+  const { name, holds } = alert
   const incident = externalUrl === undefined ? undefined : incidentOf?.(alert)
-  const sentences = sentencesOf(alert, state)
+  const { text, shared, advice } = alertTextOf(alert, state)
+  // The steps are not narrowed to the alert's broker: that would drop the brokers that have to start before it.
+  const { affected, todo } = holds !== false && isFixedByNextSteps(name) ? clusterTextsOf(state) : calmSummary
+  // The templates in alerts/alertmanager.yaml look for "Affected:" and "To do:", to show them once for a group.
+  const parts = [chatSafe(text), chatSafe(advice), affected && `Affected: ${affected}`, todo && `To do: ${todo}`]
   const clusterId = state.judgement.clusterId
+  const isSaid = name === 'KafkaRecordsTruncated' && savesLostRecords(state)
   return {
     annotations: {
-      summary: alertRules[alert.name].summary,
-      description: chatSafe(sentences.map(({ text, advice }) => `${text} ${advice}`.trim()).join(' ')),
-      runbook_url: `${runbookUrl}#${alert.name.toLowerCase()}`,
+      summary: alertRules[name].summary,
+      description: parts.filter((part) => part !== '').join(' '),
+      runbook_url: `${runbookUrl}#${name.toLowerCase()}`,
       ...(clusterId !== undefined && { cluster_id: clusterId }),
       ...(incident !== undefined && { incident_url: `${externalUrl ?? ''}/incidents/${incident}` }),
     },
-    texts: sentences.map(({ text }) => chatSafe(text)),
+    texts: [chatSafe(shared)],
+    advice: isSaid
+      ? "Then have the producers resend the lost records, and check the consumer groups' offsets."
+      : chatSafe(advice),
+    isFixedByNextSteps: isFixedByNextSteps(name),
   }
-}
-
-function sentencesOf({ name, labels, holds }: Alert, state: State): readonly Sentences[] {
-  const { summary } = alertRules[name]
-  const which = labelWords(labels).join(', ')
-  const title = { text: which === '' ? summary : `${summary.slice(0, -1)}: ${which}.`, advice: '' }
-  if (holds === false) return [title]
-  if (holds === undefined) return [{ text: `Currently unknown, last seen: ${title.text}`, advice: '' }]
-  // Use only the alert's title, not the status page's text. The page has no text for an individual consumer group, and
-  // a hundred of these alerts may fire together.
-  if (name === 'KafkaConsumerGroupBehind') return [title]
-  const findings = findingsOfAlert(state, name, labels)
-  if (findings.length > 0) return findings
-  if (name !== 'KafkaHaBlind') return [title]
-  // Add the status page's headline, because it says why the cluster's state is unknown.
-  const { summary: text, advice } = headlineOf(state)
-  return [title, { text, advice }]
 }

@@ -1,11 +1,10 @@
 /** Creates the configured Alertmanager and webhook receivers. */
-import { hostname } from 'node:os'
 import type { Config } from '../config/config.ts'
 import type { Secret } from '../config/secret.ts'
-import { clusterPath } from '../model/fleet.ts'
 import { ActiveAlerts } from './active-alerts.ts'
 import { alertmanagerNotifier, apiUrl } from './alertmanager.ts'
 import { Endpoint } from './endpoint.ts'
+import { clusterUrlOf, rootUrlOf } from './links.ts'
 import { Receiver, type Log } from './receiver.ts'
 import { Silences } from './silences.ts'
 import { webhookNotifier } from './webhook.ts'
@@ -27,13 +26,8 @@ interface ReceiverOptions {
   readonly readsAlerts: boolean
 }
 
-export function alertContextOf(
-  { web, name }: Pick<Config, 'web' | 'name'>,
-  { labels, runbookUrl }: AlertsConfig,
-): AlertContext {
-  const root = web.externalUrl ?? `${web.tls ? 'https' : 'http'}://${hostname()}:${web.listen.port}`
-  const externalUrl = name === undefined ? root : `${root}${clusterPath(name)}`
-  return { labels, externalUrl, runbookUrl: runbookUrl ?? `${root}/runbook` }
+export function alertContextOf(site: Pick<Config, 'web' | 'name'>, { labels, runbookUrl }: AlertsConfig): AlertContext {
+  return { labels, externalUrl: clusterUrlOf(site), runbookUrl: runbookUrl ?? `${rootUrlOf(site)}/runbook` }
 }
 
 export interface Receivers {

@@ -18,6 +18,7 @@ import { serversInMaintenance } from '../verdicts/turn-phases.ts'
 import { withMaintenance } from '../verdicts/faults/maintenance.ts'
 import type { Orphan } from './active-alerts.ts'
 import { Endpoint } from './endpoint.ts'
+import { incidentOfAlert } from './links.ts'
 import { Peer } from './peer.ts'
 import type { Log, Receiver } from './receiver.ts'
 import { alertContextOf, receiversOf, type Alertmanager, type AlertsConfig } from './receivers.ts'
@@ -85,7 +86,7 @@ export class AlertSender {
     this.#version = version
     this.#context = {
       ...alertContextOf(config, alerts),
-      incidentOf: (alert) => incidents?.idOf(alert),
+      incidentOf: (alert) => incidents && incidentOfAlert(incidents, alert),
       earlierLabelsOf: (alert) => this.#earlierLabels.get(keyOf(alert)),
     }
     this.reconfigure(config, alerts)

@@ -35,10 +35,20 @@ export function isSlack(url: string): boolean {
   return /^hooks\.slack(-gov)?\.com$/.test(hostname) || pathname.endsWith('/slack')
 }
 
-export function slackMessage(text: string): object {
-  const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;' }
-  // `mrkdwn: false` keeps underscores in topic names from being read as formatting.
-  return { text: text.replace(/[&<>]/g, (character) => entities[character] ?? ''), mrkdwn: false }
+const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;' }
+
+/** Escapes a text for the service at `url`. */
+export function slackText(text: string, url: string): string {
+  const escaped = text.replace(/[&<>]/g, (character) => entities[character] ?? '')
+  if (!/(^|\.)discord(app)?\.com$/.test(new URL(url).hostname)) return escaped
+  // Discord always renders Markdown, which would swallow the underscores of two internal topics' names. It leaves
+  // commands and links as they are.
+  return escaped.replace(/`[^`\n]*`|https?:\/\/\S+|[\\_*~|]/g, (found) => (found.length === 1 ? `\\${found}` : found))
+}
+
+/** `mrkdwn: false` keeps Slack from reading underscores in topic names as formatting. */
+export function slackMessage(escapedText: string): object {
+  return { text: escapedText, mrkdwn: false }
 }
 
 /** All alerts of the cluster form one group. */

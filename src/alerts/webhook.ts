@@ -1,9 +1,9 @@
-/** Decides when a webhook gets a message, and what the message says. */
+/** Decides when a webhook gets a message. message-text.ts has what the message says. */
 import { labelsKey } from '../incidents/alerts.ts'
 import type { Instant } from '../model/instant.ts'
-import { brokers, list, truncate } from '../model/text.ts'
+import { isCritical, messageText } from './message-text.ts'
 import type { Notifier } from './receiver.ts'
-import { isSlack, jsonMessage, slackMessage } from './webhook-formats.ts'
+import { isSlack, jsonMessage, slackMessage, slackText } from './webhook-formats.ts'
 import type { AlertContext, StatusSummary, OutgoingAlert } from './outgoing-alerts.ts'
 
 /** The minimum time between two messages, unless the incident gets worse. */
@@ -15,10 +15,6 @@ const criticalRepeatMs = 4 * 3_600_000
  * fires, because a new alert will then fire within 2 minutes.
  */
 const maxHoldBackMs = 180_000
-/** These limits keep a message under Discord's maximum of 2,000 characters. */
-const maxText = 900
-const maxAdvice = 500
-const maxResolved = 250
 
 /**
  * A webhook gets a message when an incident begins, worsens, gains an alert or resolves. Critical alerts are repeated.
@@ -48,9 +44,11 @@ export function webhookNotifier(
       if (!isNews && !isReminder && !isResolution) return undefined
 
       const shown = page()
-      const text = textOf(open, resolved, shown)
+      const content = { open, resolved, page: shown, repeatedAt: unannounced.length === 0 ? now.wall : undefined }
       return {
-        body: isSlack(url) ? slackMessage(text) : jsonMessage([...firing, ...resolved], text, context),
+        body: isSlack(url)
+          ? slackMessage(messageText(content, (text) => slackText(text, url)))
+          : jsonMessage([...firing, ...resolved], messageText(content), context),
         alerts: [...open, ...resolved],
         delivered() {
           sent.recordAlerts(open, resolved)
@@ -148,47 +146,4 @@ function isAllClearPremature(
 
 function keyOf({ labels }: OutgoingAlert): string {
   return labelsKey(labels)
-}
-
-function isCritical({ labels }: OutgoingAlert): boolean {
-  return labels['severity'] === 'critical'
-}
-
-/**
- * The text of a message. It begins with the current problem, if there is one. It begins with "RESOLVED" only if no
- * alert fires and the status is `ok` or `warning`.
- */
-function textOf(open: readonly OutgoingAlert[], resolved: readonly OutgoingAlert[], page: StatusSummary): string {
-  const { kafka_cluster: name, cluster, job } = (open[0] ?? resolved[0])?.labels ?? {}
-  const where = name ?? cluster ?? job ?? 'Kafka'
-  const resolvedNames = truncate(list(worstFirst(resolved).map((alert) => alert.name)), maxResolved)
-  const summary = truncate(page.summary, maxText)
-  const [worst, ...others] = worstFirst(open)
-  // One link is enough, and keeps the message short: alerts that resolve together mostly belong to one incident.
-  const incidentUrl = worstFirst(resolved)
-    .map((alert) => alert.words().annotations.incident_url)
-    .find((url) => url !== undefined)
-  const link = incidentUrl === undefined ? [] : [`Incident: ${incidentUrl}`]
-  if (worst === undefined) {
-    const isServing = page.level === 'ok' || page.level === 'warning'
-    const text = isServing
-      ? `${where}: RESOLVED (${resolvedNames}). ${summary}`
-      : `${where}: ${page.level.toUpperCase()}: ${summary}\nResolved: ${resolvedNames}.`
-    return [text, ...link].join('\n')
-  }
-  const what = truncate([...new Set([worst, ...others].flatMap((alert) => alert.words().texts))].join(' '), maxText)
-  const down = page.downBrokers.length === 0 ? '' : ` Down: ${brokers(page.downBrokers)}.`
-  return [
-    `${where}: ${isCritical(worst) ? 'CRITICAL' : 'WARNING'}: ${what}${down}`,
-    ...(page.todo === '' ? [] : [`To do: ${truncate(page.todo, maxAdvice)}`]),
-    ...(resolvedNames === '' ? [] : [`Resolved: ${resolvedNames}.`]),
-    ...link,
-    `More: ${worst.words().annotations.runbook_url}`,
-  ].join('\n')
-}
-
-/** Sorts critical alerts before warnings, and within a severity, confirmed conditions before unknown ones. */
-function worstFirst(alerts: readonly OutgoingAlert[]): readonly OutgoingAlert[] {
-  const rank = (alert: OutgoingAlert): number => 2 * Number(isCritical(alert)) + Number(alert.holds === true)
-  return alerts.toSorted((a, b) => rank(b) - rank(a))
 }

@@ -11,7 +11,7 @@ import { clusterNamesText } from '../model/fleet.ts'
 import { proxyWarnings } from '../net/proxy.ts'
 import type { Log } from '../alerts/receiver.ts'
 import { alertContextOf, receiversOf } from '../alerts/receivers.ts'
-import type { StatusSummary, OutgoingAlert } from '../alerts/outgoing-alerts.ts'
+import { calmSummary, type OutgoingAlert } from '../alerts/outgoing-alerts.ts'
 import { buildInfo } from './build-info.ts'
 
 const help = `usage: kafka-ha-exporter test-alert [<flags>]
@@ -96,18 +96,19 @@ async function sendTest(config: Config, write: (text: string) => void): Promise<
         runbook_url: runbookUrl,
       },
       texts: ['This is a test. Nothing is wrong.'],
+      advice: 'Check that the link below opens on your phone. If not, set --web.external-url or --alert.runbook-url.',
+      isFixedByNextSteps: false,
     }),
   }
-  const page: StatusSummary = { level: 'ok', summary: '', downBrokers: [], todo: '' }
   const log: Log = (_, { receiver, problem }) => write(`${receiver}: ${problem}\n`)
   // The test alert must expire by itself within minutes, because this command exits without resolving it.
   const { receivers } = receiversOf(alerts, about, { version: buildInfo.version, log, readsAlerts: false })
   await Promise.all(
     receivers.map(async (receiver) => {
-      await receiver.notify([test], now, () => page)
+      await receiver.notify([test], now, () => calmSummary)
       // If the first response revealed that the Alertmanager's clock is skewed, this call sends the alert again.
       // Otherwise it sends nothing.
-      await receiver.notify([test], now, () => page)
+      await receiver.notify([test], now, () => calmSummary)
       if (receiver.isUp === true) write(`${receiver.name}: accepted, with severity ${alerts.severity}\n`)
     }),
   )

@@ -20,7 +20,7 @@ import { sessionFamilies } from './sessions.ts'
 import { topicFamilies } from './topology.ts'
 import { TopicLabels } from './labels.ts'
 import { conditionFamilies } from './conditions.ts'
-import { nextStepFamily } from './next-steps.ts'
+import { adviceFamily, nextStepFamily } from './next-steps.ts'
 import { heldBack, transactionFamilies } from './transactions.ts'
 import { omittedMntrValues, zookeeperFamilies } from './zookeeper.ts'
 
@@ -52,6 +52,7 @@ export function catalogue({
     ...partitionFamilies,
     ...conditionFamilies,
     nextStepFamily,
+    adviceFamily,
     maintenanceFamily,
     ...marginFamilies,
     ...movementFamilies,

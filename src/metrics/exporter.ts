@@ -15,6 +15,8 @@ export interface ExporterState {
   /** Whether the state file is being saved. Undefined if no state file is configured. */
   readonly isStateKept?: boolean | undefined
   readonly stateFileProblem?: StateFileProblem | undefined
+  /** The report of the incident that is open now. */
+  readonly incidentUrl?: string | undefined
   /** The Alertmanagers and webhooks that get direct alerts. */
   readonly receivers?: readonly { readonly name: string; readonly isUp: boolean | undefined }[] | undefined
 }
@@ -72,6 +74,15 @@ export function exporterFamilies(build: BuildInfo, exporterState: () => Exporter
       () => {
         const { isStateKept } = exporterState()
         return isStateKept === undefined ? [] : [series({}, Number(isStateKept))]
+      },
+    ),
+    gauge(
+      'kafka_ha_open_incident_info',
+      `1 while an incident is open, with the URL of its report. Absent without --web.external-url. ${aggregation.none}`,
+      ['incident_url'],
+      () => {
+        const { incidentUrl } = exporterState()
+        return incidentUrl === undefined ? [] : [series({ incident_url: incidentUrl }, 1)]
       },
     ),
     gauge(

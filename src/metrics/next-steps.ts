@@ -1,5 +1,7 @@
-/** The family that exposes the next steps, for alert descriptions and dashboards. */
+/** The families that expose the next steps, for alert descriptions and dashboards. */
 import { aggregation, gauge, series, maxSeries } from './family.ts'
+import { withoutCommands } from '../advice/commands.ts'
+import { briefAdviceOf } from '../advice/full-advice.ts'
 import { nextSteps } from '../advice/next-steps.ts'
 import { sessionWaitBefore } from '../advice/recovery.ts'
 
@@ -14,4 +16,21 @@ export const nextStepFamily = gauge(
         targets.map(({ id: target }) => series({ order: i + 1, action, kind, target, reason }, 1)),
       )
       .slice(0, maxSeries),
+)
+
+/** Each new text is a new series, so a countdown is rounded up to this many seconds. */
+const countdownSeconds = 10
+
+export const adviceFamily = gauge(
+  'kafka_ha_advice_info',
+  `1, with the first steps and their cautions as sentences for a notification. The wording may change. Absent if there is nothing to do. ${aggregation.none}`,
+  ['advice'],
+  (state) => {
+    const steps = nextSteps(state).map(({ notBefore, ...step }) => ({
+      ...step,
+      notBefore: notBefore === undefined ? undefined : Math.ceil(notBefore / countdownSeconds) * countdownSeconds,
+    }))
+    const advice = withoutCommands(briefAdviceOf(state, undefined, steps))
+    return advice === '' ? [] : [series({ advice }, 1)]
+  },
 )

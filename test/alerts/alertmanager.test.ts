@@ -21,7 +21,7 @@ const shipped = parse(readFileSync(file, 'utf8')) as {
   }[]
   readonly receivers: readonly {
     readonly pagerduty_configs?: readonly { readonly description: string }[]
-    readonly slack_configs?: readonly { readonly title: string; readonly text: string }[]
+    readonly slack_configs?: readonly Readonly<Record<'title' | 'text' | 'fallback' | 'color', string>>[]
   }[]
 }
 /** Alerts about client impact. They must never be inhibited. */
@@ -95,52 +95,70 @@ describe.skipIf(isMissing)('amtool', () => {
     expect(amtool('config', 'routes', 'test', `--config.file=${file}`, `severity=${severity}`, 'job=a')).toBe(receiver)
   })
 
-  it.each([
-    ['firing', 'Start broker 2. Start zk1.', 'pay: 2 firing', 'Start broker 2. <https://r/#a|What to do>\nStart zk1.'],
-    [
-      'resolved',
-      'All alerts have resolved.',
-      'pay: resolved',
-      'Resolved in the last 15 minutes: KafkaBrokerDown 2\nResolved in the last 15 minutes: KafkaQuorumLost',
-    ],
-  ])('renders a %s notification', (status, page, title, text) => {
+  function render(alerts: readonly object[]) {
     const directory = mkdtempSync(join(tmpdir(), 'amtool-'))
     try {
-      const data = join(directory, 'data.json')
       // amtool requires a template file, even if none is used.
-      const templates = join(directory, 'none.tmpl')
-      writeFileSync(templates, '')
-      const alert = (alertname: string, description: string, labels = {}) => ({
-        status,
-        labels: { alertname, ...labels },
-        annotations: { description, runbook_url: 'https://r/#a' },
-      })
-      const alerts = [
-        alert('KafkaBrokerDown', 'Start broker 2.', { broker: '2' }),
-        alert('KafkaQuorumLost', 'Start zk1.'),
-      ]
-      writeFileSync(data, JSON.stringify({ status, alerts, groupLabels: { job: 'kafka', kafka_cluster: 'pay' } }))
-      const written = (template = ''): string =>
-        amtool(
-          'template',
-          'render',
-          `--template.glob=${templates}`,
-          `--template.data=${data}`,
-          `--template.text=${template}`,
-        )
+      const [data, none] = [join(directory, 'data.json'), join(directory, 'none.tmpl')]
+      writeFileSync(none, '')
+      writeFileSync(data, JSON.stringify({ alerts, groupLabels: { job: 'kafka', kafka_cluster: 'pay' } }))
+      const written = (text = ''): string =>
+        amtool('template', 'render', `--template.glob=${none}`, `--template.data=${data}`, `--template.text=${text}`)
       const [pager, chat] = shipped.receivers
-      expect(written(pager?.pagerduty_configs?.[0]?.description)).toBe(page)
-      expect(written(chat?.slack_configs?.[0]?.title)).toBe(title)
-      expect(written(chat?.slack_configs?.[0]?.text)).toContain(text)
-      // Any client can choose a consumer group's name, so the name must not become a Slack mention.
-      writeFileSync(
-        data,
-        JSON.stringify({ status, alerts: [alert('KafkaConsumerGroupBehind', '<!channel> is behind.')] }),
-      )
-      expect(written(chat?.slack_configs?.[0]?.text)).not.toContain('<!')
+      const { title, text, fallback, color } = chat?.slack_configs?.[0] ?? {}
+      const page = written(pager?.pagerduty_configs?.[0]?.description)
+      return { page, text: written(text), heading: written([title, fallback, color].join('\n')) }
     } finally {
       rmSync(directory, { recursive: true })
     }
+  }
+  const down = (broker: number, description: string, status = 'firing') => ({
+    status,
+    startsAt: new Date(broker * 1_000).toISOString(),
+    labels: { alertname: 'KafkaBrokerDown', broker: String(broker) },
+    annotations: {
+      summary: 'A broker is down.',
+      description,
+      runbook_url: 'https://r',
+      incident_url: `https://i/${broker}`,
+    },
+  })
+
+  it('shows the newest steps and their incident once, before what has resolved', () => {
+    const { page, text, heading } = render([
+      down(1, 'Broker 1 is down. To do: Start broker 1.', 'resolved'),
+      down(2, 'Broker 2 is down. Affected: none. To do: Start broker 2.'),
+      down(3, 'Broker 3 is down. Affected: all. To do: Start broker 3 first. Keep its disk.'),
+    ])
+    expect(page).toBe(
+      'Broker 3 is down. Affected: all. To do: Start broker 3 first. Keep its disk. Also: Broker 2 is down.',
+    )
+    expect(heading).toBe('pay: 2 firing\npay: A broker is down.\nwarning')
+    expect(text.split('\n')).toEqual([
+      'Broker 3 is down.',
+      'Affected: all.',
+      'To do: Start broker 3 first. Keep its disk.',
+      '<https://i/3|This incident> | <https://r|Runbook>',
+      'Also: Broker 2 is down.',
+      'Resolved in the last 15 minutes: "A broker is down" (broker 1).',
+    ])
+  })
+
+  it('gives neither an all-clear nor old advice when a group resolves', () => {
+    const { page, text, heading } = render([down(1, 'Broker 1 is down. To do: Start broker 1.', 'resolved')])
+    for (const each of [page, heading]) expect(each).toContain('may still be firing')
+    expect(`${page}${text}${heading}`).not.toMatch(/Start|good/)
+  })
+
+  it('keeps the caution within the limits, and a name from becoming a mention', () => {
+    const todo = `To do: ${'y'.repeat(580)}. Keep its disk.`
+    const { page, text } = render(
+      Array.from({ length: 100 }, (_, i) => down(i, `<!channel> ${i} ${'x'.repeat(600)}. ${todo}`)),
+    )
+    expect(page.length).toBeLessThanOrEqual(1_024)
+    expect(text.length).toBeLessThan(8_000)
+    for (const each of [page, text]) expect(each.split(todo)).toHaveLength(2)
+    expect(text).not.toContain('<!')
   })
 })
 

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Endpoint } from '../../src/alerts/endpoint.ts'
+import { calmSummary } from '../../src/alerts/outgoing-alerts.ts'
 import { Receiver } from '../../src/alerts/receiver.ts'
 import { fingerprintOf } from '../../src/alerts/webhook-formats.ts'
 import { testAlert } from '../../src/cli/test-alert.ts'
@@ -26,7 +27,7 @@ async function attempts(response: Response): Promise<readonly number[]> {
   })
   const notifier = { next: () => ({ body: {}, delivered: () => undefined }) }
   const failing = new Receiver('test', new Endpoint(new Secret(url), '1'), notifier, () => undefined)
-  const page = () => ({ level: 'ok', summary: '', downBrokers: [], todo: '' }) as const
+  const page = () => calmSummary
   for (; second < 3_600 && seconds.length < 7; second += 5)
     await failing.notify([], { mono: second * 1_000, wall: 0 }, page)
   return seconds

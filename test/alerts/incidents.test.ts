@@ -7,16 +7,20 @@ import { find, receiver, textsOf } from './watched.ts'
 
 /** Plays a broker's crash and return. Resolves with the incident. */
 async function play(...flags: string[]) {
+  return (await playDeaths(flags, 200, (second) => (second >= 20 && second < 80 ? [2] : [])))[0]
+}
+
+async function playDeaths(flags: string[], seconds: number, deadAt: (second: number) => number[]) {
   const loaded = loadConfig(flags, {})
   if (!loaded.ok || loaded.config.alerts === undefined) throw new Error('not usable')
   const store = new TestStore()
   const incidents = new IncidentLog(store.store)
   const sender = new AlertSender(loaded.config, loaded.config.alerts, () => undefined, { incidents })
-  for (let second = 0; second < 200; second++) {
-    find(store.tick(1_000), { dead: second >= 20 && second < 80 ? [2] : [] })
+  for (let second = 0; second < seconds; second++) {
+    find(store.tick(1_000), { dead: deadAt(second) })
     await sender.tick(store.state)
   }
-  return incidents.recorder.incidents()[0]
+  return incidents.recorder.incidents()
 }
 
 const events = (isDelivered: boolean) =>
@@ -26,16 +30,28 @@ it("a webhook's resolving message links to the incident, which lists both messag
   const { url, received } = await receiver()
   const incident = await play(`--alert.webhook=${url}`)
   expect(textsOf(received).at(-1)).toMatch(
-    new RegExp(`RESOLVED.*\nIncident: http://.*:10308/incidents/${incident?.id ?? ''}$`),
+    new RegExp(`RESOLVED.*\nThis incident: http://.*:10308/incidents/${incident?.id ?? ''}$`),
   )
   expect(incident?.alerts).toMatchObject(events(true))
+})
+
+it('a message that also resolves an earlier incident links to the one that fires', async () => {
+  let now = 0
+  const { url, received } = await receiver(() => (now > 100 && now < 450 ? 503 : 200))
+  const [later, earlier] = await playDeaths([`--alert.webhook=${url}`], 480, (second) => {
+    now = second
+    return second >= 400 ? [3] : second >= 20 && second < 80 ? [2] : []
+  })
+  const texts = textsOf(received)
+  expect(texts.map((text) => text.match(/(?<=incidents\/)\S+/g))).toEqual([[earlier?.id], [later?.id]])
+  expect(texts[1]).toContain('Resolved in an earlier incident: broker 2 down.')
 })
 
 it('links begin with the external URL', async () => {
   const { url, received } = await receiver()
   const incident = await play(`--alert.webhook=${url}`, '--web.external-url=https://ops.test/kafka/')
-  expect(textsOf(received)[0]).toContain('More: https://ops.test/kafka/runbook#')
-  expect(textsOf(received).at(-1)).toContain(`Incident: https://ops.test/kafka/incidents/${incident?.id ?? ''}`)
+  expect(textsOf(received)[0]).toContain('Runbook: https://ops.test/kafka/runbook#')
+  expect(textsOf(received).at(-1)).toContain(`This incident: https://ops.test/kafka/incidents/${incident?.id ?? ''}`)
 })
 
 it.each(['ops.test/kafka', 'https://ops:secret@ops.test', 'https://ops.test/?token=secret'])(

@@ -27,7 +27,7 @@ describe('a webhook', () => {
     await pass(130, { topics: { single: [{ leader: -1, replicas: [1] }] } })
     expect(textsOf(received)).toEqual([
       expect.stringMatching(/^pay: WARNING/),
-      expect.stringMatching(/^pay: CRITICAL: .*no leader.*Resolved: KafkaBrokerDown broker 2/s),
+      expect.stringMatching(/^pay: CRITICAL: .*no leader.*Resolved: broker 2 down/s),
     ])
   })
 
@@ -49,7 +49,7 @@ describe('a webhook', () => {
     const after = watched([`--alert.webhook=${url}`])
     after.sender.section.read(JSON.parse(JSON.stringify(before.sender.section.write()?.parts)) as never, 0)
     await after.pass(60)
-    expect(textsOf(received).slice(1)).toEqual([expect.stringMatching(/^pay: RESOLVED \(KafkaBrokerDown broker 2\)/)])
+    expect(textsOf(received).slice(1)).toEqual([expect.stringMatching(/^pay: RESOLVED \(broker 2 down\)/)])
   })
 
   it('gets a separate description for each broker', async () => {

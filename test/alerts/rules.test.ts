@@ -34,6 +34,7 @@ const unknownNames = (query: string): readonly string[] =>
       .replaceAll(/kafka_ha:cluster:healthy/g, 'kafka_ha_cluster_reachable')
       .replaceAll('kafka_ha:topic:truncated', 'kafka_ha_truncated_records_total')
       .replaceAll('kafka_ha:source:blind', 'kafka_ha_source_up')
+      .replaceAll('kafka_ha:advice:info', 'kafka_ha_advice_info')
       .replaceAll('kafka_ha:next_step:info', 'kafka_ha_next_step'),
   )
 const perRule = [...rules, ...optionalRules].map((rule) => [rule.alert, rule] as const)

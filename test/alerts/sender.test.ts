@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { testAlert } from '../../src/cli/test-alert.ts'
 import { webhookNotifier } from '../../src/alerts/webhook.ts'
 import { alertRules } from '../../src/verdicts/faults/alerts.ts'
-import type { StatusSummary, OutgoingAlert } from '../../src/alerts/outgoing-alerts.ts'
+import { calmSummary, type OutgoingAlert } from '../../src/alerts/outgoing-alerts.ts'
 import { liveness } from '../support/facts.ts'
 import { receiver, textsOf, watched } from './watched.ts'
 
@@ -28,11 +28,14 @@ function firing(labels: OutgoingAlert['labels'], text: string): OutgoingAlert {
     rule: { forMs: 0 },
     isPlanned: false,
     isInherited: false,
-    words: () => ({ annotations: { summary: '', description: '', runbook_url: 'http://r' }, texts: [text] }),
+    words: () => ({
+      annotations: { summary: '', description: '', runbook_url: 'http://r' },
+      texts: [text],
+      advice: '',
+      isFixedByNextSteps: true,
+    }),
   }
 }
-
-const calmPage: StatusSummary = { level: 'ok', summary: '', downBrokers: [], todo: '' }
 
 describe('an Alertmanager that allows only POST', () => {
   it('gets the same alert as from the rules, a repeat each minute, and the resolution', async () => {
@@ -117,7 +120,7 @@ describe('a webhook', () => {
       await sender.tick(store.state)
     }
     expect(received).toHaveLength(1)
-    expect(textsOf(received)[0]).toMatch(/CRITICAL: .*Password expired.*\nTo do: \S/)
+    expect(textsOf(received)[0]).toMatch(/CRITICAL: .*Password expired.*\nTo do: \S/s)
   })
 
   it('gets one message when an incident begins, one when it worsens, and one when it resolves', async () => {
@@ -131,12 +134,8 @@ describe('a webhook', () => {
     await pass(85, 1)
     expect(received).toHaveLength(3)
     const texts = textsOf(received)
-    expect(texts[0]).toMatch(/^pay: WARNING: .*[Bb]roker 3 .* Down: broker 3\.\nTo do: .*broker 3.*\nMore: http/)
     await expect(`${texts.join('\n\n')}\n`).toMatchFileSnapshot('__snapshots__/webhook-incident.txt')
-    expect(texts[1]).toMatch(
-      /^pay: CRITICAL: Partition a_b\.\u2039!channel&gt;\ufffd_\uff20all-0 has no leader\..* Down: broker 3\.\nTo do: .+\nMore: http/,
-    )
-    expect(texts[2]).toMatch(/^pay: RESOLVED \(KafkaPartitionsLeaderless and KafkaBrokerDown broker 3\)\. Serving\./)
+    expect(texts.join()).not.toMatch(/<!|@all/)
   })
 
   it('gets the resolution and recurrence of one alert while another keeps firing', async () => {
@@ -150,7 +149,7 @@ describe('a webhook', () => {
     expect(received).toHaveLength(3)
     expect(received[2]?.body).toMatchObject({
       status: 'firing',
-      text: expect.stringMatching(/^pay: WARNING: .*[Bb]roker 3 .*\nResolved: KafkaPartitionsLeaderless\./s) as string,
+      text: expect.stringMatching(/^pay: WARNING: .*[Bb]roker 3 .*\nResolved: offline partitions\./s) as string,
       alerts: [{ status: 'firing' }, { status: 'resolved', labels: { alertname: 'KafkaPartitionsLeaderless' } }],
     })
     await pass(20, -1, [3])
@@ -166,7 +165,7 @@ describe('a webhook', () => {
     await pass(200, 1, [2, 3], { isOnline: false })
     expect(textsOf(received)).toEqual([
       expect.stringMatching(/CRITICAL: .*\/data.*#kafkalogdiroffline/s),
-      expect.stringContaining('Down: brokers 2 and 3.'),
+      expect.stringContaining('Brokers 2 and 3 do not answer.'),
     ])
   })
 
@@ -225,12 +224,13 @@ it('a chat message is short enough for Discord', () => {
   const alerts = Array.from({ length: 10 }, (_, i) =>
     firing({ alertname: 'KafkaConsumerGroupBehind', consumergroup: String(i) }, `${'x'.repeat(500)}${i}`),
   )
-  const page = { ...calmPage, downBrokers: [3], todo: 'y'.repeat(5_000) }
+  const page = { ...calmSummary, downBrokers: [3], todo: `${'y'.repeat(570)}. Keep its disk.` }
   const message = webhookNotifier('http://chat/slack').next(alerts, { mono: 0, wall: 0 }, () => page)
   const { text } = message?.body as { readonly text: string }
   expect(text.length).toBeLessThan(2_000)
-  expect(text).toContain('Down: broker 3.')
-  expect(text).toMatch(/More: http:\/\/r$/)
+  expect(text).toContain('Broker 3 does not answer.')
+  expect(text).toContain(page.todo)
+  expect(text).toMatch(/Runbook: http:\/\/r$/)
 })
 
 it.each([
@@ -241,7 +241,7 @@ it.each([
   const notifier = webhookNotifier('http://chat/slack')
   const sentAt: number[] = []
   for (let hour = 0; hour <= 13; hour += 0.5) {
-    const message = notifier.next([alert], { mono: hour * 3_600_000, wall: 0 }, () => calmPage)
+    const message = notifier.next([alert], { mono: hour * 3_600_000, wall: 0 }, () => calmSummary)
     if (message === undefined) continue
     expect(JSON.stringify(message.body)).toContain('The quorum is lost.')
     message.delivered(0)

@@ -46,6 +46,8 @@ export const contract: readonly string[] = `
   kafka_ha_unreadable_records gauge
   kafka_ha_trouble_seconds gauge trouble broker kind
   kafka_ha_next_step gauge order action kind target reason
+  kafka_ha_advice_info gauge advice
+  kafka_ha_open_incident_info gauge incident_url
   kafka_ha_trouble_overdue gauge trouble broker kind
   kafka_ha_trouble_planned gauge trouble broker kind
   kafka_ha_maintenance gauge kind member

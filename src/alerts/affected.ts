@@ -1,0 +1,67 @@
+/** Names the clients that the cluster's faults affect now, whether or not an alert fires for those faults yet. */
+import { offsetsTopic } from '../model/groups.ts'
+import { fullList, truncate } from '../model/text.ts'
+import type { State } from '../state/store.ts'
+import type { TypedFinding } from '../status/finding.ts'
+import { marginSuffix } from '../status/margin-text.ts'
+import { affectedRows } from '../verdicts/faults/faults.ts'
+import type { FaultKind } from '../verdicts/faults/kinds.ts'
+import { canaryRows } from '../verdicts/partitions/table.ts'
+
+const maxNamed = 3
+const withoutReads: readonly FaultKind[] = ['leaderless', 'unreachable_leader']
+const withoutWrites: readonly FaultKind[] = ['under_min_isr', 'unreachable_isr', 'writes_stalled']
+
+/** What follows "Affected:". Empty if only a finding's own text can say who is affected. */
+export function affectedText(state: State, findings: readonly TypedFinding[]): string {
+  const { reachable, health, stalledGroups = [], minIsrRaised } = state.judgement
+  const severityOf = (kind: FaultKind) => findings.find((finding) => finding.kind === kind)?.severity
+  if (severityOf('cluster_unreachable') === 'critical') return 'all clients, unless only the exporter is cut off.'
+  if (reachable !== true || health === undefined) return 'not known.'
+  const isShown = (kind: FaultKind): boolean => severityOf(kind) !== undefined
+  const offline = topicsIn(state, withoutReads.filter(isShown))
+  const unwritable = new Set([...topicsIn(state, withoutWrites.filter(isShown)), ...minIsrRaised.keys()])
+  const [all, producers] = [offline, unwritable].map((topics) =>
+    [...topics].filter((topic) => !coordinated.has(topic) && (topics === offline || !offline.has(topic))),
+  )
+  const groups = stalledGroups.map(({ id }) => id)
+  const others = [...coordinated].filter(
+    ([topic]) => (offline.has(topic) || unwritable.has(topic)) && (topic !== offsetsTopic || groups.length === 0),
+  )
+  const clients = [
+    ...named('producers and consumers of', all),
+    ...named('acks=all producers of', producers),
+    ...named(groups.length === 1 ? 'consumer group' : 'consumer groups', groups),
+    ...others.map(([, users]) => users),
+  ]
+  if (clients.length > 0) return `${clients.join('; ')}.`
+  if (findings.some(({ severity }) => severity === 'unknown')) return 'not known.'
+  const isInDoubt = findings.some(({ kind, severity }) => severity === 'critical' || kind === 'min_isr_unread')
+  return isInDoubt ? '' : `no partition is unavailable.${marginSuffix(state)}`
+}
+
+/** The internal topics, with the clients that depend on them. */
+const coordinated: ReadonlyMap<string, string> = new Map([
+  [offsetsTopic, 'offset commits'],
+  ['__transaction_state', 'transactional producers'],
+  ['__share_group_state', 'share groups'],
+])
+
+function topicsIn(state: State, kinds: readonly FaultKind[]): ReadonlySet<string> {
+  const layout = state.judgement.health?.layout
+  const tests = kinds.flatMap((kind) => affectedRows(state, kind) ?? [])
+  const topics = new Set<string>()
+  if (layout === undefined || tests.length === 0) return topics
+  const isCanary = canaryRows(state)
+  for (let row = 0; row < layout.partition.length; row++) {
+    if (tests.some((matches) => matches(row)) && !isCanary(row))
+      topics.add(layout.topics[layout.topicOf[row] ?? -1]?.name ?? '')
+  }
+  return topics
+}
+
+function named(what: string, names: readonly string[] = []): readonly string[] {
+  const shown = names.slice(0, maxNamed).map((name) => truncate(name, 40))
+  const more = names.length > maxNamed ? [`${names.length - maxNamed} more`] : []
+  return names.length === 0 ? [] : [`${what} ${fullList([...shown, ...more])}`]
+}

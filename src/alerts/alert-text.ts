@@ -1,0 +1,169 @@
+/** What one alert says about its own subject: the problem, and any advice that the cluster's next steps do not give. */
+import { nextSteps, problemsOf, type Problem } from '../advice/next-steps.ts'
+import { idsOf, isRecovery } from '../advice/recovery.ts'
+import type { Labels } from '../incidents/alert-conditions.ts'
+import { labelWords, type Alert } from '../incidents/alerts.ts'
+import { memoize } from '../model/memoize.ts'
+import { capitalize, durationText, truncate } from '../model/text.ts'
+import type { State } from '../state/store.ts'
+import type { TypedFinding, Wording } from '../status/finding.ts'
+import { headlineOf } from '../status/findings.ts'
+import { findingsOfFaults, leadingKinds, trailingKinds } from '../status/notice-text.ts'
+import { findingOf, textBesideDownBrokers } from '../status/problem-text.ts'
+import { topicsWithLostCopies } from '../verdicts/data-loss/lost-copies.ts'
+import { alertRules, type AlertName, type AlertSubject } from '../verdicts/faults/alerts.ts'
+import { shownFaults } from '../verdicts/faults/faults.ts'
+import { runbookOf } from '../verdicts/faults/kinds.ts'
+import { groupsBehind } from '../verdicts/groups/consumer-lag.ts'
+
+export interface AlertText {
+  /** The problem, complete on its own. */
+  readonly text: string
+  /** The problem in a message about the whole cluster, which itself says which brokers are down. Can be empty. */
+  readonly shared: string
+  readonly advice: string
+}
+
+interface Row {
+  /** The problem as a noun phrase. It gets the words for the alert's labels. */
+  readonly title: (...subject: string[]) => string
+  /** The cluster's next steps do not fix this problem. */
+  readonly standsAlone?: true
+  /** The advice for when the cluster has no next step. */
+  readonly otherwise?: string
+}
+
+const alone = (title: Row['title']): Row => ({ title, standsAlone: true })
+
+const rows: Readonly<Record<AlertName, Row>> = {
+  KafkaHaClusterUnreachable: { title: () => 'unreachable cluster' },
+  KafkaQuorumLost: { title: (kind) => `lost ${kind} quorum` },
+  KafkaBrokerDown: { title: (broker) => `${broker} down` },
+  KafkaBrokerUnregistered: { title: (broker) => `${broker} not registered` },
+  KafkaBrokerDegraded: { title: (broker) => `${broker} degraded` },
+  KafkaPartitionsUnderReplicated: { title: (broker) => `replicas out of sync on ${broker}` },
+  KafkaPartitionsLeaderless: { title: () => 'offline partitions' },
+  KafkaPartitionLeadersUnreachable: { title: () => 'unreachable partition leaders' },
+  KafkaAcksAllWritesStalled: { title: () => 'stalled writes' },
+  KafkaPartitionsUnderMinIsr: { title: () => 'partitions under min ISR' },
+  KafkaConsumerGroupsStalled: { title: () => 'stalled consumer groups' },
+  KafkaControllerUnableToAct: {
+    title: () => 'no working controller',
+    otherwise: "Check the controllers' logs and their quorum. Do not restart running brokers.",
+  },
+  KafkaNoBrokerFailureMargin: {
+    title: () => 'no broker redundancy',
+    otherwise: 'Find the replicas that are out of sync. Do not restart running brokers until they have caught up.',
+  },
+  KafkaQuorumNoFailureMargin: { title: (kind) => `no redundancy in the ${kind} quorum` },
+  KafkaControllerDisputed: { title: () => 'disputed controller', otherwise: "Check the brokers' controller.log." },
+  KafkaLogDirOffline: { title: (broker, path) => `offline log directory ${path} on ${broker}` },
+  KafkaDiskFullSoon: { title: (broker, path) => `low disk space for ${path} on ${broker}` },
+  KafkaRecordsTruncated: alone((topic) => `data loss in ${topic}`),
+  KafkaCanaryRecordsLost: alone(() => 'loss of canary records'),
+  KafkaUncleanLeaderElection: alone((topic) => `unclean leader election in ${topic}`),
+  KafkaAddressWrong: alone((address) => `wrong address ${address}`),
+  KafkaInternalTopicUnusable: alone((topic) => `unusable ${topic}`),
+  KafkaTransactionHanging: alone(() => 'hanging transaction'),
+  KafkaConsumerGroupBehind: alone((group) => `high lag of ${group}`),
+  KafkaHaBlind: alone(() => 'unreadable cluster state'),
+  KafkaHaCanaryNotWorking: alone(() => 'faulty canary setup'),
+}
+
+/** Such as `lost KRaft quorum`. */
+export function titleOf({ name, labels }: AlertSubject): string {
+  const { by = [] } = alertRules[name]
+  return rows[name].title(...labelWords(Object.fromEntries(by.map((label) => [label, labels[label] ?? '']))))
+}
+
+export function isFixedByNextSteps(name: AlertName): boolean {
+  return rows[name].standsAlone !== true
+}
+
+export function alertTextOf(alert: Alert, state: State): AlertText {
+  const { name, labels, holds } = alert
+  if (holds === false) return { text: `No longer seen: ${titleOf(alert)}.`, shared: '', advice: '' }
+  if (holds === undefined) return { text: `Not known whether resolved: ${titleOf(alert)}.`, shared: '', advice: '' }
+  const findings = findingsOfAlert(state, name, labels)
+  const otherwise = nextSteps(state).length === 0 ? (rows[name].otherwise ?? '') : ''
+  if (findings.length === 0) {
+    const { text, advice = otherwise } = withoutFinding(alert, state)
+    // "No broker answers" says all about leaders and replicas.
+    const isImplied = state.judgement.reachable === false && isFixedByNextSteps(name)
+    return { text, shared: isImplied ? '' : text, advice }
+  }
+  return {
+    text: findings.map(({ text }) => text).join(' '),
+    shared: findings.map((finding) => sharedTextOf(finding, state)).join(' '),
+    advice: findings.flatMap((finding) => ownAdviceOf(finding, state) || []).join(' ') || otherwise,
+  }
+}
+
+export function sharedTextOf({ problem, text }: TypedFinding, state: State): string {
+  if (problem === undefined) return text
+  return problem.kind === 'broker_down' ? '' : textBesideDownBrokers(state, problem)
+}
+
+function ownAdviceOf({ kind, problem, advice }: TypedFinding, state: State): string {
+  if (problem !== undefined) return problem.steps.length === 0 && problem.kind !== 'broker_down' ? advice : ''
+  return kind === 'no_access' && shownFaults(state, [kind]).some(({ detail }) => detail.isTotalOutage) ? '' : advice
+}
+
+/** Whether the first step says how to save lost records, which the advice for a data loss would repeat. */
+export function savesLostRecords(state: State): boolean {
+  const [first] = nextSteps(state)
+  const starts = first?.kind === 'broker' && isRecovery(first) ? idsOf(first) : []
+  return starts.some((id) => topicsWithLostCopies(state, id).length > 0)
+}
+
+/** A hundred groups may alert at once. */
+const laggingGroups = memoize((state: State) => groupsBehind(state))
+
+function withoutFinding(alert: Alert, state: State): Wording {
+  const { summary, by } = alertRules[alert.name]
+  if (alert.name === 'KafkaHaBlind') {
+    // The headline says why the state is unknown.
+    const { summary: why, advice } = headlineOf(state)
+    const hasNoAccess = shownFaults(state, ['no_access']).length > 0
+    return { text: why, advice: hasNoAccess ? advice : "Check the exporter's log and its ACLs." }
+  }
+  const group = alert.labels['consumergroup']
+  const lag = group === undefined ? undefined : laggingGroups(state)?.find(({ id }) => id === group)
+  if (lag === undefined) return { text: by === undefined ? summary : `${capitalize(titleOf(alert))}.` }
+  const behind = `${durationText(Math.round(lag.ms / 1_000))} behind in ${truncate(lag.topic, 60)}`
+  return {
+    text: `Consumer group ${truncate(lag.id, 60)} is ${behind}.`,
+    advice: lag.isProgressing
+      ? 'If the lag does not fall, add consumers or speed them up.'
+      : 'Check whether the consumers are running, or are stuck on a record.',
+  }
+}
+
+/** The findings about the subject of one alert, without statements on the whole cluster such as "Serving". */
+export function findingsOfAlert(state: State, name: string, labels: Labels): readonly TypedFinding[] {
+  if (name === 'KafkaBrokerDown') {
+    // In an outage, the status has no finding for a single broker.
+    const id = Number(labels['broker'])
+    const isDown = state.judgement.brokers.get(id)?.state === 'down'
+    return isDown ? [findingOf(state, { kind: 'broker_down', brokers: [id], steps: [] }, false)] : []
+  }
+  const kinds = [...leadingKinds, ...trailingKinds].filter((kind) => runbookOf(kind) === name)
+  const faults = shownFaults(state, kinds).filter(({ subject }) =>
+    ['topic', 'address'].every((label) => subject[label] === labels[label]),
+  )
+  const problems = shownFaults(state, ['no_access']).length > 0 ? [] : problemsOf(state)
+  const ofProblems = problems
+    .flatMap((problem) => (runbookOf(problem.kind) === name ? (narrowed(problem, labels) ?? []) : []))
+    .map((problem) => findingOf(state, problem, false))
+  return [...ofProblems, ...findingsOfFaults(state, faults)].filter(
+    ({ runbook, severity }) => runbook === name && severity !== 'note',
+  )
+}
+
+/** undefined if the problem is about another quorum, log directory or broker. */
+function narrowed(problem: Problem, { kind, log_dir: path, broker }: Labels): Problem | undefined {
+  if (kind !== undefined && problem.quorum !== kind) return undefined
+  if (path !== undefined && problem.disk?.path !== path) return undefined
+  if (broker === undefined) return problem
+  return problem.brokers.includes(Number(broker)) ? { ...problem, brokers: [Number(broker)] } : undefined
+}

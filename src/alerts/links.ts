@@ -1,0 +1,36 @@
+/** The links to the exporter's own pages, and the incident to which an alert may link. */
+import { hostname } from 'node:os'
+import type { Config } from '../config/config.ts'
+import type { Alert } from '../incidents/alerts.ts'
+import { clusterPath } from '../model/fleet.ts'
+import type { IncidentLog } from '../state/incident-log.ts'
+import { alertRules } from '../verdicts/faults/alerts.ts'
+import { isFixedByNextSteps } from './alert-text.ts'
+
+type Site = Pick<Config, 'web' | 'name'>
+
+export function rootUrlOf({ web }: Site): string {
+  return web.externalUrl ?? `${web.tls ? 'https' : 'http'}://${hostname()}:${web.listen.port}`
+}
+
+export function clusterUrlOf(site: Site): string {
+  return `${rootUrlOf(site)}${site.name === undefined ? '' : clusterPath(site.name)}`
+}
+
+/** For Prometheus' rules. Needs an external URL, because a container's host name would give a dead link. */
+export function openIncidentUrl(site: Site, incidents: IncidentLog): string | undefined {
+  const id = site.web.externalUrl === undefined ? undefined : openIncidentId(incidents)
+  return id === undefined ? undefined : `${clusterUrlOf(site)}/incidents/${id}`
+}
+
+function openIncidentId({ recorder }: IncidentLog): string | undefined {
+  return recorder.isOpen && recorder.current?.isListed === true ? recorder.current.id : undefined
+}
+
+/** A problem that lasts never links to an incident that is over. A data loss belongs to the incident that caused it. */
+export function incidentOfAlert(incidents: IncidentLog, alert: Alert): string | undefined {
+  const id = incidents.idOf(alert)
+  if (alertRules[alert.name].isAboutDataLoss === true) return id
+  if (!isFixedByNextSteps(alert.name)) return undefined
+  return alert.holds !== true || id === openIncidentId(incidents) ? id : undefined
+}

@@ -1,0 +1,141 @@
+/**
+ * The text of a webhook message: what is broken, who is affected, what to do, what has resolved, and the links. To fit,
+ * it drops whole sentences about lesser problems. It never shortens the first advice or a link.
+ */
+import { brokers, capitalize, durationText, fullList, truncate } from '../model/text.ts'
+import type { OutgoingAlert, StatusSummary } from './outgoing-alerts.ts'
+
+export interface Content {
+  readonly open: readonly OutgoingAlert[]
+  readonly resolved: readonly OutgoingAlert[]
+  readonly page: StatusSummary
+  /** The time of the message (Unix ms), if the receiver already knows all open alerts. */
+  readonly repeatedAt?: number | undefined
+}
+
+/** Discord rejects a longer message. The other services allow more. */
+const maxLength = 2_000
+/** The characters for each part that can be shortened. The first is about a phone's screen. */
+const budgets = [450, 200, 0]
+const maxSentence = 350
+
+/** `encode` escapes the text for the service, which counts the escaped length. */
+export function messageText(content: Content, encode = (text: string): string => text): string {
+  let text = ''
+  for (const budget of budgets) {
+    text = encode(linesOf(content, budget).join('\n'))
+    if (text.length <= maxLength) break
+  }
+  return text
+}
+
+export function isCritical({ labels }: OutgoingAlert): boolean {
+  return labels['severity'] === 'critical'
+}
+
+function linesOf(content: Content, budget: number): readonly string[] {
+  const { page } = content
+  const [open, resolved] = [worstFirst(content.open), worstFirst(content.resolved)]
+  const [worst] = open
+  const { kafka_cluster: name, cluster, job } = (worst ?? resolved[0])?.labels ?? {}
+  const where = truncate(name ?? cluster ?? job ?? 'Kafka', 80)
+  const affected = budget === 0 ? [] : line('Affected', page.affected)
+  if (worst === undefined) {
+    const summary = within(sentencesIn([page.summary]), budget).join(' ')
+    const [titles, url] = [titlesOf(resolved, budget), newestIncident(resolved)]
+    if (page.level === 'ok') return [`${where}: RESOLVED (${titles}). ${summary}`, ...line('This incident', url)]
+    return [
+      `${where}: ${page.level.toUpperCase()}: ${summary}`,
+      ...(page.level === 'critical' ? affected : []),
+      ...line('To do', page.todo || page.advice),
+      `Resolved: ${titles}.`,
+      ...line('Incident of the resolved alerts', url),
+    ]
+  }
+  const url = newestIncident(open)
+  const isEarlier = (alert: OutgoingAlert): boolean => url !== undefined && (incidentOf(alert) ?? url) !== url
+  const listed = (label: string, alerts: readonly OutgoingAlert[]): readonly string[] =>
+    alerts.length === 0 ? [] : [`${label}: ${titlesOf(alerts, budget)}.`]
+  const isAboutServers = page.level === 'critical' || open.some(({ words }) => words().isFixedByNextSteps)
+  return [
+    `${where}: ${isCritical(worst) ? 'CRITICAL' : 'WARNING'}: ${problemText({ ...content, open }, budget)}`,
+    ...(isAboutServers ? affected : []),
+    ...line('To do', todoText(open, page, budget)),
+    ...listed(
+      'Resolved',
+      resolved.filter((alert) => !isEarlier(alert)),
+    ),
+    ...listed('Resolved in an earlier incident', resolved.filter(isEarlier)),
+    ...line('This incident', url),
+    ...line('Runbook', worst.words().annotations.runbook_url),
+  ]
+}
+
+function line(label: string, text = ''): readonly string[] {
+  return text === '' ? [] : [`${label}: ${text}`]
+}
+
+function problemText({ open, page, repeatedAt }: Content, budget: number): string {
+  // An outage whose own alert is still waiting must not hide behind a warning.
+  const isUnderstated = !open.some((alert) => isCritical(alert) && alert.holds === true) || page.isUnreachable
+  const texts = [...(isUnderstated ? [page.outage] : []), ...open.flatMap(({ words }) => words().texts)]
+  const all = sentencesIn(texts)
+  const shown = within(all, budget)
+  const down = page.isUnreachable ? [] : page.downBrokers
+  const unknown = open.filter(({ holds }) => holds === undefined)
+  const sentences = [
+    ...shown,
+    ...(down.length === 0 ? [] : [`${capitalize(brokers(down))} ${down.length === 1 ? 'does' : 'do'} not answer.`]),
+    ...(unknown.length === 0 || page.isUnreachable
+      ? []
+      : [`Not known whether resolved: ${titlesOf(unknown, budget)}.`]),
+    ...(shown.length < all.length ? ['The status page lists more.'] : []),
+  ]
+  const text = sentences.join(' ') || `${capitalize(titlesOf(open, budget))}.`
+  if (repeatedAt === undefined) return text
+  const seconds = Math.round((repeatedAt - Math.min(...open.map(({ startsAt }) => startsAt))) / 1_000)
+  return seconds > 0 ? `${text} Still firing after ${durationText(seconds)}.` : text
+}
+
+/** The cluster's next steps come first, because their order protects records. */
+function todoText(open: readonly OutgoingAlert[], page: StatusSummary, budget: number): string {
+  const all = [page.todo, ...open.map(({ words }) => words().advice)].filter((advice) => advice !== '')
+  return within([...new Set(all)], 2 * budget).join(' ') || page.advice
+}
+
+/** Several alerts can name the same cause. */
+function sentencesIn(texts: readonly string[]): readonly string[] {
+  const sentences = texts.flatMap((text) => text.trim().split(/(?<=\.) +(?=[A-Z\d])/)).filter((text) => text !== '')
+  return [...new Set(sentences.map((sentence) => truncate(sentence, maxSentence)))]
+}
+
+/** The first text, and as many of the following ones as fit. */
+function within(texts: readonly string[], budget: number): readonly string[] {
+  let length = 0
+  return texts.filter((text, i) => (length += text.length + 1) <= budget || i === 0)
+}
+
+function titlesOf(alerts: readonly OutgoingAlert[], budget: number): string {
+  const down = alerts.filter(({ labels }) => labels['alertname'] === 'KafkaBrokerDown')
+  const ids = down.map(({ labels }) => Number(labels['broker'])).sort((a, b) => a - b)
+  const all = [...new Set(alerts.map((alert) => (down.includes(alert) ? `${brokers(ids)} down` : alert.name)))]
+  const shown = within(all, budget / 2)
+  return shown.length < all.length ? fullList([...shown, `${all.length - shown.length} more`]) : shown.join(', ')
+}
+
+function incidentOf({ words }: OutgoingAlert): string | undefined {
+  return words().annotations.incident_url
+}
+
+function newestIncident(alerts: readonly OutgoingAlert[]): string | undefined {
+  return alerts
+    .toSorted((a, b) => b.startsAt - a.startsAt)
+    .map(incidentOf)
+    .find((url) => url !== undefined)
+}
+
+/** Sorts critical alerts before warnings, and within a severity, confirmed conditions before unknown ones. */
+function worstFirst(alerts: readonly OutgoingAlert[]): readonly OutgoingAlert[] {
+  const rank = (alert: OutgoingAlert): number => 2 * Number(isCritical(alert)) + Number(alert.holds === true)
+  return alerts.toSorted((a, b) => rank(b) - rank(a))
+}

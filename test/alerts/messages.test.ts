@@ -1,0 +1,140 @@
+/** The rules for every notification, checked on outages of each kind, for each alert, and in each format. */
+import { describe, expect, it } from 'vitest'
+import { briefAdviceOf, fullAdviceOf } from '../../src/advice/full-advice.ts'
+import { brokerStep } from '../../src/advice/recovery.ts'
+import { inAgreementWith } from '../../src/advice/step-guards.ts'
+import { adviceOf } from '../../src/advice/step-text.ts'
+import { messageText } from '../../src/alerts/message-text.ts'
+import { outgoingAlerts, statusSummaryOf } from '../../src/alerts/outgoing-alerts.ts'
+import { slackText } from '../../src/alerts/webhook-formats.ts'
+import { nextAlerts, type Alert } from '../../src/incidents/alerts.ts'
+import type { State } from '../../src/state/store.ts'
+import { findingsOf } from '../../src/status/findings.ts'
+import { alertNames, alertRules, type AlertName } from '../../src/verdicts/faults/alerts.ts'
+import { exposition, series } from '../support/exposition.ts'
+import { offlineDir, onlyAnswering, rf3, running } from '../support/outages.ts'
+import { healthy, scenes } from '../support/scenes.ts'
+import { wordingOf } from '../support/wording.ts'
+
+const context = {
+  labels: { kafka_cluster: 'pay' },
+  runbookUrl: 'http://e/runbook',
+  externalUrl: 'http://e',
+  incidentOf: () => 'now',
+}
+const noWaits = new Map(alertNames.map((name) => [name, 0]))
+const discord = (text: string): string => slackText(text, 'https://discord.com/api/webhooks/1/x/slack')
+
+function contentOf(state: State, alerts = nextAlerts([], state, state.at, noWaits)) {
+  const all = outgoingAlerts(alerts, state, context)
+  const having = (wanted: string) => all.filter(({ status }) => status === wanted)
+  return { open: having('firing'), resolved: having('resolved'), page: statusSummaryOf(state) }
+}
+
+const oneDown = () => onlyAnswering(running([rf3(1)]), [1, 2], [rf3(1, [1, 2])])
+const outages = Object.entries({
+  ...scenes,
+  'one broker is down': oneDown,
+  'under min ISR': () => onlyAnswering(running([rf3(1)], { minIsr: 2 }), [2], [rf3(2, [2])]),
+  'the start order matters': () =>
+    onlyAnswering(
+      running([{ leader: 2, replicas: [1, 2], isr: [2] }], { unclean: true }),
+      [3],
+      [{ leader: -1, replicas: [1, 2], isr: [2] }],
+    ),
+  'two disks failed': () =>
+    running([rf3(1)]).receives('disks', { brokers: new Map([2, 3].map((id) => [id, [offlineDir]])) }),
+})
+  .map(([name, scene]) => [name, scene().state] as const)
+  .filter(([, state]) => contentOf(state).open.length > 0)
+
+const sentencesIn = (text: string): readonly string[] => text.split(/(?<=\.)\s+/)
+
+function expectReadable(text: string): void {
+  const sentences = sentencesIn(text)
+  expect(sentences).toEqual([...new Set(sentences)])
+  expect(text).not.toMatch(/\b(kind|log_dir|consumergroup|source|problem) \S|Kafka[A-Z]|undefined| {2}/)
+  expect(text.length).toBeLessThanOrEqual(2_000)
+}
+
+describe.each(outages)('%s', (_, state) => {
+  const content = contentOf(state)
+  const text = messageText(content)
+  const descriptions = content.open.map(({ words }) => words().annotations.description)
+
+  it('has the problem, the first step and one link to the incident, and nothing twice', () => {
+    expect(text).toMatch(
+      /^pay: (CRITICAL|WARNING): \S.*\n(Affected: .+\n)?To do: .+\nThis incident: \S+\nRunbook: \S+$/,
+    )
+    expect(text.split(/do(?:es)? not answer|No broker answers/).length).toBeLessThanOrEqual(2)
+    for (const each of [text, discord(text), ...descriptions]) expectReadable(each)
+  })
+
+  it("has the status page's cautions in every form, however short", () => {
+    const advice = findingsOf(state).flatMap((finding) => (finding.problem ? sentencesIn(finding.advice) : []))
+    const cautions = advice.filter((sentence) => /^(Do not|When broker)/.test(sentence))
+    const metric = Object.keys(series(exposition(state), 'kafka_ha_advice_info') ?? {}).join()
+    for (const form of [text, ...descriptions, metric, fullAdviceOf(state), briefAdviceOf(state, 0)])
+      expect(cautions.filter((caution) => !form.includes(caution))).toEqual([])
+  })
+})
+
+const values: Readonly<Record<string, string>> = {
+  kind: 'kraft',
+  broker: '2',
+  log_dir: '/data',
+  topic: 'orders',
+  consumergroup: 'billing',
+  address: 'k1:9093',
+  problem: 'not_kafka',
+  source: 'topology',
+}
+
+function alertOf(name: AlertName, holds: boolean | undefined, own = values): Alert {
+  const labels = Object.fromEntries((alertRules[name].by ?? []).map((label) => [label, own[label] ?? '']))
+  return { name, labels, holds, since: 0, startsAt: 0, endsAt: holds === false ? 1 : undefined }
+}
+
+it.each(alertNames)('%s reads as words, and is no all-clear while a broker is down', (name) => {
+  const { state } = oneDown()
+  for (const holds of [true, undefined, false]) {
+    const text = messageText(contentOf(state, [alertOf(name, holds)]))
+    expect(text).toMatch(/^pay: (WARNING|CRITICAL): .*roker 3 does not answer[^]*\nTo do: Start broker 3/)
+    expectReadable(text)
+  }
+})
+
+it('a flood of alerts with long names costs neither the caution nor a link', () => {
+  const { state } = scenes['quorum-lost']()
+  const flood = Array.from({ length: 300 }, (_, i) =>
+    alertOf('KafkaConsumerGroupBehind', [true, false, undefined][i % 3], { consumergroup: `${i}${'&_'.repeat(200)}` }),
+  )
+  const text = messageText(contentOf(state, [...flood, ...nextAlerts([], state, state.at, noWaits)]), discord)
+  expect(text.length).toBeLessThanOrEqual(2_000)
+  expect(text).toMatch(
+    /^pay: CRITICAL: .*no quorum[^]*Do not restart running brokers\.[^]*incidents\/now\nRunbook: \S+$/,
+  )
+})
+
+it('Discord gets names as they are, and commands and links unescaped', () => {
+  expect(discord('__a_b `x_y` http://e/c_d')).toBe('\\_\\_a\\_b `x_y` http://e/c_d')
+})
+
+it.each(['stalled', 'catching_up', 'cut_off'] as const)(
+  'the step for %s does not forbid what another step asks',
+  (reason) => {
+    const adviceBeside = (action: 'start' | 'restart'): string => {
+      const steps = [brokerStep(action, [2], 'down'), brokerStep('wait', [1], reason)]
+      return adviceOf(inAgreementWith(steps, steps), healthy().state)
+    }
+    expect(adviceBeside('start')).toContain('Do not restart running brokers')
+    expect(adviceBeside('restart')).toContain('Do not restart other brokers')
+  },
+)
+
+it('wording', async () => {
+  const { state } = running([rf3(1)])
+  const resolved = alertNames.map((name) => contentOf(state, [alertOf(name, false)]).resolved[0]?.name).join('\n')
+  const texts = outages.map(([name, outage]) => [name, messageText(contentOf(outage))] as const)
+  await expect(wordingOf([...texts, ['resolved', resolved]])).toMatchFileSnapshot('__snapshots__/messages.txt')
+})
