@@ -58,7 +58,7 @@ function linesOf(content: Content, budget: number): readonly string[] {
     alerts.length === 0 ? [] : [`${label}: ${titlesOf(alerts, budget)}.`]
   const isAboutServers = page.level === 'critical' || open.some(({ words }) => words().isFixedByNextSteps)
   return [
-    `${where}: ${isCritical(worst) ? 'CRITICAL' : 'WARNING'}: ${problemText({ ...content, open }, budget)}`,
+    `${where}: ${isCritical(worst) || page.level === 'critical' ? 'CRITICAL' : 'WARNING'}: ${problemText({ ...content, open }, budget)}`,
     ...(isAboutServers ? affected : []),
     ...line('To do', todoText(open, page, budget)),
     ...listed(
@@ -81,7 +81,8 @@ function problemText({ open, page, repeatedAt }: Content, budget: number): strin
   const texts = [...(isUnderstated ? [page.outage] : []), ...open.flatMap(({ words }) => words().texts)]
   const all = sentencesIn(texts)
   const shown = within(all, budget)
-  const down = page.isUnreachable ? [] : page.downBrokers
+  const alerted = open.filter((alert) => isBrokerDown(alert) && alert.holds === true).map(brokerOf)
+  const down = page.isUnreachable ? [] : [...new Set([...page.downBrokers, ...alerted])].sort((a, b) => a - b)
   const unknown = open.filter(({ holds }) => holds === undefined)
   const sentences = [
     ...shown,
@@ -115,9 +116,12 @@ function within(texts: readonly string[], budget: number): readonly string[] {
   return texts.filter((text, i) => (length += text.length + 1) <= budget || i === 0)
 }
 
+const isBrokerDown = ({ labels }: OutgoingAlert): boolean => labels['alertname'] === 'KafkaBrokerDown'
+const brokerOf = ({ labels }: OutgoingAlert): number => Number(labels['broker'])
+
 function titlesOf(alerts: readonly OutgoingAlert[], budget: number): string {
-  const down = alerts.filter(({ labels }) => labels['alertname'] === 'KafkaBrokerDown')
-  const ids = down.map(({ labels }) => Number(labels['broker'])).sort((a, b) => a - b)
+  const down = alerts.filter(isBrokerDown)
+  const ids = down.map(brokerOf).sort((a, b) => a - b)
   const all = [...new Set(alerts.map((alert) => (down.includes(alert) ? `${brokers(ids)} down` : alert.name)))]
   const shown = within(all, budget / 2)
   return shown.length < all.length ? fullList([...shown, `${all.length - shown.length} more`]) : shown.join(', ')

@@ -57,7 +57,7 @@ export function obstaclesSuffix(situation: Situation, steps: readonly Step[]): s
 
 /** The problem's text for a message that names the brokers that are down in a sentence of its own. */
 export function textBesideDownBrokers(situation: Situation, problem: Problem): string {
-  return problemTexts[problem.kind](situation, { ...problem, serves: false, option: asFlag, omitsDown: true }).text
+  return problemTexts[problem.kind](situation, { ...problem, serves: false, option: asFlag, isInMessage: true }).text
 }
 
 /** By default the advice is the steps, and the table of faults has the runbook. */
@@ -65,7 +65,7 @@ type ProblemWording = Pick<Finding, 'text'> & Partial<Pick<Finding, 'advice' | '
 
 type ProblemText = (
   situation: Situation,
-  problem: Problem & { readonly serves: boolean; readonly option: OptionName; readonly omitsDown?: boolean },
+  problem: Problem & { readonly serves: boolean; readonly option: OptionName; readonly isInMessage?: boolean },
 ) => ProblemWording
 
 export const quorumHas = { zookeeper: 'ZooKeeper has', kraft: "Kafka's controllers have" } as const
@@ -102,10 +102,10 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
       withoutCandidate === 0 ? '' : ` No replica is eligible to lead ${which}, so an unclean election is needed.`
     return { text: `${capitalize(text)} ${has} no leader.${stuck}` }
   },
-  unreachable_leader: (situation, { brokers: leaders, omitsDown }) => {
+  unreachable_leader: (situation, { brokers: leaders, isInMessage }) => {
     const { text, count: number } = partitionsIn(situation, states.unreachableLeader)
     const led =
-      omitsDown === true
+      isInMessage === true
         ? `${number === 1 ? 'has' : 'have'} an unreachable leader`
         : `${number === 1 ? 'is' : 'are'} led by ${brokers(leaders)}, which ${doOrDoes(leaders)} not answer`
     return { text: `${capitalize(text)} ${led}.${causeSuffix(situation)}` }
@@ -142,14 +142,14 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
       text: `${refused}${causeSuffix(situation)}${replicaLagSuffix(situation)}${unreadable(situation)}`,
     }
   },
-  unreachable_isr: (situation, { brokers: ids, omitsDown }) => {
+  unreachable_isr: (situation, { brokers: ids, isInMessage }) => {
     const refusing = soonUnderMinIsr(situation)
     const partitions = situation.judgement.health
     const soon =
       partitions && refusing.size > 0
         ? ` Once ${ids.length === 1 ? 'it leaves' : 'they leave'} the ISR, ${subjectOf(partitions, (row) => refusing.has(row)).text} will be under min ISR.`
         : ''
-    const which = omitsDown === true ? '' : `, which ${doOrDoes(ids)} not answer`
+    const which = isInMessage === true ? '' : `, which ${doOrDoes(ids)} not answer`
     const text = `Writes with acks=all wait for ${brokers(ids)}${which}.${unreadable(situation)}${soon}`
     return { text }
   },
@@ -164,16 +164,18 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const failures = canaryFailures(situation, false).filter(([leader]) => leaders.includes(leader))
     return { text: `${canaryText(failures)}${causeSuffix(situation)}` }
   },
-  broker_degraded: (situation, { brokers: [id], serves }) => {
+  broker_degraded: (situation, { brokers: [id], serves, isInMessage }) => {
     const found = degradedAdvice(situation).find(({ broker }) => broker === id)
     if (found === undefined) return { text: `Broker ${id ?? -1} is degraded.` }
     const text = `${degradedClause(found)}.`
     if (found.leads === 0 || found.leaderWrites === 'succeed') {
       return { text: serves ? `Serving, but ${text}` : capitalize(text) }
     }
-    const led = `the ${found.leads === 1 ? 'partition' : count(found.leads, 'partition')} that it leads`
+    // In a message, other alerts' sentences may come between these two.
+    const it = isInMessage === true ? `broker ${found.broker}` : 'it'
+    const led = `the ${found.leads === 1 ? 'partition' : count(found.leads, 'partition')} that ${it} leads`
     return found.leaderWrites === 'fail'
-      ? { text: `${capitalize(text)} Writes with acks=all fail on partitions that it leads.` }
+      ? { text: `${capitalize(text)} Writes with acks=all fail on partitions that ${it} leads.` }
       : { text: `${capitalize(text)} Not known whether writes to ${led} succeed.` }
   },
   link_broken: (situation, { brokers: followers, serves }) => {
