@@ -238,6 +238,7 @@ function forwardingView(current: () => ClusterView): ClusterView {
     failovers: () => current().failovers(),
     incidents: () => current().incidents(),
     incident: (id) => current().incident(id),
+    availability: (topic) => current().availability(topic),
     recordedSince: () => current().recordedSince(),
     lanes: (windowMs) => current().lanes(windowMs),
     lagSamples: () => current().lagSamples(),

@@ -10,6 +10,7 @@ import { groupBy } from '../model/group-by.ts'
 import type { Instant } from '../model/instant.ts'
 import { topicsByName } from '../model/topology.ts'
 import { emptyLedger, unwritableSecondsOf, type Ledger } from '../verdicts/ledger/ledger.ts'
+import { canaryRows } from '../verdicts/partitions/table.ts'
 import { noUnprovenTopics, unprovenTopics } from '../verdicts/partitions/unproven-topics.ts'
 import type { Confirmation } from './confirmation.ts'
 import type { Observed } from './sample.ts'
@@ -80,8 +81,9 @@ export class AvailabilityRecorder {
     for (const { name, internal } of health.layout.topics) {
       if (!this.#topics.has(name)) this.#topics.set(name, appeared(internal))
     }
+    const isCanary = canaryRows({ judgement })
     // The ledger exempts the canary's partitions from most faults, so their figure would flatter.
-    this.#topics.delete(judgement.partitions?.canary?.name ?? '')
+    this.#topics.delete(health.layout.topics.find(({ first }) => isCanary(first))?.name ?? '')
     const listed = topicsByName(health.layout)
     this.#keepDeleted([...this.#topics.keys()].filter((name) => !listed.has(name)))
   }

@@ -4,6 +4,7 @@ import { count } from '../model/text.ts'
 import { serversInMaintenance } from '../verdicts/turn-phases.ts'
 import type { Server } from '../verdicts/quorum/metadata-mode.ts'
 import { seemsAvailable, type QuorumVerdict } from '../verdicts/quorum/quorum.ts'
+import { controllerIdAt } from '../verdicts/servers/controllers.ts'
 import { isPlanned } from './episodes.ts'
 import { degradedLabels, lossVerbs, serverName } from './loss-text.ts'
 import { lengthOf, type Loss, type Period } from './record.ts'
@@ -33,8 +34,13 @@ const maxSegments = 200
 /** Bounds memory if servers come and go with ever new ids. */
 const maxLanes = 1_000
 
-const upTo = 'up to '
-const atTimes = ' at times'
+/** The labels of the phases that have a size. */
+const sizeLabels = {
+  unwritable: (size: number) => count(size, 'partition'),
+  stalled: (size: number) => `${count(size, 'group')} stalled`,
+}
+/** The phase of a segment that stands for several. */
+const joined = 'joined'
 
 const kindOrder: readonly Lane['kind'][] = ['server', 'quorum', 'writes', 'groups']
 const byName = new Intl.Collator('en', { numeric: true }).compare
@@ -95,11 +101,7 @@ function extend(segments: StoredSegment[], reading: Reading, now: number, previo
   const last = segments.at(-1)
   const isAdjacent = last !== undefined && last.until === previousAt
   if (isAdjacent && last.phase === phase) {
-    const isSmaller = (size ?? 0) < (last.size ?? 0)
-    const hasVaried = size !== last.size || last.label.startsWith(upTo)
-    const peak = isSmaller ? last : { state, label, size }
-    const peakLabel = hasVaried && !peak.label.startsWith(upTo) ? `${upTo}${peak.label}` : peak.label
-    segments[segments.length - 1] = { ...last, ...peak, until: now, label: peakLabel }
+    segments[segments.length - 1] = { ...last, state, until: now, ...continued(last, reading) }
     return
   }
   // Only healthy time is corrected afterwards.
@@ -107,6 +109,12 @@ function extend(segments: StoredSegment[], reading: Reading, now: number, previo
   if (isAdjacent) segments[segments.length - 1] = { ...last, until: from }
   segments.push({ from, until: now, phase, state, label, size })
   if (segments.length > maxSegments) joinShortestPair(segments)
+}
+
+function continued(last: StoredSegment, { phase, label, size = 0 }: Reading): Partial<Reading> {
+  if (phase !== 'unwritable' && phase !== 'stalled') return { label }
+  const peak = Math.max(size, last.size ?? 0)
+  return size === last.size ? {} : { size: peak, label: `up to ${sizeLabels[phase](peak)}` }
 }
 
 const badness: readonly Segment['state'][] = ['ok', 'unknown', 'maintenance', 'warning', 'critical']
@@ -118,8 +126,8 @@ function joinShortestPair(segments: StoredSegment[]): void {
   const [a, b] = segments.slice(index, index + 2)
   if (a === undefined || b === undefined) return
   const worse = badness.indexOf(a.state) >= badness.indexOf(b.state) ? a : b
-  const label = worse.label === '' || worse.label.endsWith(atTimes) ? worse.label : `${worse.label}${atTimes}`
-  segments.splice(index, 2, { ...worse, label, from: a.from, until: b.until })
+  const label = worse.state === 'ok' || worse.phase === joined ? worse.label : `${worse.label} at times`
+  segments.splice(index, 2, { ...worse, phase: joined, label, from: a.from, until: b.until })
 }
 
 function retracted({ kind, segments }: StoredLane, { from, until }: Period): readonly StoredSegment[] {
@@ -147,7 +155,9 @@ export function readingsOf(
   const [worstQuorum] = quorums.sort((a, b) => badness.indexOf(b.state) - badness.indexOf(a.state))
   return [
     ...sample.servers.map((server): LaneReading => {
-      return ['server', serverName(server), serverReading(server, open.get(serverKey(server)), state)]
+      const nodeId = server.kind === 'controller' ? controllerIdAt(state, server.id) : undefined
+      const name = serverName({ kind: server.kind, id: String(nodeId ?? server.id) })
+      return ['server', name, serverReading(server, open.get(serverKey(server)), state)]
     }),
     ['quorum', 'quorum', worstQuorum ?? unknown],
     ['writes', 'writes', { ...writesReading(sample, state), since }],
@@ -183,7 +193,7 @@ function quorumReading(verdict: QuorumVerdict, isMaintenance: boolean): Reading 
 
 function writesReading({ isKnown, counts: { unwritable } }: Sample, { judgement }: Observed): Reading {
   if (unwritable > 0) {
-    return { phase: 'unwritable', state: 'critical', label: count(unwritable, 'partition'), size: unwritable }
+    return { phase: 'unwritable', state: 'critical', label: sizeLabels.unwritable(unwritable), size: unwritable }
   }
   return isKnown && judgement.health?.unjudged === 0 ? ok : unknown
 }
@@ -191,5 +201,5 @@ function writesReading({ isKnown, counts: { unwritable } }: Sample, { judgement 
 function groupsReading({ groups }: Sample): Reading {
   if (groups === undefined) return unknown
   if (groups.size === 0) return ok
-  return { phase: 'stalled', state: 'critical', label: `${count(groups.size, 'group')} stalled`, size: groups.size }
+  return { phase: 'stalled', state: 'critical', label: sizeLabels.stalled(groups.size), size: groups.size }
 }

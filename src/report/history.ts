@@ -1,9 +1,10 @@
 /** Shows many incidents at once: as a list, and as a strip with one cell for each of the last 30 days. */
 import { markup, type Html } from '../model/html.ts'
-import type { Incident } from '../model/incident.ts'
+import type { Category, Incident } from '../model/incident.ts'
 import { count, records } from '../model/text.ts'
 import { badgesOf } from './html.ts'
-import { isImpactUnknown, kinds, lengthText, longestOf, worstTopicText, type ReportOptions } from './summary.ts'
+import { sentence } from './sentence.ts'
+import { categories, impactText, isImpactUnknown, lengthText, worstTopicText, type ReportOptions } from './summary.ts'
 import { dateText, dayMs, momentText, utc } from './time.ts'
 
 export interface ListOptions extends ReportOptions {
@@ -19,13 +20,23 @@ export interface StripOptions extends Pick<ListOptions, 'hrefOf'> {
 /** As long as the state file keeps incidents. */
 export const stripDays = 30
 
-const worstKindFirst: readonly Incident['kind'][] = ['outage', 'reduced_redundancy', 'unconfirmed', 'maintenance']
+/** The worst category first, each with the words for its total. */
+const totalTexts = new Map<Category, (number: number) => string>([
+  ['outage', (number) => count(number, 'outage')],
+  ['failover', (number) => count(number, 'routine failover')],
+  ['reduced_redundancy', (number) => `${number} with reduced redundancy`],
+  ['unconfirmed', (number) => `${number} not confirmed`],
+  ['failover_test', (number) => count(number, 'failover test')],
+  ['maintenance', (number) => count(number, 'maintenance period')],
+])
+const worstFirst = [...totalTexts.keys()]
 
 /** One row for each incident, in the given order. Belongs inside an element of the class `ir`. */
 export function incidentList(incidents: readonly Incident[], now: number, { hrefOf, zone = utc }: ListOptions): Html {
   const rows = incidents.map((incident) => {
-    const what = markup`<a href="${hrefOf(incident)}">${incident.title}</a><div class="ir-quiet">${outcomeOf(incident)}</div>`
-    return markup`<li><time>${momentText(incident.from, zone)}</time> <span class="ir-badges">${badgesOf(incident)}</span> <div class="ir-what">${what}</div> <span>${lengthText(incident, incident, now)}</span></li>\n`
+    const what = markup`<a href="${hrefOf(incident)}">${incident.title}</a><div class="ir-quiet">${sentence(outcomeOf(incident))}</div>`
+    const cost = markup`<span class="ir-quiet">impact</span> <b>${impactText(incident)}</b> <div class="ir-quiet">incident ${lengthText(incident, incident, now)}</div>`
+    return markup`<li${incident.category === 'outage' && markup` class="ir-outage"`}><time>${momentText(incident.from, zone)}</time> <span class="ir-badges">${badgesOf(incident)}</span> <div class="ir-what">${what}</div> <div class="nowrap">${cost}</div></li>\n`
   })
   return markup`<ol class="ir-rows ir-list">\n${rows}</ol>`
 }
@@ -61,16 +72,14 @@ export function incidentStrip(incidents: readonly Incident[], now: number, optio
 function dayCell(day: number, incidents: readonly Incident[], { hrefOf, recordedSince }: StripOptions): Html {
   const date = dateText(day, utc)
   const [worst] = incidents.toSorted(
-    (a, b) =>
-      worstKindFirst.indexOf(a.kind) - worstKindFirst.indexOf(b.kind) ||
-      longestOf(b, 'unwritableMs') - longestOf(a, 'unwritableMs'),
+    (a, b) => worstFirst.indexOf(a.category) - worstFirst.indexOf(b.category) || b.impactMs - a.impactMs,
   )
   if (worst === undefined) {
     const isRecorded = recordedSince !== undefined && recordedSince < day + dayMs
     const text = `${date}: ${isRecorded ? 'no incident recorded' : 'no record'}`
     return markup`<span class="strip-${isRecorded ? 'calm' : 'unrecorded'}" role="img" title="${text}"></span>`
   }
-  const { name, tone, symbol } = kinds[worst.kind]
+  const { name, tone, symbol } = categories[worst.category]
   const more = incidents.length > 1 ? `, and ${count(incidents.length - 1, 'more incident')}` : ''
   const text = `${date}: ${name}. ${worst.title}${more}`
   return markup`<a class="strip-${tone}" href="${hrefOf(worst)}" title="${text}" aria-label="${text}">${symbol}</a>`
@@ -78,15 +87,9 @@ function dayCell(day: number, incidents: readonly Incident[], { hrefOf, recorded
 
 /** Doubles as the legend of the symbols. */
 function totalsOf(incidents: readonly Incident[], { recordedSince }: StripOptions): string {
-  const totals = worstKindFirst.flatMap((kind) => {
-    const number = incidents.filter((incident) => incident.kind === kind).length
-    const text = {
-      outage: count(number, 'outage'),
-      reduced_redundancy: `${number} with reduced redundancy`,
-      unconfirmed: `${number} not confirmed`,
-      maintenance: count(number, 'maintenance period'),
-    }[kind]
-    return number === 0 ? [] : [`${kinds[kind].symbol}\u00a0${text}`]
+  const totals = [...totalTexts].flatMap(([category, textOf]) => {
+    const number = incidents.filter((incident) => incident.category === category).length
+    return number === 0 ? [] : [`${categories[category].symbol} ${textOf(number)}`.replaceAll(' ', '\u00a0')]
   })
   if (totals.length > 0) return totals.join(' · ')
   return `No incident recorded${recordedSince === undefined ? '' : ` since ${momentText(recordedSince, utc)}`}`

@@ -3,13 +3,16 @@ import { joinHtml, markup, type Html, type HtmlValue } from '../model/html.ts'
 import type { Evidence, Incident } from '../model/incident.ts'
 import { capitalize, count } from '../model/text.ts'
 import type { TimeZone } from '../model/time-zone.ts'
+import { sentence } from './sentence.ts'
 import {
+  briefText,
+  categories,
   chronologyOf,
   figuresOf,
   isOngoing,
-  kinds,
   lengthText,
   notesOf,
+  openingOf,
   openText,
   periodOf,
   spanText,
@@ -57,11 +60,11 @@ export function incidentHtml(incident: Incident, now: number, options: HtmlOptio
   return markup`<article class="ir" id="incident-${incident.id}">\n${joinHtml(parts, '\n')}\n</article>`
 }
 
-/** The kind of an incident, and whether it is still open. */
+/** The category of an incident, and whether it can still change. */
 export function badgesOf(incident: Incident): Html {
-  const { name, tone } = kinds[incident.kind]
+  const { name, tone, symbol } = categories[incident.category]
   const open = openText(incident)
-  return markup`<span class="ir-badge ir-${tone}">${name}</span>${open !== undefined && markup` <span class="ir-badge ir-open">${open}</span>`}`
+  return markup`<span class="ir-badge ir-${tone}" data-symbol="${symbol}">${name}</span>${open !== undefined && markup` <span class="ir-badge ir-open">${open}</span>`}`
 }
 
 type Part = Html | false
@@ -77,12 +80,13 @@ function card({ level }: Context, heading: string, content: HtmlValue): Html {
 
 function headOf({ incident, now, zone, level }: Context, { links = [], cluster }: HtmlOptions): Html {
   const statements = statementsOf(incident, now, zone, cluster).map(
-    ({ name, text }) => markup`<p><b>${name}:</b> ${text}</p>\n`,
+    ({ name, text }) => markup`<p><b>${name}:</b> ${sentence(text)}</p>\n`,
   )
   const anchors = links.map(({ text, href }) => markup`<a href="${href}">${text}</a>`)
-  return markup`<div class="ir-card ir-head ir-${kinds[incident.kind].tone}">
+  return markup`<div class="ir-card ir-head ir-${categories[incident.category].tone}">
 <div>${badgesOf(incident)} <span class="ir-quiet">${periodOf(incident, zone)}</span></div>
 <h${level} class="ir-title">${incident.title}</h${level}>
+<p class="ir-opening">${sentence(openingOf(incident).join(' '))}</p>
 ${statements}${anchors.length > 0 && markup`<p class="ir-links">${joinHtml(anchors, ' ')}</p>`}</div>\n`
 }
 
@@ -141,21 +145,26 @@ function amountOf(text: string): Html {
   return markup`${bound !== '' && markup`<span class="ir-quiet">${bound}</span>`}<span class="ir-amount">${amount}</span>`
 }
 
-function amountsCard(context: Context, heading: string, id: string, { header, rows, notes }: AmountTable): Part {
-  if (rows.length === 0) return false
+function amountsCard(context: Context, heading: string, id: string, amounts: AmountTable): Part {
+  return amounts.rows.length > 0 && card(context, heading, amountsHtml(`${id}-${context.incident.id}`, amounts))
+}
+
+export function amountsHtml(id: string, { header, rows, notes }: AmountTable): HtmlValue {
   const cells = rows.map(({ name, tag, amounts, evidence }) => [
     [name, tag !== undefined && markup` <span class="ir-quiet">${tag}</span>`, evidenceOf(evidence)],
     ...amounts.map(amountOf),
   ])
-  return card(context, heading, [table(`${id}-${context.incident.id}`, header, cells), notes.map(quiet)])
+  return [table(id, header, cells), notes.map(quiet)]
 }
 
 function serversOf(context: Context): Part {
   const { incident, now, zone } = context
-  const rows = incident.servers.map((server) => [
-    markup`<b>${capitalize(server.name)}</b> <span class="ir-quiet">${spanText(server, incident, zone)}</span><div>${capitalize(server.causeText)}</div>${evidenceOf(server.evidence)}`,
-    amountOf(lengthText(server, incident, now)),
-  ])
+  const rows = incident.servers
+    .filter(({ isBrief }) => isBrief !== true)
+    .map((server) => [
+      markup`<b>${capitalize(server.name)}</b> <span class="ir-quiet">${spanText(server, incident, zone)}</span><div>${capitalize(server.causeText)}</div>${evidenceOf(server.evidence)}`,
+      amountOf(lengthText(server, incident, now)),
+    ])
   return (
     rows.length > 0 && card(context, 'Servers', table(`servers-${incident.id}`, ['server and cause', 'duration'], rows))
   )
@@ -164,25 +173,31 @@ function serversOf(context: Context): Part {
 function chronologyHtml(context: Context): Part {
   const { incident, zone } = context
   const all = chronologyOf(incident, zone)
+  const brief = all.filter(({ isBrief }) => isBrief)
+  const lasting = entryList(all.filter(({ isBrief }) => !isBrief))
+  const folded = brief.length > 0 && foldOut(`brief-${incident.id}`, briefText(brief.length), entryList(brief))
+  return all.length > 0 && card(context, `What happened (${zoneText(incident.from, zone)})`, [lasting, folded])
+}
+
+function entryList(all: readonly Entry[]): Html {
   const omitted = all.length - 2 * maxEntriesAtEachEnd
   const entries =
     omitted <= 0
       ? all.map(entryHtml)
       : [
           ...all.slice(0, maxEntriesAtEachEnd).map(entryHtml),
-          markup`<li class="ir-omitted"><b>Not listed: ${count(omitted, 'event')}. The Markdown and the JSON have all.</b></li>\n`,
+          markup`<li class="ir-omitted"><b>Not listed: ${count(omitted, 'event')}. The JSON has all.</b></li>\n`,
           ...all.slice(-maxEntriesAtEachEnd).map(entryHtml),
         ]
-  const heading = `What happened (${zoneText(incident.from, zone)})`
-  return entries.length > 0 && card(context, heading, markup`<ol class="ir-rows ir-events">\n${entries}</ol>`)
+  return markup`<ol class="ir-rows ir-events">\n${entries}</ol>`
 }
 
 function entryHtml({ time, offset, source, text, tone, evidence }: Entry): Html {
-  const when = markup`<time>${time}</time> <span class="ir-quiet">${offset}</span>`
-  return markup`<li>${when} <span class="ir-source${tone && ` ir-${tone}`}">${source}</span> <div class="ir-what">${text}${evidenceOf(evidence)}</div></li>\n`
+  const when = markup`<time>${time}</time> <span class="ir-quiet nowrap">${offset}</span>`
+  return markup`<li>${when} <span class="ir-source${tone && ` ir-${tone}`}">${source}</span> <div class="ir-what">${sentence(text)}${evidenceOf(evidence)}</div></li>\n`
 }
 
 function notesHtml(context: Context): Part {
-  const notes = notesOf(context.incident).map((note) => markup`<li>${note}</li>`)
+  const notes = notesOf(context.incident).map((note) => markup`<li>${sentence(note)}</li>`)
   return notes.length > 0 && card(context, 'Limits of this report', markup`<ul>${notes}</ul>`)
 }

@@ -2,12 +2,16 @@
  * The JSON of an incident, for `/api/v1/incidents` and `analyze`. Its keys and enumerated values are a compatibility
  * contract, so the types are written out. Times are ISO 8601 in UTC. What is not known, or has not ended, is null.
  */
-import type { Event, Evidence, Incident, Span } from '../model/incident.ts'
-import { lengthOf } from './summary.ts'
+import type { Availability } from '../model/availability.ts'
+import type { Category, CauseKind, Ending, Event, Evidence, Incident, Span } from '../model/incident.ts'
+import { availabilityJson, type AvailabilityJson } from './availability.ts'
+import { isImpactUnknown, lengthOf } from './summary.ts'
 
 export interface IncidentListJson {
   /** The newest first. */
   readonly incidents: readonly IncidentJson[]
+  /** Absent in the output of `analyze`, and before the exporter's first probe. */
+  readonly availability?: AvailabilityJson
 }
 
 export interface SpanJson {
@@ -21,10 +25,19 @@ export interface IncidentJson extends SpanJson {
   readonly id: string
   readonly origin: 'exporter' | 'logs'
   readonly kind: 'outage' | 'reduced_redundancy' | 'maintenance' | 'unconfirmed'
+  readonly category: Category
   readonly title: string
+  readonly summary: { readonly impact: string; readonly cause: string; readonly end: string }
+  /** The first cause first. Empty if no cause is known. */
+  readonly causes: readonly CauseJson[]
+  readonly ending: { readonly kind: Ending['kind']; readonly at: string | null; readonly text: string }
+  readonly isProvisional: boolean
   /** Part of the incident was not observed, so durations and counts are "at least". */
   readonly isLowerBound: boolean
   readonly impact: SpanJson | null
+  readonly impactPeriods: readonly SpanJson[]
+  /** The sum of the periods. `impact.seconds` includes the time between them. */
+  readonly impactSeconds: number | null
   readonly worst: (SpanJson & { readonly text: string }) | null
   readonly topics: readonly TopicImpactJson[]
   readonly moreTopics: number
@@ -37,6 +50,19 @@ export interface IncidentJson extends SpanJson {
   readonly alerts: readonly AlertEventJson[]
   readonly gaps: readonly SpanJson[]
   readonly notes: readonly string[]
+}
+
+export interface CauseJson {
+  readonly kind: CauseKind
+  readonly at: string
+  readonly servers: readonly Pick<ServerEpisodeJson, 'kind' | 'id'>[]
+  readonly text: string
+  readonly isStartUnseen: boolean
+}
+
+interface MayBeBrief {
+  /** Present only for advice or a symptom of a few seconds. */
+  readonly isBrief?: true
 }
 
 interface WithEvidence {
@@ -59,7 +85,7 @@ export interface DataLossJson {
   readonly topics: readonly { readonly topic: string; readonly records: number | null }[]
 }
 
-export interface ServerEpisodeJson extends SpanJson, WithEvidence {
+export interface ServerEpisodeJson extends SpanJson, WithEvidence, MayBeBrief {
   readonly kind: 'broker' | 'zookeeper' | 'controller'
   readonly id: string
   readonly name: string
@@ -68,7 +94,7 @@ export interface ServerEpisodeJson extends SpanJson, WithEvidence {
   readonly phases: readonly EventJson[]
 }
 
-export interface EventJson extends WithEvidence {
+export interface EventJson extends WithEvidence, MayBeBrief {
   readonly at: string
   readonly text: string
 }
@@ -82,12 +108,19 @@ export interface AlertEventJson {
   readonly isDelivered: boolean | null
 }
 
-export function incidentListJson(incidents: readonly Incident[], now: number): IncidentListJson {
-  return { incidents: incidents.map((incident) => incidentJson(incident, now)) }
+export function incidentListJson(
+  incidents: readonly Incident[],
+  now: number,
+  availability?: Availability,
+): IncidentListJson {
+  return {
+    incidents: incidents.map((incident) => incidentJson(incident, now)),
+    ...(availability && { availability: availabilityJson(availability) }),
+  }
 }
 
 export function incidentJson(incident: Incident, now: number): IncidentJson {
-  const { impact, worst, dataLoss } = incident
+  const { impact, worst, dataLoss, ending } = incident
   const spanJson = (span: Span): SpanJson => ({
     from: iso(span.from),
     until: span.until === undefined ? null : iso(span.until),
@@ -98,9 +131,22 @@ export function incidentJson(incident: Incident, now: number): IncidentJson {
     ...spanJson(incident),
     origin: incident.origin,
     kind: incident.kind,
+    category: incident.category,
     title: incident.title,
+    summary: incident.summary,
+    causes: incident.causes.map(({ kind, at, servers, text, isStartUnseen = false }) => ({
+      kind,
+      at: iso(at),
+      servers: servers.map((server) => ({ kind: server.kind, id: server.id })),
+      text,
+      isStartUnseen,
+    })),
+    ending: { kind: ending.kind, at: ending.at === undefined ? null : iso(ending.at), text: ending.text },
+    isProvisional: incident.isProvisional,
     isLowerBound: incident.isLowerBound,
     impact: impact === undefined ? null : spanJson(impact),
+    impactPeriods: incident.impactPeriods.map(spanJson),
+    impactSeconds: isImpactUnknown(incident) ? null : seconds(incident.impactMs),
     worst: worst === undefined ? null : { ...spanJson(worst), text: worst.text },
     topics: incident.topics.map((topic) => ({
       topic: topic.topic,
@@ -127,6 +173,7 @@ export function incidentJson(incident: Incident, now: number): IncidentJson {
       cause: server.cause,
       causeText: server.causeText,
       ...evidenceJson(server.evidence),
+      ...(server.isBrief === true && { isBrief: true }),
       phases: server.phases.map(eventJson),
     })),
     events: incident.events.map(eventJson),
@@ -147,7 +194,12 @@ const iso = (at: number): string => new Date(at).toISOString()
 
 const seconds = (ms: number): number => Math.round(ms) / 1_000
 
-const eventJson = ({ at, text, evidence }: Event): EventJson => ({ at: iso(at), text, ...evidenceJson(evidence) })
+const eventJson = ({ at, text, evidence, isBrief }: Event): EventJson => ({
+  at: iso(at),
+  text,
+  ...evidenceJson(evidence),
+  ...(isBrief === true && { isBrief }),
+})
 
 function evidenceJson(evidence: readonly Evidence[] = []): WithEvidence {
   return evidence.length === 0 ? {} : { evidence: evidence.map(({ file, line, text }) => ({ file, line, text })) }

@@ -19,7 +19,9 @@ export function markdownText(text: string): string {
 
 function wordOf(word: string): string {
   if (!syntax.test(word)) return word
-  return unsafeInCode.test(word) ? word.replace(punctuation, '\\$&') : `\`${word}\``
+  if (unsafeInCode.test(word)) return word.replace(punctuation, '\\$&')
+  // The sentence's own punctuation is no part of a name that the reader may copy.
+  return /\w[.,;]$/.test(word) ? `\`${word.slice(0, -1)}\`${word.slice(-1)}` : `\`${word}\``
 }
 
 /** A fenced code block that no line can close. */

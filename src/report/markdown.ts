@@ -4,13 +4,14 @@ import { capitalize } from '../model/text.ts'
 import type { TimeZone } from '../model/time-zone.ts'
 import { codeBlock, markdownTable, markdownText } from './markdown-text.ts'
 import {
+  briefText,
+  categories,
   chronologyOf,
   figuresOf,
   isOngoing,
-  kinds,
   lengthText,
   notesOf,
-  openText,
+  openingOf,
   periodOf,
   spanText,
   statementsOf,
@@ -18,7 +19,7 @@ import {
   type ReportOptions,
 } from './summary.ts'
 import { groupsTable, lostRecordsTable, topicsTable, type AmountTable } from './tables.ts'
-import { momentText, utc, zoneText } from './time.ts'
+import { utc, zoneText } from './time.ts'
 import { openAt } from './timeline-rows.ts'
 
 export interface MarkdownOptions extends ReportOptions {
@@ -31,9 +32,13 @@ export function incidentMarkdown(incident: Incident, now: number, options: Markd
   const marks = '#'.repeat(headingLevel)
   const section = (heading: string, blocks: readonly string[]): string[] =>
     blocks.length === 0 ? [] : [`${marks}# ${heading}`, ...blocks]
-  const chronology = chronologyOf(incident, zone)
+  const entries = chronologyOf(incident, zone)
+  // Many wikis and chats show an HTML fold-out as source, so what the page folds away is only counted.
+  const chronology = entries.filter(({ isBrief }) => !isBrief)
+  const brief = entries.length - chronology.length
   const blocks = [
     `${marks} ${markdownText(incident.title)}`,
+    markdownText(openingOf(incident).join(' ')),
     summaryOf(incident, now, zone, options.cluster),
     ...section('Impact', [
       figuresTable(incident, now),
@@ -42,7 +47,10 @@ export function incidentMarkdown(incident: Incident, now: number, options: Markd
     ...section('Periods', periodsOf(incident, now, zone)),
     ...section('Data loss', amountsOf(lostRecordsTable(incident))),
     ...section('Servers', serversOf(incident, now, zone)),
-    ...section(`What happened (${zoneText(incident.from, zone)})`, chronologyTable(chronology)),
+    ...section(`What happened (${zoneText(incident.from, zone)})`, [
+      ...chronologyTable(chronology),
+      ...(brief > 0 ? [`Not listed: ${briefText(brief)}.`] : []),
+    ]),
     ...section('Limits of this report', bullets(notesOf(incident).map(markdownText))),
     ...section('Evidence', evidenceOf(incident, chronology)),
   ]
@@ -56,11 +64,9 @@ const tableOf = (header: readonly string[], rows: readonly (readonly string[])[]
   rows.length === 0 ? [] : [markdownTable(header, rows)]
 
 function summaryOf(incident: Incident, now: number, zone: TimeZone, cluster: string | undefined): string {
-  const open = openText(incident)
   const origin = incident.origin === 'logs' ? 'reconstructed from log files' : 'recorded by kafka-ha-exporter'
   const statements = [
-    { name: kinds[incident.kind].name, text: `${periodOf(incident, zone)} (${lengthText(incident, incident, now)}).` },
-    ...(open === undefined ? [] : [{ name: open, text: `The figures are as of ${momentText(now, zone)}.` }]),
+    { name: categories[incident.category].name, text: `${periodOf(incident, zone)}.` },
     ...statementsOf(incident, now, zone, cluster),
     { name: 'Source', text: `Incident ${incident.id}, ${origin}.` },
   ]
@@ -93,12 +99,14 @@ function periodsOf(incident: Incident, now: number, zone: TimeZone): string[] {
 }
 
 function serversOf(incident: Incident, now: number, zone: TimeZone): string[] {
-  const rows = incident.servers.map((server) => [
-    server.name,
-    server.causeText,
-    spanText(server, incident, zone),
-    lengthText(server, incident, now),
-  ])
+  const rows = incident.servers
+    .filter(({ isBrief }) => isBrief !== true)
+    .map((server) => [
+      server.name,
+      server.causeText,
+      spanText(server, incident, zone),
+      lengthText(server, incident, now),
+    ])
   return tableOf(['server', 'cause', 'when', 'duration'], rows)
 }
 

@@ -102,6 +102,11 @@ const incidentCss = `
 .ir .ir-title { margin: 6px 0; font-size: 23px; line-height: 1.25 }
 .ir .ir-heading { margin: 0 0 8px; color: var(--quiet); font-size: 12px; font-weight: 700; letter-spacing: .04em; text-transform: uppercase }
 .ir-badge { display: inline-block; padding: 1px 9px; border-radius: 10px; background: var(--state); color: var(--card); font-size: 12px; font-weight: 700; white-space: nowrap }
+.ir-badge[data-symbol]::before { content: attr(data-symbol) / ""; margin-right: 5px }
+.ir-badge.ir-warning { background: var(--warning-soft); color: var(--warning); box-shadow: inset 0 0 0 1px var(--warning-fill) }
+.ir-badge.ir-maintenance { background: var(--maintenance-soft); color: var(--maintenance); box-shadow: inset 0 0 0 1px var(--maintenance-fill) }
+.ir-head p { font-size: 14px }
+.ir .ir-opening { margin-bottom: 12px; font-size: 16px }
 .ir-open { background: none; color: var(--text); box-shadow: inset 0 0 0 1px var(--text) }
 .ir-quiet { color: var(--quiet); font-size: 13px; font-weight: 400 }
 .ir-links { display: flex; flex-wrap: wrap; gap: 4px 18px; font-size: 14px }
@@ -114,7 +119,7 @@ const incidentCss = `
 .ir th, .ir td { width: auto; padding: 5px 12px 5px 0; border: 0; border-top: 1px solid var(--line); text-align: left; vertical-align: top; font-weight: 400 }
 .ir thead th { border: 0; color: var(--quiet); font-size: 12px; overflow-wrap: normal; vertical-align: bottom }
 .ir .ir-number { padding: 5px 0 5px 10px; text-align: right; font-variant-numeric: tabular-nums; overflow-wrap: normal }
-.ir-amount { white-space: nowrap }
+.ir-amount, .nowrap { white-space: nowrap }
 .ir ul { margin: 0; padding-left: 18px }
 .ir .ir-rows { margin: 0; padding: 0; list-style: none; font-size: 14px }
 .ir-rows > li { display: grid; gap: 0 12px; margin: 0; padding: 5px 0; border-top: 1px solid var(--line) }
@@ -123,7 +128,10 @@ const incidentCss = `
 .ir-events > li { grid-template-columns: 7.2em 6.5em 8.5em minmax(0, 1fr); align-items: baseline }
 .ir-events > .ir-omitted { display: block }
 .ir-source { font-weight: 600; color: var(--state, var(--text)) }
-.ir-list > li { grid-template-columns: 13.5em 12em minmax(0, 1fr) 9em; padding: 9px 0; align-items: baseline }
+.ir-list > li { grid-template-columns: 13.5em 13em minmax(0, 1fr) 14em; padding: 9px 10px; align-items: baseline }
+.ir-outage { background: var(--critical-soft); box-shadow: inset 3px 0 var(--critical-fill) }
+.ir-outage b { color: var(--critical) }
+.ir-availability td:nth-child(2) { font-weight: 700 }
 .ir-list a { font-weight: 600 }
 .ir-list > li > :last-child { text-align: right }
 .ir-fold { font-weight: 400 }
@@ -134,13 +142,16 @@ const incidentCss = `
   .ir .ir-title { font-size: 20px }
   .ir-rows > li { display: flex; flex-wrap: wrap; gap: 2px 10px }
   .ir-rows .ir-what { flex-basis: 100%; min-width: 0 }
-  .ir-list .ir-what, .ir-badges { order: 1; flex-basis: 100% }
+  .ir-badges { order: -1 }
+  .ir-list time { color: var(--quiet); font-size: 12px }
   .ir-wide tr { display: grid; grid-template-columns: 3fr 3fr 2fr; border-top: 1px solid var(--line) }
   .ir-wide thead tr { border: 0 }
   .ir .ir-wide tr > * { border: 0 }
   .ir .ir-wide tr > :first-child { grid-column: 1 / -1; padding-bottom: 0 }
   .ir .ir-wide tbody th { font-weight: 600 }
-  .ir-list > li > :last-child { margin-left: auto }
+  .ir-list > li > :last-child { display: flex; flex-wrap: wrap; gap: 0 6px; align-items: baseline }
+  .ir-availability .ir-wide tr { grid-template-columns: repeat(4, minmax(0, 1fr)); font-size: 12px }
+  .ir .ir-availability .ir-number { padding-left: 0; text-align: left }
 }
 @media print { .ir-fold::details-content { content-visibility: visible } .ir-links { display: none } .ir, .tl, .strip { print-color-adjust: exact } }
 `

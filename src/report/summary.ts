@@ -4,6 +4,7 @@
  */
 import type {
   AlertEvent,
+  Category,
   Event,
   Evidence,
   Incident,
@@ -25,27 +26,44 @@ export interface ReportOptions {
   readonly cluster?: string | undefined
 }
 
-/** `symbol` marks the kind where there is no room for its name. */
-export const kinds = {
+interface CategoryLook {
+  readonly name: string
+  readonly tone: Tone
+  /** Marks the category where there is no room for its name. */
+  readonly symbol: string
+}
+
+/** Only an outage is red. */
+export const categories: Readonly<Record<Category, CategoryLook>> = {
   outage: { name: 'Outage', tone: 'critical', symbol: '✕' },
+  failover: { name: 'Routine failover', tone: 'warning', symbol: '↻' },
   reduced_redundancy: { name: 'Reduced redundancy', tone: 'warning', symbol: '▲' },
-  maintenance: { name: 'Maintenance', tone: 'maintenance', symbol: '◆' },
   unconfirmed: { name: 'Not confirmed', tone: 'unknown', symbol: '?' },
-} as const satisfies Record<Incident['kind'], { name: string; tone: Tone; symbol: string }>
+  failover_test: { name: 'Failover test', tone: 'maintenance', symbol: 'T' },
+  maintenance: { name: 'Maintenance', tone: 'maintenance', symbol: '◆' },
+}
+
+export const kinds = categories
+
+/** The opening paragraph of a postmortem. */
+export const openingOf = ({ summary }: Incident): readonly string[] => [summary.impact, summary.cause, summary.end]
 
 /** A span without an end lasts until the end of its incident, or else until `now`. */
 export const lengthOf = (span: Span, incident: Incident, now: number): number =>
   Math.max(0, (span.until ?? incident.until ?? now) - span.from)
 
-/** undefined once the incident is over. */
-export function openText({ until, origin }: Incident): string | undefined {
-  if (until !== undefined) return undefined
+/** undefined once the incident is final. */
+export function openText({ until, origin, isProvisional }: Incident): string | undefined {
+  if (until !== undefined) return isProvisional ? 'Provisional' : undefined
   return origin === 'logs' ? 'End not in the logs' : 'Ongoing'
 }
 
+/** A lower bound of nothing says nothing. */
+export const atLeast = (ms: number): string => (Math.round(ms) > 0 ? `at least ${elapsedText(ms)}` : 'not known')
+
 /** A duration that was measured during the incident: `at least 91 s` if part of the incident was not observed. */
 export function measuredText(ms: number, incident: Incident): string {
-  if (ms === 0) return 'none seen'
+  if (Math.round(ms) === 0) return 'none seen'
   return `${incident.isLowerBound ? 'at least ' : ''}${elapsedText(ms)}`
 }
 
@@ -79,12 +97,12 @@ function seenLength(from: number, until: number, incident: Incident): { ms: numb
 export function lengthText(span: Span, incident: Incident, now: number): string {
   if (span.until !== undefined) {
     const { ms, isLowerBound } = seenLength(span.from, span.until, incident)
-    return `${isLowerBound ? 'at least ' : ''}${elapsedText(ms)}`
+    return isLowerBound ? atLeast(ms) : elapsedText(ms)
   }
-  const text = elapsedText(lengthOf(span, incident, now))
-  if (isOngoing(incident)) return `${text} so far`
+  const ms = lengthOf(span, incident, now)
+  if (isOngoing(incident)) return `${elapsedText(ms)} so far`
   // In a closed incident the span may have ended at any time, so not even a lower bound is known.
-  return incident.until === undefined ? `at least ${text}` : 'not known'
+  return incident.until === undefined ? atLeast(ms) : 'not known'
 }
 
 /** `2026-12-26 03:12:04 to 03:17:40 UTC`. */
@@ -100,31 +118,54 @@ export interface Statement {
   readonly text: string
 }
 
-/** The opening paragraph of a postmortem. */
+/** What follows the opening paragraph. */
 export function statementsOf(incident: Incident, now: number, zone: TimeZone, cluster?: string): Statement[] {
-  const { worst } = incident
-  const statements: Statement[] = cluster === undefined ? [] : [{ name: 'Cluster', text: cluster }]
-  if (worst !== undefined) {
-    statements.push({ name: 'Worst moment', text: `${worst.text} (${spanText(worst, incident, zone)}).` })
+  const { worst, gaps } = incident
+  const statements: Statement[] = []
+  const add = (name: string, text: string | undefined): void => {
+    if (text !== undefined) statements.push({ name, text })
   }
-  statements.push({ name: 'Clients', text: clientsText(incident, now, zone) })
-  statements.push({ name: 'Data loss', text: dataLossText(incident) })
-  if (incident.gaps.length > 0) statements.push({ name: 'Not observed', text: gapsText(incident, now) })
+  add('Provisional', provisionalText(incident, now, zone))
+  add('Worst moment', worst && `${worst.text} (${spanText(worst, incident, zone)}).`)
+  add('Clients affected', periodsText(incident, now, zone))
+  add('Data loss', dataLossText(incident))
+  add('Not observed', gaps.length > 0 ? gapsText(incident, now) : undefined)
+  add('Cluster', cluster)
   return statements
+}
+
+function provisionalText(
+  { until, origin, isProvisional, category }: Incident,
+  now: number,
+  zone: TimeZone,
+): string | undefined {
+  const asOf = `This report is as of ${momentText(now, zone)}`
+  if (until !== undefined && !isProvisional) return undefined
+  if (origin === 'logs') return `${asOf}, where the logs end.`
+  if (until === undefined) return `${asOf}. The incident is still open.`
+  return `${asOf}. It can still change if ${category === 'maintenance' ? 'another restart follows' : 'the fault returns'} or lost records are found.`
 }
 
 /** A record from an earlier release, or from logs, can be an outage without any times of impact. */
 export const isImpactUnknown = ({ impact, kind }: Incident): boolean =>
   impact === undefined && (kind === 'outage' || kind === 'unconfirmed')
 
-function clientsText(incident: Incident, now: number, zone: TimeZone): string {
-  const { impact } = incident
-  if (impact === undefined) {
-    if (isImpactUnknown(incident)) return 'Whether they were affected is not known.'
-    return `No effect was seen${incident.isLowerBound ? ', but part of the incident was not observed' : ''}.`
-  }
-  const when = `${impact.until === undefined ? '' : 'from '}${spanText(impact, incident, zone)}`
-  return `Affected ${when} (${lengthText(impact, incident, now)}). ${worstTopicText(incident) ?? ''}`.trim()
+const maxPeriodsListed = 5
+
+function periodsText(incident: Incident, now: number, zone: TimeZone): string | undefined {
+  const { impactPeriods: periods } = incident
+  if (periods.length === 0) return undefined
+  const texts = periods.slice(0, maxPeriodsListed).map((period) => {
+    const when = spanText(period, incident, zone)
+    return periods.length === 1 ? when : `${when} (${lengthText(period, incident, now)})`
+  })
+  const more = periods.length - texts.length
+  return `${capitalize(texts.join(', '))}${more > 0 ? `, and ${count(more, 'later period')}` : ''}.`
+}
+
+/** The sum of the periods in which clients were affected. */
+export function impactText(incident: Incident): string {
+  return isImpactUnknown(incident) ? 'not known' : measuredText(incident.impactMs, incident)
 }
 
 /** undefined if no topic lost writes. */
@@ -159,7 +200,12 @@ export function figuresOf(incident: Incident, now: number): Figure[] {
   const harm = (name: string, amount: number | undefined, format: (amount: number) => string): Figure => {
     if (amount === undefined) return { name, value: 'not known', isLowerBound: false, tone: 'unknown' }
     if (amount === 0) return { name, value: 'none seen', isLowerBound: false, tone: undefined }
-    return { name, value: format(amount), isLowerBound: incident.isLowerBound, tone: 'critical' }
+    return {
+      name,
+      value: format(amount),
+      isLowerBound: incident.isLowerBound,
+      tone: categories[incident.category].tone,
+    }
   }
   const number = (amount: number): string => amount.toLocaleString('en-US')
   // An outage without a known topic must not read as "no topic was affected".
@@ -174,13 +220,17 @@ export function figuresOf(incident: Incident, now: number): Figure[] {
     harm('without writes', byTopic(longestOf(incident, 'unwritableMs')), elapsedText),
     harm('without reads', byTopic(longestOf(incident, 'unreadableMs')), elapsedText),
     {
-      name: isOngoing(incident) ? 'duration so far' : 'duration',
-      value: elapsedText(duration.ms),
-      isLowerBound: duration.isLowerBound,
+      name: incident.until === undefined ? 'since it began' : 'until full recovery',
+      value: duration.isLowerBound && duration.ms === 0 ? 'not known' : elapsedText(duration.ms),
+      isLowerBound: duration.isLowerBound && duration.ms > 0,
       tone: undefined,
     },
-    harm('topics affected', byTopic(topics.length + moreTopics), number),
-    harm('groups stalled', groups && groups.length + moreGroups, number),
+    harm(
+      topics.length + moreTopics === 1 ? 'topic affected' : 'topics affected',
+      byTopic(topics.length + moreTopics),
+      number,
+    ),
+    harm(groups?.length === 1 ? 'group stalled' : 'groups stalled', groups && groups.length + moreGroups, number),
     { ...harm('records lost', lost, (amount) => (amount === Infinity ? 'some' : number(amount))), isLowerBound: false },
   ]
 }
@@ -193,7 +243,7 @@ function worstTopic({ topics }: Incident, outage: Outage): TopicImpact | undefin
   return affected.sort((a, b) => Number(a.isInternal) - Number(b.isInternal) || b[outage] - a[outage])[0]
 }
 
-export const longestOf = (incident: Incident, outage: Outage): number => worstTopic(incident, outage)?.[outage] ?? 0
+const longestOf = (incident: Incident, outage: Outage): number => worstTopic(incident, outage)?.[outage] ?? 0
 
 export interface Entry {
   readonly at: number
@@ -206,17 +256,22 @@ export interface Entry {
   readonly text: string
   readonly tone: Tone | undefined
   readonly evidence: readonly Evidence[]
+  /** Advice or a symptom of a few seconds. */
+  readonly isBrief: boolean
 }
 
 type Happening = Event & { readonly source: string; readonly tone?: Tone | undefined }
 
 /** Everything that has a time, in order. At equal times a cause precedes its effects. */
 export function chronologyOf(incident: Incident, zone: TimeZone): Entry[] {
-  const { from, until, impact } = incident
+  const { from, until, impactPeriods, category, isProvisional } = incident
+  const end = isProvisional ? 'The cluster has recovered for now.' : 'The incident ended.'
   const happenings: Happening[] = [
     ...incident.servers.flatMap(serverHappenings),
     ...incident.events.map((event) => ({ ...event, source: 'cluster' })),
-    ...bothEnds(impact, 'clients', 'critical', 'Impact on clients began.', 'Impact on clients ended.'),
+    ...impactPeriods.flatMap((period) =>
+      bothEnds(period, 'clients', categories[category].tone, 'Impact on clients began.', 'Impact on clients ended.'),
+    ),
     ...incident.gaps.flatMap((gap) =>
       bothEnds(gap, 'observation', 'unknown', 'Observation was interrupted.', 'Observation resumed.'),
     ),
@@ -227,12 +282,12 @@ export function chronologyOf(incident: Incident, zone: TimeZone): Entry[] {
       text: alertText(alert),
       tone: alertTone(alert),
     })),
-    ...(until === undefined ? [] : [{ at: until, source: 'cluster', text: 'The incident ended.' }]),
+    ...(until === undefined ? [] : [{ at: until, source: 'cluster', text: end }]),
   ]
   const format = incident.origin === 'logs' ? preciseClockText : clockText
   return happenings
     .sort((a, b) => a.at - b.at)
-    .map(({ at, source, text, tone, evidence = [] }) => ({
+    .map(({ at, source, text, tone, evidence = [], isBrief = false }) => ({
       at,
       time: timeSince(from, at, zone, format),
       offset: `${at < from ? '-' : '+'}${elapsedText(Math.abs(at - from))}`,
@@ -240,13 +295,14 @@ export function chronologyOf(incident: Incident, zone: TimeZone): Entry[] {
       text: capitalize(text).replace(/(?<![.?!])$/, '.'),
       tone,
       evidence,
+      isBrief,
     }))
 }
 
 /** The cause stands in for the first phase if no phase marks the start. */
-function serverHappenings({ name, from, causeText, phases }: ServerEpisode): Happening[] {
-  const start = phases.some(({ at }) => at <= from) ? [] : [{ at: from, text: causeText }]
-  return [...start, ...phases].map((event) => ({ ...event, source: name }))
+function serverHappenings({ name, from, causeText, phases, isBrief }: ServerEpisode): Happening[] {
+  const start: Event[] = phases.some(({ at }) => at <= from) ? [] : [{ at: from, text: causeText }]
+  return [...start, ...phases].map((event) => ({ ...event, source: name, isBrief: isBrief === true || event.isBrief }))
 }
 
 function bothEnds(span: Span | undefined, source: string, tone: Tone, began: string, ended: string): Happening[] {
@@ -259,7 +315,7 @@ const alertTone = ({ state }: AlertEvent): Tone | undefined => (state === 'firin
 
 function alertText({ name, subject, state, isDelivered }: AlertEvent): string {
   const alert = subject === '' ? name : `${name} (${subject})`
-  if (isDelivered === undefined) return `${alert} ${state === 'firing' ? 'was due' : 'was no longer due'}.`
+  if (isDelivered === undefined) return `${alert}: alert condition ${state === 'firing' ? 'met' : 'cleared'}.`
   const delivery = isDelivered ? 'Delivered' : 'No receiver accepted the message'
   return `${alert} ${state === 'firing' ? 'fired' : 'resolved'}. ${delivery}.`
 }
@@ -268,7 +324,13 @@ function alertText({ name, subject, state, isDelivered }: AlertEvent): string {
 export function notesOf(incident: Incident): string[] {
   const notes = [...incident.notes]
   if (incident.alerts.some(({ isDelivered }) => isDelivered === undefined)) {
-    notes.push('An alert that "was due" was not sent by the exporter. Alertmanager shows whether it was delivered.')
+    notes.push(
+      'The exporter sent no alerts itself. Prometheus and Alertmanager show which alerts fired and were delivered.',
+    )
   }
   return notes
 }
+
+/** Names the entries that a report folds away. */
+export const briefText = (entries: number): string =>
+  `${count(entries, 'event')} about symptoms or advice that lasted only seconds`

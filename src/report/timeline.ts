@@ -7,6 +7,7 @@ import type { Lane } from '../model/incident.ts'
 import { count, truncate } from '../model/text.ts'
 import type { TimeZone } from '../model/time-zone.ts'
 import { trackWidths } from './style.ts'
+import { atLeast } from './summary.ts'
 import { clockText, dateText, dayMs, elapsedText, momentText, timeSince, utc, zoneText } from './time.ts'
 import { columnCount, columnsOf, openAt, rowsOf, statesByRank } from './timeline-rows.ts'
 import type { LaneState, Period, Row, TimeWindow } from './timeline-rows.ts'
@@ -164,7 +165,7 @@ function periodText(
 ): string {
   const what = label === '' ? stateNames[state] : `${truncate(label, maxLabelLength)} (${stateNames[state]})`
   const isCut = isOpen || from === window.from
-  const length = `${isCut ? 'at least ' : ''}${elapsedText(until - from)}`
+  const length = isCut ? atLeast(until - from) : elapsedText(until - from)
   return `${timeText(from)} ${truncate(lane, maxLabelLength)}: ${what}, ${length}`
 }
 

@@ -74,6 +74,8 @@ export class ChangeLog {
 
 /** If more brokers change in the same way at once, they share a line, so that they do not push all other changes out. */
 const maxLinesOfAKind = 3
+/** Entries are alike if they would read the same for the same broker. */
+const anyBroker = -1
 
 /** The sentence of each entry that gets a line. */
 function changeTexts(entries: readonly Entry[]): ReadonlyMap<Entry, string> {
@@ -83,7 +85,10 @@ function changeTexts(entries: readonly Entry[]): ReadonlyMap<Entry, string> {
   })
   const alike = groupBy(lines, (line) =>
     typeof line.broker === 'number'
-      ? JSON.stringify([line.text.replace(String(line.broker), ''), line.entry.found])
+      ? JSON.stringify([
+          pageText({ ...line.entry, fields: { ...line.entry.fields, broker: anyBroker } }),
+          line.entry.found,
+        ])
       : line,
   )
   const texts = new Map<Entry, string>()

@@ -18,7 +18,7 @@ import {
   type QuorumMember,
   type ServerLevel,
 } from '../verdicts/servers/conditions.ts'
-import { kraftVoters } from '../verdicts/servers/controllers.ts'
+import { controllerIdAt, kraftVoters } from '../verdicts/servers/controllers.ts'
 import { brokerText, quorumStatuses, type ServerStatus } from './servers.ts'
 import { answerText } from '../may-stop/stop-text.ts'
 
@@ -28,7 +28,7 @@ export interface NodeOverview {
   readonly kind: ServerStatus['kind']
   /** The node id, or `host:port` if the server is known only by its address. */
   readonly id: string
-  /** `Broker 2`. The name of a quorum's member is its id or address alone. */
+  /** `Broker 2`, `Controller 101`, or the address alone of a server without a known node id. */
   readonly name: string
   readonly address: string | undefined
   readonly rack: string | undefined
@@ -170,11 +170,12 @@ function stopOverview(state: State, server: ServerName): StopOverview {
 function memberNode(state: State, member: QuorumMember, statuses: readonly ServerStatus[]): NodeOverview {
   const { kind, id, address, condition, isUp, role, isNamed } = member
   const status = isUp ? undefined : statuses.find((server) => server.kind === kind && server.address === address)
+  const nodeId = kind === 'controller' ? (address === undefined ? id : controllerIdAt(state, address)) : undefined
   const hasNotableRole = role === 'leader' || role === 'observer' || role === 'standalone'
   return {
     kind,
     id,
-    name: address ?? `Node ${id}`,
+    name: nodeId === undefined ? (address ?? id) : `Controller ${nodeId}`,
     address,
     rack: undefined,
     level: condition.level,

@@ -35,6 +35,7 @@ export function sectionsOf(
   status: Status,
   maxTopics = Infinity,
   nodeLines = status.nodes.map((node) => nodeLine(node, status)),
+  maxChanges = Infinity,
 ): readonly Section[] {
   // Default to empty lists, because the `status` command may query an older exporter whose JSON has no failovers or
   // turns.
@@ -44,6 +45,9 @@ export function sectionsOf(
   const moreTopics = status.moreBrokenTopics + Math.max(0, broken.length - maxTopics)
   const stalled = stalledGroups?.longest ?? []
   const lagging = groupsBehind?.furthest ?? []
+  // A critical line of a server's log names the cause, so newer changes do not push it out.
+  const shownChanges = changes.filter(({ severity }, i) => i < maxChanges || severity === 'critical')
+  const moreChanges = changes.length - shownChanges.length
   const all = [
     section('also', 'Also', others.map(findingLine)),
     section(
@@ -81,7 +85,9 @@ export function sectionsOf(
     section(
       'changes',
       'Last changes (UTC)',
-      changes.map((change) => changeLine(change, time)),
+      shownChanges.map((change) => changeLine(change, time)),
+      moreChanges,
+      `${moreChanges} more on the status page`,
     ),
     section('notes', 'Good to know', notes.map(findingLine)),
   ]

@@ -8,6 +8,9 @@ import { capitalize, timeOfDay, withoutControlCharacters } from '../model/text.t
 
 const levels = { ok: 'OK', warning: 'WARNING', critical: 'CRITICAL', unknown: 'UNKNOWN' } as const
 
+/** More would push the verdict off the screen. */
+const maxChanges = 5
+
 /** The verdict in one line: `CRITICAL: Partition orders-2 has no leader. Start broker 2 first.` */
 export function verdictLine({ level, summary, advice }: Pick<Status, 'level' | 'summary' | 'advice'>): string {
   // Nagios treats everything after a `|` as performance data.
@@ -27,7 +30,7 @@ export function statusText(status: Status): string {
     const asController = otherRoles.map((role) => `; as controller: ${role.text}`).join('')
     return { pieces: [`${capitalize(name)}${alias === undefined ? '' : ` (${alias})`}: ${text}${asController}`] }
   })
-  const sections = [...sectionsOf(status, Infinity, serverLines), ...logSections(status)].flatMap(
+  const sections = [...sectionsOf(status, Infinity, serverLines, maxChanges), ...logSections(status)].flatMap(
     ({ title, lines, more }) => {
       const texts = lines.map(({ pieces }) => withoutControlCharacters(pieces.map(textOf).join('')))
       return ['', title, ...[...texts, ...(more === '' ? [] : [`and ${more}`])].map((text) => `  ${text}`)]

@@ -1,5 +1,6 @@
 /** The interface between the web server and the rest of the exporter. */
 import type { FailoverTestRequests } from '../failover-test/requests.ts'
+import type { Availability } from '../model/availability.ts'
 import type { Incident, Lane } from '../model/incident.ts'
 import type { State } from '../state/store.ts'
 import type { FailoverStatus } from '../status/failovers.ts'
@@ -38,6 +39,8 @@ export interface WebDeps extends TurnRequests {
   /** The incidents of the last 30 days, the newest first. Only the first one can still be open. */
   incidents(): readonly Incident[]
   incident(id: string): Incident | undefined
+  /** Of the least available topics, or of the given one. undefined before the first probe. */
+  availability(topic?: string): Availability | undefined
   /** Unix ms since which the list of incidents is complete. */
   recordedSince(): number
   /** The timeline of the last `windowMs`, which is at most 24 hours. */

@@ -58,9 +58,9 @@ export function groupsView(deps: Deps, links: Links, query: URLSearchParams): Vi
 }
 
 const levelNames: Readonly<Record<GroupLevel, string>> = {
-  critical: 'stalled or missing records',
+  critical: 'stalled or losing records',
   warning: 'behind',
-  unknown: 'not known',
+  unknown: 'in an unknown state',
   ok: 'keeping up',
   idle: 'without consumers',
 }
@@ -69,7 +69,10 @@ function groupList(groups: readonly GroupStatus[], wantedPage: number, history: 
   if (groups.length === 0) return markup`<p>Kafka reports no consumer groups to this exporter.</p>`
   const tally = groupLevels.map((level) => {
     const number = groups.filter((group) => group.level === level).length
-    return number > 0 && markup`<span>${levelSymbol(level)} ${numberText(number)} ${levelNames[level]}</span>`
+    return (
+      number > 0 &&
+      markup`<span>${levelSymbol(level)} ${numberText(number)} ${number === 1 ? 'group' : 'groups'} ${levelNames[level]}</span>`
+    )
   })
   const pages = Math.ceil(groups.length / groupsPerPage)
   const page = Math.min(pages, Math.max(1, Math.trunc(wantedPage) || 1))

@@ -93,7 +93,7 @@ export function runbookLink(heading: string | undefined, { root, hasRunbook }: L
 }
 
 export function clusterNameOf({ cluster }: Pick<Status, 'cluster'>): string | undefined {
-  return cluster.name ?? cluster.id
+  return cluster.name ?? (cluster.id === undefined ? undefined : `unnamed, id ${cluster.id}`)
 }
 
 const scriptHash = hashOf(refreshScript)
@@ -103,7 +103,7 @@ export function layout(view: View, frame: Frame): RenderedPage {
   const styleHash = hashOf(css)
   const isLive = view.isFinal !== true
   const refresh = isLive && !isPaused(frame) ? 'on' : 'off'
-  const name = clusterNameOf(frame.status)
+  const { name } = frame.status.cluster
   // The script reloads the page if this changes, because it patches neither the style sheet nor itself.
   const build = hashOf(`${styleHash} ${scriptHash} ${refresh}`).slice(0, 12)
   const html = markup`<!doctype html>
@@ -112,7 +112,7 @@ export function layout(view: View, frame: Frame): RenderedPage {
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 ${refresh === 'on' && markup`<noscript><meta http-equiv="refresh" content="${refreshSeconds}"></noscript>`}
-<title>${view.title}${name !== undefined && ` - ${name}`}</title>
+<title>${view.title} - ${name ?? 'Kafka'}</title>
 <style>${trustedHtml(css)}</style>
 </head>
 <body class="${isLive ? 'live' : 'final'}" data-view="${frame.section}" data-build="${build}" data-refresh="${refresh}">
@@ -149,7 +149,7 @@ function header(frame: Frame, name: string | undefined, isLive: boolean): Html {
   const now = markup`<p class="now">${section !== 'overview' && verdict} ${timeOfDay(status.time)} UTC</p>`
   return markup`<header id="header">
 <a class="skip" href="#main">Skip to content</a>
-<div class="bar"><span class="cluster">${wayBack}<strong>${name ?? 'Kafka'}</strong></span>
+<div class="bar"><span class="cluster">${wayBack}<strong>${name ?? 'Kafka'}</strong>${isUnnamed(frame) && markup` <a href="#unnamed">name this cluster</a>`}</span>
 <nav aria-label="Views">${links}</nav>
 ${isLive && now}</div>
 ${isLive && staleWarning(frame)}
@@ -168,6 +168,12 @@ function reloadNotice({ reloadFailedAt }: Frame): HtmlValue {
   return markup`<div id="reload-failed" class="card">${symbolOf('warning')} <strong>The reload of the configuration failed at ${momentText(reloadFailedAt, utc)}.</strong> The old configuration stays in use. For the reason, search the exporter's log for "was not reloaded".</div>\n`
 }
 
+const isUnnamed = ({ scope, status }: Frame): boolean => scope === 'single' && status.cluster.name === undefined
+
+function namingHint({ cluster: { id } }: Frame['status']): Html {
+  return markup`<p id="unnamed">${id !== undefined && `Cluster id: ${id}. `}To name the cluster in pages, reports and alerts, set <code>--kafka.labels=kafka_cluster=NAME</code>. This also adds the label to every series.</p>\n`
+}
+
 function footer(frame: Frame, isLive: boolean): Html {
   const { root, telemetryPath, status, query } = frame
   const kept = [...query].filter(([key]) => key !== 'refresh')
@@ -178,7 +184,7 @@ function footer(frame: Frame, isLive: boolean): Html {
   return markup`<footer id="footer">
 <nav aria-label="Endpoints"><a href="${root}${telemetryPath.slice(1)}">Metrics</a><a href="${root}api/v1/status">JSON</a><a href="${root}-/healthy">Health</a><a href="${root}-/ready">Readiness</a></nav>
 <p>kafka-ha-exporter ${status.version}. Times are UTC. ${isLive && refresh}</p>
-</footer>`
+${isUnnamed(frame) && namingHint(status)}</footer>`
 }
 
 /** Allows the page's own style sheet and script, and the script's requests to the exporter. Nothing else. */

@@ -22,9 +22,14 @@ export function browserPages(deps: WebDeps): readonly Page[] {
   const runbook = deps.runbook === undefined ? undefined : runbookView(deps.runbook)
   return [
     page('/', 'overview', ({ status, links, query }) => overviewView(deps, status, links, query)),
-    page('/incidents', 'incidents', () => ({
+    page('/incidents', 'incidents', ({ query }) => ({
       title: 'Incidents',
-      body: incidentListView(deps.incidents(), deps.now(), deps.recordedSince()),
+      body: incidentListView(
+        deps.incidents(),
+        deps.now(),
+        deps.recordedSince(),
+        deps.availability(query.get('topic') ?? undefined),
+      ),
     })),
     { path: '/incidents/ID.md', pattern: /^\/incidents\/[^/]+\.md$/, handler: markdownOfIncident(deps) },
     { ...page('/incidents/ID', 'incidents', (request) => oneIncident(deps, request)), pattern: /^\/incidents\/[^/]+$/ },

@@ -4,7 +4,7 @@ import { incidentListJson } from '../report/json.ts'
 import { defaultLimits, type FailoverList, type WebDeps } from './contract.ts'
 import { failoverTestReply } from './failover-test.ts'
 import { mayStopReply } from './may-stop.ts'
-import { appOf, healthPages, pageAt, sendJson, sendText, withoutShadowed, type Page } from './page-table.ts'
+import { appOf, healthPages, pageAt, queryOf, sendJson, sendText, withoutShadowed, type Page } from './page-table.ts'
 import { browserPages } from './pages.ts'
 import { reloadPage, withFailedReload } from './reload.ts'
 import { scrapeHandler } from './scrape.ts'
@@ -17,7 +17,7 @@ export function clusterPages(deps: WebDeps): readonly Page[] {
     { path: '/-/ready', handler: readiness(deps), isPublic: true },
     { path: '/api/v1/status', handler: json(() => withFailedReload(deps.status(), deps)) },
     { path: '/api/v1/failovers', handler: json((): FailoverList => ({ failovers: deps.failovers() })) },
-    { path: '/api/v1/incidents', handler: json(() => incidentListJson(deps.incidents(), deps.now())) },
+    { path: '/api/v1/incidents', handler: incidents(deps) },
     { path: '/api/v1/restart-plan', handler: restartPlan(deps) },
     { path: '/api/v1/may-stop', handler: mayStop(deps), methods: ['GET', 'HEAD', 'POST', 'DELETE'] },
     { path: '/api/v1/failover-test', handler: failoverTest(deps), methods: ['GET', 'POST', 'DELETE'] },
@@ -39,6 +39,14 @@ function readiness(deps: WebDeps): RequestHandler {
   return (_, response) => {
     const { ready, waitingFor } = deps.readiness()
     sendText(response, ready ? 200 : 503, ready ? 'ready\n' : `not ready, waiting for: ${waitingFor.join(', ')}\n`)
+  }
+}
+
+function incidents(deps: WebDeps): RequestHandler {
+  return (request, response) => {
+    const topic = queryOf(request).get('topic') ?? undefined
+    const list = deps.atOneInstant(() => incidentListJson(deps.incidents(), deps.now(), deps.availability(topic)))
+    sendJson(response, 200, list)
   }
 }
 

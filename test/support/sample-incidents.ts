@@ -1,5 +1,6 @@
 /** Made-up incidents and lanes, for tests of whatever shows them. */
-import type { Incident, Lane, Segment, ServerEpisode, TopicImpact } from '../../src/model/incident.ts'
+import { ongoing, tellStory } from '../../src/incidents/story.ts'
+import type { Incident, Lane, Segment, ServerEpisode, Story, TopicImpact } from '../../src/model/incident.ts'
 
 /** 2026-12-26 03:12:04 UTC. */
 export const sampleStart = Date.UTC(2026, 11, 26, 3, 12, 4)
@@ -53,11 +54,10 @@ export function brokerEpisode(
 
 /** One broker crashed, and no effect on clients was seen. */
 export function sampleIncident(changes: Partial<Incident> = {}): Incident {
-  return {
+  const facts: Omit<Incident, keyof Story | 'isProvisional'> = {
     id: '20261226-031204',
     origin: 'exporter',
     kind: 'reduced_redundancy',
-    title: 'Broker 2 crashed',
     from: sampleStart,
     until: after(60),
     impact: undefined,
@@ -82,6 +82,20 @@ export function sampleIncident(changes: Partial<Incident> = {}): Incident {
     notes: [],
     ...changes,
   }
+  const { kind, from, until, impact } = facts
+  const cause =
+    kind === 'maintenance'
+      ? ({ kind: 'clean_stop', text: 'broker 2 stopped cleanly' } as const)
+      : ({ kind: 'crash', text: 'broker 2 crashed' } as const)
+  const story = tellStory({
+    causes: [{ ...cause, at: from, servers: [{ kind: 'broker', id: '2' }] }],
+    ending: until === undefined ? ongoing : { kind: 'server_back', at: until, text: 'broker 2 came back' },
+    ...facts,
+    now: until ?? after(180),
+    periods: changes.impactPeriods ?? (impact === undefined ? [] : [impact]),
+    symptom: 'Partitions were offline',
+  })
+  return { ...story, isProvisional: until === undefined, ...facts }
 }
 
 function crashLane(id: number, from: number, until: number, label = 'crashed'): Lane {
@@ -236,6 +250,7 @@ export function hostileIncident(text = hostileName): Incident {
   const event = { at: after(5), text, evidence }
   return totalOutage({
     title: text,
+    summary: { impact: text, cause: text, end: text },
     worst: { from: after(0), until: after(9), text },
     topics: [{ ...topicImpact(text, 9), evidence }],
     groups: [{ group: text, stalledMs: 9_000 }],

@@ -66,6 +66,7 @@ export function depsWith(changes: Partial<Deps> = {}): Deps & { readonly errors:
     failoverTests: { start: () => Promise.resolve(undefined), progress: () => undefined, end: () => undefined },
     incidents: () => [],
     incident: () => undefined,
+    availability: () => undefined,
     lanes: () => [],
     lagSamples: () => new LagHistory(),
     outputs: () => ({}),

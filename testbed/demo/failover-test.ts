@@ -24,7 +24,11 @@ export async function failoverTest(act: TestedAct, broker: number, session: Sess
     let state: CommandState = { kind: 'running', pid: undefined }
     faultAndUndo().then(
       () => (state = { kind: 'succeeded' }),
-      (error: unknown) => (state = { kind: 'failed', text: `failed: ${String(error)}` }),
+      (error: unknown) => {
+        // The error of a server that did not start goes on with the end of its log. The first line names that file.
+        const [reason = ''] = (error instanceof Error ? error.message : String(error)).split('\n')
+        state = { kind: 'failed', text: `failed: ${reason.replace(/; the end of (.*):$/, '; see $1')}` }
+      },
     )
     return () => state
   }

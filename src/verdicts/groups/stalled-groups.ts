@@ -49,7 +49,9 @@ export function judgeStalledGroups(
   if (groups === undefined || partitions === undefined) return undefined
   const { layout, state, unwritableSince } = partitions
   const topic = topicsByName(layout).get(offsetsTopic)
-  if (topic === undefined || (groups.knownIds.length === 0 && !seesAll)) return undefined
+  if (groups.knownIds.length === 0 && !seesAll) return undefined
+  // Kafka creates the topic for the first group.
+  if (topic === undefined) return groups.knownIds.length === 0 && groups.askedAt !== undefined ? [] : undefined
   const pendingAt = pendingByPartition(pending)
   const listedBy = new Map(pendingAt.size === 0 ? [] : groups.groups?.map(({ id, coordinator }) => [id, coordinator]))
   const unwritableAt = (partition: number): number => unwritableSince[findRow(layout, topic, partition)] ?? Number.NaN

@@ -1,5 +1,6 @@
 /** Reduces a cluster's timeline of the last 24 hours to the one strip in its row of the fleet page. */
-import type { Lane, Segment } from '../../model/incident.ts'
+import type { Incident, Lane, Segment } from '../../model/incident.ts'
+import { categories } from '../../report/summary.ts'
 import { dayMs } from '../../report/time.ts'
 import { columnCount, columnsOf, openAt, statesByRank } from '../../report/timeline-rows.ts'
 import type { LaneState, TimeWindow } from '../../report/timeline-rows.ts'
@@ -20,12 +21,13 @@ const minGapMs = 10_000
 /** The strip is narrow. However short a fault or a gap is, it gets this many columns, which are about 3 px. */
 const minColumns = 4
 
-export function lastDay(lanes: readonly Lane[], now: number): LastDay {
+export function lastDay(lanes: readonly Lane[], now: number, incidents: readonly Incident[] = []): LastDay {
   const window = { from: now - dayMs, until: now }
   const columns = new Uint8Array(columnCount).fill(statesByRank.indexOf('ok'))
   const durationsMs = { ok: 0, unknown: 0, maintenance: 0, warning: 0, critical: 0 }
   for (const stretch of stretchesOf(openAt(lanes, now), window)) {
-    const { state, from, until } = stretch
+    const { from, until } = stretch
+    const state = shownState(stretch, incidents)
     durationsMs[state] += until - from
     if (state === 'ok' || (state === 'unknown' && until - from < minGapMs)) continue
     const [first, end] = columnsOf(stretch, window)
@@ -34,6 +36,16 @@ export function lastDay(lanes: readonly Lane[], now: number): LastDay {
     for (let i = start; i < Math.max(end, start + minColumns); i++) columns[i] = Math.max(columns[i] ?? 0, rank)
   }
   return { columns, durationsMs }
+}
+
+/** A routine failover, maintenance and a test have the colour that they have in the list of incidents. */
+function shownState({ state, from, until }: Stretch, incidents: readonly Incident[]): LaneState {
+  if (state !== 'critical' && state !== 'warning') return state
+  const middle = (from + until) / 2
+  const incident = incidents.find((other) => other.from <= middle && middle <= (other.until ?? Infinity))
+  return incident?.kind === 'maintenance' || incident?.category === 'failover'
+    ? categories[incident.category].tone
+    : state
 }
 
 /**

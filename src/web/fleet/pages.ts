@@ -53,12 +53,14 @@ export function fleetPages(deps: FleetDeps): readonly Page[] {
 
 function rowDetails(cluster: FleetCluster): RowDetails {
   const [status, now] = [cluster.status(), cluster.now()]
+  const incidents = cluster.incidents().filter(({ until = now }) => until > now - dayMs)
   return {
     level: shownLevel(status),
     why: status.nextSteps[0]?.why,
     now,
-    ongoing: cluster.incidents().find(({ until }) => until === undefined),
-    lastDay: lastDay(cluster.lanes(dayMs), now),
+    recent: incidents.find(({ until }) => until !== undefined),
+    ongoing: incidents.find(({ until }) => until === undefined),
+    lastDay: lastDay(cluster.lanes(dayMs), now, incidents),
   }
 }
 

@@ -1,13 +1,16 @@
 /** The fleet page: a row for each cluster, the worst first, with what is wrong and the first step. */
 import { markup, type Html, type HtmlValue } from '../../model/html.ts'
 import type { Incident } from '../../model/incident.ts'
+import { durationText } from '../../model/text.ts'
+import { sentence } from '../../report/sentence.ts'
+import { categories } from '../../report/summary.ts'
 import { elapsedText } from '../../report/time.ts'
 import { legendOf, stateNames, stripSvg } from '../../report/timeline.ts'
 import { statesByRank } from '../../report/timeline-rows.ts'
 import type { ClusterSummary, FleetStatus } from '../../status/fleet.ts'
+import { incidentHref } from '../incidents.ts'
 import { badge, highRiskBadge, type Level, type Links, type View } from '../layout.ts'
 import { brokerCount, quorumCount, toleratedCount, type Count } from '../overview/counts.ts'
-import { sentence } from '../overview/parts.ts'
 import { incidentLine } from '../overview/verdict.ts'
 import { lastDay, type LastDay } from './last-day.ts'
 import { fleetCss } from './style.ts'
@@ -18,6 +21,8 @@ export interface RowDetails {
   /** The reason for the first step, and its cautions. */
   readonly why?: string | undefined
   readonly ongoing?: Incident | undefined
+  /** The newest incident that ended in the last 24 hours. */
+  readonly recent?: Incident | undefined
   /** Unix ms at which the cluster was read. */
   readonly now: number
   readonly lastDay: LastDay
@@ -40,15 +45,21 @@ export function fleetView(status: FleetStatus, details: ReadonlyMap<string, RowD
 }
 
 function row(cluster: ClusterSummary, details: RowDetails, links: Links): Html {
-  const { level, why, ongoing, now, lastDay: day } = details
+  const { level, why, ongoing, recent, now, lastDay: day } = details
   const { name, path, summary, brokers, quorum, toleratedFailures, highRisk } = cluster
   const root = `${links.root}${path.slice(1)}/`
-  const since = ongoing && markup` <span class="since">${incidentLine(ongoing, now, { ...links, root })}</span>`
+  const incident = ongoing ? incidentLine(ongoing, now, { ...links, root }) : recent && recentLine(recent, now, root)
+  const since = incident && markup` <span class="since">${incident}</span>`
   return markup`<tr id="cluster-${name}" class="${level}">
 <td class="level">${badge(level)}</td><th scope="row"><a id="link-${name}" href="${root}">${name}</a></th>
 <td class="what">${highRisk !== undefined && markup`${highRiskBadge({ root })} `}${sentence(summary)}${firstStep(cluster, why)}${since}</td>
-${figure('brokers', brokers && brokerCount(brokers))}${figure('quorum', quorumCount(quorum))}${figure('failures tolerated', toleratedCount(toleratedFailures))}
+${figure('brokers', brokers && brokerCount(brokers, toleratedFailures))}${figure('quorum', quorumCount(quorum))}${figure('failures tolerated', toleratedCount(toleratedFailures))}
 <td class="day tl">${stripSvg(day.columns, dayText(day))}</td></tr>`
+}
+
+function recentLine(incident: Incident, now: number, root: string): Html {
+  const ago = durationText(Math.max(1, Math.round((now - (incident.until ?? now)) / 1_000)))
+  return markup`<a href="${root}${incidentHref(incident)}">${categories[incident.category].name}</a> ${sentence(ago)} ago`
 }
 
 /** Not every problem has a step. Its advice is then all there is to do. */

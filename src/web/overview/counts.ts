@@ -25,12 +25,12 @@ export interface Count {
 export function countsCard(status: Status, { unwritable, unwritableBy, brokers, tolerated }: Tallies): Html {
   const { partitions, stalledGroups } = status
   const counts = [
-    faultCount('partitions unavailable', partitions.unavailable, 'critical'),
+    faultCount(`partition${partitions.unavailable === 1 ? '' : 's'} unavailable`, partitions.unavailable, 'critical'),
     faultCount('not writable with acks=all', unwritable, 'critical'),
     faultCount('under min ISR', partitions.underMinIsr, 'critical'),
     faultCount('under-replicated', partitions.underReplicated, 'warning'),
-    faultCount('groups stalled', stalledGroups?.count, 'critical'),
-    brokerCount(brokers),
+    faultCount(`group${stalledGroups?.count === 1 ? '' : 's'} stalled`, stalledGroups?.count, 'critical'),
+    brokerCount(brokers, toleratedNow(tolerated, unwritable)),
     quorumCount(decidingQuorum(status)),
     toleratedCount(toleratedNow(tolerated, unwritable)),
   ]
@@ -69,12 +69,14 @@ function faultCount(label: string, number: number | undefined, level: Level): Co
   return { label, value: thousands(number), level: number > 0 ? level : undefined }
 }
 
-export function brokerCount({ up, total, planned, unknown }: BrokerTally): Count {
+/** Critical if most brokers have failed, or more than the cluster tolerates. */
+export function brokerCount({ up, total, planned, unknown }: BrokerTally, tolerated = 0): Count {
   const label = 'brokers answer'
   if (unknown === total) return { label, value: undefined }
   const value = `${up} of ${total}`
   if (up === total) return { label, value }
-  if (up === 0) return { label, value, level: 'critical' }
+  const failed = total - up - planned - unknown
+  if (up === 0 || 2 * failed > total || (failed > 0 && tolerated < 0)) return { label, value, level: 'critical' }
   return { label, value, level: up + planned === total ? 'maintenance' : 'warning' }
 }
 

@@ -3,6 +3,7 @@ import { joinHtml, markup, type Html } from '../../model/html.ts'
 import type { Incident } from '../../model/incident.ts'
 import { incidentStrip, outcomeOf, stripDays } from '../../report/history.ts'
 import { badgesOf } from '../../report/html.ts'
+import { sentence } from '../../report/sentence.ts'
 import { dayMs, elapsedText, momentText, utc } from '../../report/time.ts'
 import { timelineSvg } from '../../report/timeline.ts'
 import type { WebDeps } from '../contract.ts'
@@ -39,8 +40,8 @@ export function historyCard(deps: WebDeps, incidents: readonly Incident[], { roo
   const lastLine =
     last?.until !== undefined &&
     markup`<p>Last incident: <a href="${hrefOf(last)}"><strong>${last.title}</strong></a> ${badgesOf(last)}</p>
-<p>${outcomeOf(last)}</p>
-<p class="quiet">It began ${momentText(last.from, utc)}, and ended ${elapsedText(now - last.until)} ago.</p>`
+<p>${sentence(outcomeOf(last))}</p>
+<p class="quiet">It began ${momentText(last.from, utc)}, and ended ${sentence(elapsedText(now - last.until))} ago.</p>`
   const strip = incidentStrip(incidents, now, { hrefOf, recordedSince: deps.recordedSince() })
   return card(
     'history',

@@ -5,10 +5,11 @@
 import { groupBy } from '../../model/group-by.ts'
 import { joinHtml, markup, type Html, type HtmlValue } from '../../model/html.ts'
 import { count } from '../../model/text.ts'
+import { sentence } from '../../report/sentence.ts'
 import type { DiskUsage, NodeLevel, NodeOverview, StopOverview } from '../../status/overview-nodes.ts'
 import type { StepStatus } from '../../status/status-json.ts'
 import { symbolOf } from '../layout.ts'
-import { card, foldOut, scrollable, sentence, thousands } from './parts.ts'
+import { card, foldOut, scrollable, thousands } from './parts.ts'
 
 /** Three racks of three tiles still fit on the first screen of a laptop. */
 const maxBrokerTiles = 9
@@ -142,9 +143,9 @@ function nodeTable(nodes: readonly NodeOverview[]): Html {
     const { kind, name, address, level, state, details, disk, stop } = node
     const facts = [...factsOf(node), ...(disk === undefined ? [] : [disk.text])]
     const about = joinHtml([markup`<span class="${level}">${state}</span>`, ...details, ...facts], ' · ')
-    const at = kind === 'broker' && address !== undefined && markup`<br><span class="quiet">${address}</span>`
+    const at = name !== address && address !== undefined && markup`<br><span class="quiet">${address}</span>`
     const answer = stop && sentence(stop.objection ?? 'Yes')
-    return markup`<tr><th scope="row">${kindNames[kind]}${name}${at}</th><td>${about}</td><td>${answer}</td></tr>\n`
+    return markup`<tr><th scope="row">${name === address && kindNames[kind]}${name}${at}</th><td>${about}</td><td>${answer}</td></tr>\n`
   })
   return scrollable(
     `Table of ${count(nodes.length, 'node')}`,

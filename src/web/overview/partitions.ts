@@ -2,11 +2,12 @@
 import { groupBy } from '../../model/group-by.ts'
 import { joinHtml, markup, type Html, type HtmlValue } from '../../model/html.ts'
 import { capitalize, count, timeOfDay, truncate } from '../../model/text.ts'
+import { sentence } from '../../report/sentence.ts'
 import type { AffectedPartitions, AffectedTopic, Fault, Placement, Replica } from '../../status/overview-partitions.ts'
 import { ageText } from '../../status/sections.ts'
 import type { Status } from '../../status/status-json.ts'
 import type { Links } from '../layout.ts'
-import { card, foldOut, sentence, thousands } from './parts.ts'
+import { card, foldOut, thousands } from './parts.ts'
 
 /** More rows would push the timeline off the first screen of a laptop. */
 const maxOpenRows = 4

@@ -18,14 +18,6 @@ export function scrollable(label: string, content: Html): Html {
   return markup`<div class="wide" tabindex="0" role="region" aria-label="${label}">${content}</div>`
 }
 
-/** Keeps the browser from breaking a line inside a flag such as `--kafka.server`. */
-export function sentence(text: string): HtmlValue {
-  // With a capture group, `split` puts the matches at the odd indexes.
-  return text
-    .split(/(--[\w.-]*\w)/)
-    .map((part, index) => (index % 2 === 1 ? markup`<span class="flag">${part}</span>` : part))
-}
-
 export function thousands(number: number): string {
   return number.toLocaleString('en-US')
 }

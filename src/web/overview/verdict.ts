@@ -3,12 +3,14 @@ import { groupBy } from '../../model/group-by.ts'
 import { markup, type Html, type HtmlValue } from '../../model/html.ts'
 import type { Incident } from '../../model/incident.ts'
 import { count, fullList } from '../../model/text.ts'
+import { sentence } from '../../report/sentence.ts'
+import { categories } from '../../report/summary.ts'
 import { elapsedText, timeSince, utc } from '../../report/time.ts'
 import { advisesStart, type Finding } from '../../status/finding.ts'
 import { cautionOfStep, type Status, type StepStatus } from '../../status/status-json.ts'
 import { incidentHref } from '../incidents.ts'
 import { badge, highRiskBadge, runbookLink, symbolOf, type Level, type Links } from '../layout.ts'
-import { foldOut, sentence, thousands } from './parts.ts'
+import { foldOut, thousands } from './parts.ts'
 
 /** An outage has many consequences, and each is a finding. More of them would push the nodes off the first screen. */
 const maxOpenFindings = 2
@@ -31,7 +33,7 @@ ${
   turns.length > 0 &&
   lines(
     'turns',
-    turns.map(({ text }) => markup`<li>${symbolOf('maintenance')} ${text}</li>`),
+    turns.map(({ text }) => markup`<li>${symbolOf('maintenance')} ${sentence(text)}</li>`),
     'turn',
   )
 }
@@ -54,9 +56,12 @@ export function shownLevel({ level, findings, turns = [] }: Status): Level {
 }
 
 export function incidentLine(incident: Incident, now: number, { root }: Links): Html {
-  const lasted = elapsedText(Math.round((now - incident.from) / 1_000) * 1_000)
+  const ms = Math.round((now - incident.from) / 1_000) * 1_000
+  const lasted = ms > 0 && sentence(` (${incident.isLowerBound ? 'at least ' : ''}${elapsedText(ms)})`)
+  // "Outage since" would claim that clients are still affected, and have been all the time.
+  const name = incident.kind === 'maintenance' ? categories[incident.category].name : 'Incident'
   const start = timeSince(now, incident.from, utc)
-  return markup`<span><a href="${root}${incidentHref(incident)}">${incident.kind === 'maintenance' ? 'Maintenance' : 'Incident'}</a> since ${start} UTC (${incident.isLowerBound && 'at least '}${lasted})</span>`
+  return markup`<span><a href="${root}${incidentHref(incident)}">${name}</a> since ${start} UTC${lasted}</span>`
 }
 
 const modeNames = { zookeeper: 'ZooKeeper', kraft: 'KRaft' } as const

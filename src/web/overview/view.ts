@@ -3,6 +3,7 @@
  * further figures follow below.
  */
 import { markup, type Html, type HtmlValue } from '../../model/html.ts'
+import { sentence } from '../../report/sentence.ts'
 import { lossDoubtsOf } from '../../risks/report.ts'
 import { brokerTally } from '../../status/key-figures.ts'
 import { overviewNodes } from '../../status/overview-nodes.ts'
@@ -16,7 +17,7 @@ import { countsCard, figuresTable, type Tallies } from './counts.ts'
 import { historyCard, timelineCard } from './history.ts'
 import { nodesCard } from './nodes.ts'
 import { affectedCard } from './partitions.ts'
-import { card, foldOut, sentence } from './parts.ts'
+import { card, foldOut } from './parts.ts'
 import { overviewCss } from './style.ts'
 import { verdictCard } from './verdict.ts'
 

@@ -1,0 +1,13 @@
+/** Puts a sentence into HTML so that no line breaks inside a flag (`--kafka.server`) or an amount (`3 min 31 s`). */
+import { markup, type HtmlValue } from '../model/html.ts'
+
+const amount = String.raw`\d[\d.,]{0,12} (?:ms|s|min|h|days|%|[KMGTP]iB)(?![\w-])`
+const unbreakable = new RegExp(String.raw`(--[\w.-]{0,60}\w|\b${amount}(?: ${amount})?)`)
+
+/** An element and not a no-break space, so that copied text can be searched and used in a command. */
+export function sentence(text: string): HtmlValue {
+  // With a capture group, `split` puts the matches at the odd indexes.
+  return text
+    .split(unbreakable)
+    .map((part, index) => (index % 2 === 1 ? markup`<span class="nowrap">${part}</span>` : part))
+}
