@@ -10,7 +10,7 @@ import { groupBy } from '../model/group-by.ts'
 import type { Instant } from '../model/instant.ts'
 import { topicsByName } from '../model/topology.ts'
 import { emptyLedger, unwritableSecondsOf, type Ledger } from '../verdicts/ledger/ledger.ts'
-import { canaryRows } from '../verdicts/partitions/table.ts'
+import { canaryTopicOf } from '../verdicts/partitions/table.ts'
 import { noUnprovenTopics, unprovenTopics } from '../verdicts/partitions/unproven-topics.ts'
 import type { Confirmation } from './confirmation.ts'
 import type { Observed } from './sample.ts'
@@ -42,6 +42,11 @@ export interface SavedAvailability {
 }
 
 const dayOf = (time: number): number => Math.floor(time / dayMs)
+
+/** If the system clock was behind the calendar and has caught up with it, it was set, and that is no absence. */
+function absenceMs(before: Calendar, wall: number): number {
+  return Math.max(0, wall - (wall >= before.now ? Math.max(before.now, before.wall) : before.wall))
+}
 
 export class AvailabilityRecorder {
   #calendar: Calendar | undefined
@@ -81,9 +86,8 @@ export class AvailabilityRecorder {
     for (const { name, internal } of health.layout.topics) {
       if (!this.#topics.has(name)) this.#topics.set(name, appeared(internal))
     }
-    const isCanary = canaryRows({ judgement })
     // The ledger exempts the canary's partitions from most faults, so their figure would flatter.
-    this.#topics.delete(health.layout.topics.find(({ first }) => isCanary(first))?.name ?? '')
+    this.#topics.delete(canaryTopicOf(judgement) ?? '')
     const listed = topicsByName(health.layout)
     this.#keepDeleted([...this.#topics.keys()].filter((name) => !listed.has(name)))
   }
@@ -152,7 +156,7 @@ export class AvailabilityRecorder {
 
   #advance({ mono, wall }: Instant): Calendar {
     const before = this.#calendar ?? { since: wall, now: wall, wall, observedMs: 0, days: [] }
-    const now = before.now + (this.#judgedAt === undefined ? Math.max(0, wall - before.wall) : mono - this.#judgedAt)
+    const now = before.now + (this.#judgedAt === undefined ? absenceMs(before, wall) : mono - this.#judgedAt)
     this.#judgedAt = mono
     if (dayOf(now) === before.days.at(-1)?.[0]) return this.#withoutFalseAbsence({ ...before, now, wall })
     // Days expire by their number and not by their age, because the system clock may have been wrong at the start.

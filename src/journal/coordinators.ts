@@ -15,7 +15,7 @@ import { entry, type Entry } from './kinds.ts'
 import type { LoggedState } from './logged-state.ts'
 import { decidesFailover } from '../verdicts/quorum/metadata-mode.ts'
 import { controllerDispute, stalledElections } from '../verdicts/servers/active-controller.ts'
-import { combinedVoters } from '../verdicts/servers/controllers.ts'
+import { combinedVoters, controllerIdAt } from '../verdicts/servers/controllers.ts'
 import { quorumServers } from '../verdicts/servers/quorum-servers.ts'
 import { newSessionEnds } from '../verdicts/transitions.ts'
 import { countFailingWrites } from '../verdicts/partitions/affected.ts'
@@ -36,7 +36,10 @@ export function coordinatorEntries(state: State, logged: LoggedState): readonly 
         : []
     }),
     ...quorumServers(state, 'kraft').flatMap(({ id, state: reach, failure }) =>
-      serverEntry(logged, 'controller_refuses', id, reach === 'unknown' ? failure : undefined),
+      serverEntry(logged, 'controller_refuses', id, reach === 'unknown' ? failure : undefined).map((found) => ({
+        ...found,
+        pageFields: { address: controllerIdAt(state, id) ?? id },
+      })),
     ),
   ]
 }

@@ -3,6 +3,7 @@ import { countIds } from '../model/int-lists.ts'
 import { brokers, list } from '../model/text.ts'
 import type { State } from '../state/store.ts'
 import type { Stalls } from '../verdicts/partitions/stalls.ts'
+import { canaryTopicOf } from '../verdicts/partitions/table.ts'
 import { entry, type Entry } from './kinds.ts'
 import { LoggedState } from './logged-state.ts'
 
@@ -28,12 +29,14 @@ export class DegradationJournal {
     return [entry('writes_stalled', { partitions: stalls.rows.length, topics: stalledTopics(stalls) })]
   }
 
-  #canaryEntries({ judgement: { canary } }: State): readonly Entry[] {
+  #canaryEntries({ judgement }: State): readonly Entry[] {
+    const { canary } = judgement
     if (canary === undefined) return []
+    const topic = canaryTopicOf(judgement)
     return [
       ...[...canary.failing]
         .filter(([broker, { cause }]) => this.#logged.hasChanged(`canary ${broker}`, cause))
-        .map(([broker, { cause }]) => entry('canary_fails', { broker, cause })),
+        .map(([broker, { cause }]) => entry('canary_fails', { broker, cause, ...(topic !== undefined && { topic }) })),
       ...canary.verified
         .filter((broker) => !canary.failing.has(broker) && this.#logged.hasChanged(`canary ${broker}`, false))
         .map((broker) => entry('canary_works', { broker })),

@@ -151,7 +151,7 @@ const kinds = {
   ),
   canary_fails: warn(
     'canary writes fail',
-    (facts: OfBroker & { cause: CanaryCause }) =>
+    (facts: OfBroker & { cause: CanaryCause; topic?: string }) =>
       `canary writes through broker ${facts.broker} fail: ${canaryCauses[facts.cause]}`,
   ),
   canary_works: info(

@@ -58,7 +58,7 @@ export function groupsView(deps: Deps, links: Links, query: URLSearchParams): Vi
 }
 
 const levelNames: Readonly<Record<GroupLevel, string>> = {
-  critical: 'stalled or losing records',
+  critical: 'stalled or behind retention',
   warning: 'behind',
   unknown: 'in an unknown state',
   ok: 'keeping up',

@@ -32,7 +32,6 @@ const components = `
 .card-head p { margin: 0 0 .4rem; font-size: .82rem; color: var(--quiet) }
 .wide { overflow-x: auto }
 .number { text-align: right }
-.flag { white-space: nowrap }
 .quiet { color: var(--quiet) }
 .ok { --state: var(--ok); --tint: var(--ok-soft) }
 .warning { --state: var(--warning); --tint: var(--warning-soft) }

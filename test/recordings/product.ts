@@ -12,6 +12,7 @@ import type { Entry } from '../../src/journal/kinds.ts'
 import { createLogger } from '../../src/journal/logger.ts'
 import { addressText } from '../../src/model/address.ts'
 import { incidentListJson } from '../../src/report/json.ts'
+import { availabilitySection } from '../../src/state/availability-section.ts'
 import { dataLossSection } from '../../src/state/data-loss.ts'
 import { failoverSection } from '../../src/state/failovers-section.ts'
 import { StateFile } from '../../src/state/file.ts'
@@ -72,6 +73,7 @@ export const startExporter: StartExporter = (setup) => {
     outageSection(store, clock),
     failoverSection(store),
     incidentSection(incidents.recorder, store),
+    availabilitySection(incidents.recorder.availability),
     dataLossSection(store, clock),
     turnSection(store, clock),
     alerts.section,

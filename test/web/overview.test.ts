@@ -101,7 +101,7 @@ describe('the verdict', () => {
       ],
     })
     expect(html).toContain('<title>Partition t-1 has no leader. - orders-prod</title>')
-    expect(html).toContain('Set <span class="flag">--tls.enabled</span>, or &lt;b&gt;.')
+    expect(html).toContain('Set <span class="nowrap">--tls.enabled</span>, or &lt;b&gt;.')
     expect(html).toContain('href="./runbook#kafkapartitionsleaderless"')
     expect(cardOf(html, 'verdict')).toContain('warning: ZooKeeper runs with 2 of 3 servers. Start zk1.')
   })

@@ -51,7 +51,7 @@ export function judgeStalledGroups(
   const topic = topicsByName(layout).get(offsetsTopic)
   if (groups.knownIds.length === 0 && !seesAll) return undefined
   // Kafka creates the topic for the first group.
-  if (topic === undefined) return groups.knownIds.length === 0 && groups.askedAt !== undefined ? [] : undefined
+  if (topic === undefined) return groups.knownIds.length === 0 ? [] : undefined
   const pendingAt = pendingByPartition(pending)
   const listedBy = new Map(pendingAt.size === 0 ? [] : groups.groups?.map(({ id, coordinator }) => [id, coordinator]))
   const unwritableAt = (partition: number): number => unwritableSince[findRow(layout, topic, partition)] ?? Number.NaN

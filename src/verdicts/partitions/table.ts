@@ -31,6 +31,12 @@ export function isCanary({ canary }: Pick<PartitionTable, 'canary'>, row: number
   return isRowOf(canary, row)
 }
 
+export function canaryTopicOf({ partitions }: Situation['judgement']): string | undefined {
+  if (partitions === undefined || partitions.canary.count === 0) return undefined
+  const { layout, canary } = partitions
+  return layout.topics[layout.topicOf[canary.first] ?? -1]?.name
+}
+
 /** `isCanary` for the current partitions. */
 export function canaryRows({ judgement: { partitions } }: Pick<Situation, 'judgement'>): (row: number) => boolean {
   return (row) => partitions !== undefined && isCanary(partitions, row)
