@@ -2,6 +2,7 @@
  * Wires up one watched cluster: its sources, store, journal, state file and alerts. The set of clusters belongs to
  * fleet.ts. Ports, signals and everything else about the process belong to app.ts.
  */
+import { openIncidentUrl } from './alerts/links.ts'
 import { AlertSender } from './alerts/sender.ts'
 import { reviewOptionsOf } from './cluster/review-options.ts'
 import { RunningSources, type RunningSourcesDeps } from './cluster/running-sources.ts'
@@ -197,6 +198,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     isStateKept: stateFile?.isKept,
     stateFileProblem: stateFile?.problem,
     receivers: alerts?.receivers,
+    incidentUrl: openIncidentUrl(config, incidents),
   })
   const tick = (): void => {
     contain('verdicts', () => {
