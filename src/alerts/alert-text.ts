@@ -83,7 +83,8 @@ export function isFixedByNextSteps(name: AlertName): boolean {
 export function alertTextOf(alert: Alert, state: State): AlertText {
   const { name, labels, holds } = alert
   if (holds === false) return { text: `No longer seen: ${titleOf(alert)}.`, shared: '', advice: '' }
-  if (holds === undefined) return { text: `Not known whether resolved: ${titleOf(alert)}.`, shared: '', advice: '' }
+  if (holds === undefined)
+    return { text: `Seen earlier, and cannot be checked now: ${titleOf(alert)}.`, shared: '', advice: '' }
   const findings = findingsOfAlert(state, name, labels)
   const otherwise = nextSteps(state).length === 0 ? (rows[name].otherwise ?? '') : ''
   if (findings.length === 0) {

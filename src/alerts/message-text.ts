@@ -84,12 +84,14 @@ function problemText({ open, page, repeatedAt }: Content, budget: number): strin
   const alerted = open.filter((alert) => isBrokerDown(alert) && alert.holds === true).map(brokerOf)
   const down = page.isUnreachable ? [] : [...new Set([...page.downBrokers, ...alerted])].sort((a, b) => a - b)
   const unknown = open.filter(({ holds }) => holds === undefined)
+  const silent =
+    down.length === 0 ? [] : [`${capitalize(brokers(down))} ${down.length === 1 ? 'does' : 'do'} not answer.`]
   const sentences = [
-    ...shown,
-    ...(down.length === 0 ? [] : [`${capitalize(brokers(down))} ${down.length === 1 ? 'does' : 'do'} not answer.`]),
+    // A fact comes before a doubt.
+    ...(page.level === 'unknown' ? [...silent, ...shown] : [...shown, ...silent]),
     ...(unknown.length === 0 || page.isUnreachable
       ? []
-      : [`Not known whether resolved: ${titlesOf(unknown, budget)}.`]),
+      : [`Seen earlier, and cannot be checked now: ${titlesOf(unknown, budget)}.`]),
     ...(shown.length < all.length ? ['The status page lists more.'] : []),
   ]
   const text = sentences.join(' ') || `${capitalize(titlesOf(open, budget))}.`

@@ -8,6 +8,8 @@ import type { Config } from '../config/config.ts'
 import type { Labels } from '../incidents/alert-conditions.ts'
 import { isFiring, labelsKey, nextAlerts, withInherited, type Alert, type InheritedAlert } from '../incidents/alerts.ts'
 import { alertNames } from '../verdicts/faults/alerts.ts'
+import { shiftAlerts } from '../incidents/alert-times.ts'
+import { ClockFollower, time } from '../model/time-shift.ts'
 import { mergeStops } from '../model/turns.ts'
 import type { Section } from '../state/file.ts'
 import type { Instant } from '../model/instant.ts'
@@ -68,6 +70,7 @@ export class AlertSender {
   readonly #log: Log
   readonly #version: string
   readonly #incidents: IncidentLog | undefined
+  readonly #clock = new ClockFollower()
   #alerts: readonly Alert[] = []
   #restored: readonly InheritedAlert[] = []
   #orphans: readonly Orphan[] = []
@@ -154,6 +157,7 @@ export class AlertSender {
     const ofPeers = this.#peers.map((peer) => peer.maintenance(at))
     const maintenance = mergeStops([serversInMaintenance(state.turns), ...ofPeers])
     this.#conditions = withMaintenance(this.#conditions, state.conditions, state, maintenance)
+    this.#followClock(state)
     const before = withInherited(this.#alerts, this.#takeInherited(clusterId), at)
     this.#alerts = nextAlerts(before, { ...state, conditions: this.#conditions }, at, this.#waits, maintenance)
     if (this.#earlierLabels.size > 0) this.#updateLabels()
@@ -172,6 +176,14 @@ export class AlertSender {
       this.#readOrphans(state),
     ])
     this.#record(alerts, outgoing)
+  }
+
+  /** An incident recognizes its alerts by their start, so both move when the system clock is set. */
+  #followClock(state: State): void {
+    for (const step of this.#clock.newSteps(state)) {
+      this.#alerts = shiftAlerts(this.#alerts, step)
+      this.#restored = this.#restored.map((alert) => ({ ...alert, startsAt: time(alert.startsAt, step) }))
+    }
   }
 
   /** `outgoing` is parallel to `alerts`. */

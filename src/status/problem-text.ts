@@ -47,7 +47,7 @@ export function findingOf(situation: Situation, problem: Problem, serves: boolea
   const warning = cautionOf(situation, problem)
   const caution = warning === undefined ? '' : ` ${warning}`
   const ofSteps = `${adviceOf(steps, situation, option)}${obstaclesSuffix(situation, steps)}`
-  return { ...finding, advice: `${ofSteps}${caution}`, steps, caution }
+  return { ...finding, advice: `${ofSteps}${caution}`, steps }
 }
 
 /** The warnings against stopping the degraded brokers that these steps are about, each with a leading space. */

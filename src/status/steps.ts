@@ -1,5 +1,6 @@
 /** The next steps of the status, each with its instruction and its reason, and the advice that they leave unsaid. */
 import type { OptionName } from '../model/option-names.ts'
+import { cautionsOf } from '../advice/full-advice.ts'
 import { nextSteps } from '../advice/next-steps.ts'
 import type { Step } from '../advice/recovery.ts'
 import { adviceOf, sentencesOf } from '../advice/step-text.ts'
@@ -47,12 +48,13 @@ export function stepsOf(
 function adviceBeside(
   state: State,
   listed: readonly Step[],
-  { advice, steps = [], caution = '' }: TypedFinding,
+  { advice, steps = [] }: TypedFinding,
   option: OptionName,
 ): string {
   if (steps.length === 0) return advice
   const isListed = (step: Step): boolean =>
     listed.some(({ action, reason }) => action === step.action && reason === step.reason)
   const omitted = steps.filter((step) => !isListed(step))
-  return `${adviceOf(omitted, state, option)}${caution}`.trim()
+  // The list has the steps of all problems, so it needs the cautions of all.
+  return [adviceOf(omitted, state, option), ...cautionsOf(state)].join(' ').trim()
 }

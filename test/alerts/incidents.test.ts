@@ -3,21 +3,21 @@ import { AlertSender } from '../../src/alerts/sender.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { IncidentLog } from '../../src/state/incident-log.ts'
 import { TestStore } from '../support/state.ts'
-import { find, receiver, textsOf } from './watched.ts'
+import { find, receiver, textsOf, type Found } from './watched.ts'
 
 /** Plays a broker's crash and return. Resolves with the incident. */
 async function play(...flags: string[]) {
-  return (await playDeaths(flags, 200, (second) => (second >= 20 && second < 80 ? [2] : [])))[0]
+  return (await playDeaths(flags, 200, (second) => ({ dead: second >= 20 && second < 80 ? [2] : [] })))[0]
 }
 
-async function playDeaths(flags: string[], seconds: number, deadAt: (second: number) => number[]) {
+async function playDeaths(flags: string[], seconds: number, foundAt: (second: number) => Found) {
   const loaded = loadConfig(flags, {})
   if (!loaded.ok || loaded.config.alerts === undefined) throw new Error('not usable')
   const store = new TestStore()
   const incidents = new IncidentLog(store.store)
   const sender = new AlertSender(loaded.config, loaded.config.alerts, () => undefined, { incidents })
   for (let second = 0; second < seconds; second++) {
-    find(store.tick(1_000), { dead: deadAt(second) })
+    find(store.tick(1_000), foundAt(second))
     await sender.tick(store.state)
   }
   return incidents.recorder.incidents()
@@ -40,7 +40,8 @@ it('a message that also resolves an earlier incident links to the one that fires
   const { url, received } = await receiver(() => (now > 100 && now < 450 ? 503 : 200))
   const [later, earlier] = await playDeaths([`--alert.webhook=${url}`], 480, (second) => {
     now = second
-    return second >= 400 ? [3] : second >= 20 && second < 80 ? [2] : []
+    const dead = second >= 400 ? [3] : second >= 20 && second < 80 ? [2] : []
+    return { dead, areDeadListed: second % 380 < 30 }
   })
   const texts = textsOf(received)
   expect(texts.map((text) => text.match(/(?<=incidents\/)\S+/g))).toEqual([[earlier?.id], [later?.id]])

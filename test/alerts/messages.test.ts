@@ -116,6 +116,13 @@ it('a flood of alerts with long names costs neither the caution nor a link', () 
   )
 })
 
+it('each wrong address is named once, with its remedy', () => {
+  const { state } = running([rf3(1)])
+  const addresses = ['a:1', 'b:1'].map((address) => ({ address, problem: 'not_kafka', brokers: [] }) as const)
+  const text = messageText(contentOf({ ...state, judgement: { ...state.judgement, addresses } }))
+  expect(text.match(/[ab]:1|Correct the port/g)).toEqual(['a:1', 'b:1', 'Correct the port'])
+})
+
 it('Discord gets names as they are, and commands and links unescaped', () => {
   expect(discord('__a_b `x_y` http://e/c_d')).toBe('\\_\\_a\\_b `x_y` http://e/c_d')
 })

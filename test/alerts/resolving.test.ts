@@ -15,7 +15,7 @@ describe('a webhook', () => {
     status = 200
     await pass(60, { dead: [1, 2] })
     expect(JSON.stringify(received)).not.toMatch(/resolved/i)
-    expect(textsOf(received).at(-1)).toContain('Down: brokers 1 and 2.')
+    expect(textsOf(received).at(-1)).toContain('Brokers 1 and 2 do not answer.')
   })
 
   it('gets no all-clear while the page is critical', async () => {
@@ -58,8 +58,10 @@ describe('a webhook', () => {
     await pass(2)
     await pass(45, { dead: [1, 3] })
     const { alerts } = received[0]?.body as { alerts: { annotations: { description: string } }[] }
-    const named = alerts.map(({ annotations }) => [...new Set(annotations.description.match(/(?<=[Bb]rokers? )\d/g))])
-    expect(named).toEqual([['1'], ['3']])
+    expect(alerts.map(({ annotations }) => annotations.description.replace(/Affected.*To do: /, ''))).toEqual([
+      'Broker 1 does not answer. Start brokers 1 and 3.',
+      'Broker 3 does not answer. Start brokers 1 and 3.',
+    ])
   })
 })
 

@@ -493,7 +493,7 @@ describe('the verdict and what to do', () => {
       ).findings.find(({ runbook }) => runbook === 'KafkaLogDirOffline')?.advice
     expect(advice([1, 2, 3])).toMatchInlineSnapshot(`"Replace the disk of broker 2 (/data1), then restart it."`)
     expect(advice([2])).toMatchInlineSnapshot(
-      `"Replace the disk of broker 2 (/data1). Do not restart this broker yet: 1 partition needs it until other replicas are in sync."`,
+      `"Replace the disk of broker 2 (/data1). Do not restart broker 2 yet: 1 partition needs it until other replicas are in sync."`,
     )
   })
 

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { noDataLoss } from '../../src/model/data-loss.ts'
 import type { Turn } from '../../src/model/turns.ts'
-import { findingsOfAlert, headlineOf } from '../../src/status/findings.ts'
+import { findingsOfAlert } from '../../src/alerts/alert-text.ts'
+import { headlineOf } from '../../src/status/findings.ts'
 import { verdictLine } from '../../src/status/text.ts'
 import { dead, described, ensemble, follows, notServing, kraftQuorum, leads, replica } from '../support/coordinators.ts'
 import { configs, liveness, topology, up, type PartitionSpec } from '../support/facts.ts'
@@ -201,7 +202,7 @@ describe('the text of an alert', () => {
 
   it('is about its own broker', () => {
     const store = onlyAnswering(running([rf3(1)]), [2], [rf3(2, [2])])
-    expect(textsOf(store, 'KafkaBrokerDown', { broker: '1' })).toEqual(['Broker 1 does not answer. Start broker 1.'])
+    expect(textsOf(store, 'KafkaBrokerDown', { broker: '1' })).toEqual(['Broker 1 does not answer.'])
     expect(textsOf(store, 'KafkaBrokerDown', { broker: '2' })).toEqual([])
   })
 
