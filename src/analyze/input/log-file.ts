@@ -2,12 +2,14 @@
 import { basename, dirname } from 'node:path'
 import { createParser } from '../../logs/parse/line-parser.ts'
 import { owned, printable } from '../../logs/parse/owned.ts'
-import type { Coverage, LogParser, ParserOptions, ReadLine } from '../../logs/parse/parser.ts'
+import type { Coverage, LogParser, ParserOptions, ReadLine, UnknownErrorLine } from '../../logs/parse/parser.ts'
 import type { LogComponent, LogEvent, LogLevel } from '../../model/log-event.ts'
 import { maxSilences, type LogFileFacts, type LogRole, type LogSilence } from '../parsed-logs.ts'
 import type { AnalyzeOptions } from '../options.ts'
 import type { EventStore } from './events.ts'
 import { exporterEvent, type ClusterChoice } from './exporter-log.ts'
+import { withoutSecrets } from './secrets.ts'
+import type { UnknownErrors } from './unknown-errors.ts'
 
 /** This much of a file is sampled to detect the order of its lines, and whether several nodes wrote them. */
 const sampleLength = 256 * 1024
@@ -33,6 +35,7 @@ export class LogFileReader {
   #inWindow: number | undefined
   readonly #path: string
   readonly #store: EventStore
+  readonly #errors: UnknownErrors
   readonly #choice: ClusterChoice
   readonly #options: AnalyzeOptions
   readonly #parts = new Map<string, LogPart>()
@@ -44,7 +47,8 @@ export class LogFileReader {
   #section = 1
   #newestOfSection = -Infinity
 
-  constructor(path: string, options: AnalyzeOptions, store: EventStore, choice: ClusterChoice) {
+  constructor(path: string, options: AnalyzeOptions, store: EventStore, choice: ClusterChoice, errors: UnknownErrors) {
+    this.#errors = errors
     this.#path = path
     this.#store = store
     this.#choice = choice
@@ -123,6 +127,7 @@ export class LogFileReader {
       part.event(event)
       this.#store.add(part.name === event.file ? event : { ...event, file: part.name })
     },
+    unknownError: (error: UnknownErrorLine): void => this.#errors.add(this.#partOf(error.source).name, error),
   }
 
   /** A backward jump in time marks the start of the next concatenated log. */
@@ -345,7 +350,7 @@ class LogTimes {
 
   /** The last line with a timestamp, in file order. */
   get lastLine(): { readonly line: number; readonly text: string } | undefined {
-    return this.#last && { line: this.#last.line, text: printable(this.#last.text) }
+    return this.#last && { line: this.#last.line, text: withoutSecrets(printable(this.#last.text)) }
   }
 
   line(line: ReadLine): void {
@@ -368,7 +373,9 @@ class LogTimes {
   }
 
   silences(): LogSilence[] {
-    return [...new Set([...this.#longest, ...this.#beforeStarts])].sort((a, b) => a.from - b.from)
+    return [...new Set([...this.#longest, ...this.#beforeStarts])]
+      .map((silence) => ({ ...silence, text: withoutSecrets(silence.text) }))
+      .sort((a, b) => a.from - b.from)
   }
 
   #silence(last: ReadLine & { readonly at: number }, to: number): void {

@@ -11,6 +11,7 @@ import { linesOf } from './lines.ts'
 import { LogFileReader } from './log-file.ts'
 import { Progress } from './progress.ts'
 import { inOneTimeZone } from './time-zones.ts'
+import { UnknownErrors, type ErrorSeries } from './unknown-errors.ts'
 import { unpack } from './unpack.ts'
 
 /** A file in which no line has a timestamp. */
@@ -44,6 +45,8 @@ interface Tally {
 
 export interface Reading extends Pick<Inputs, 'withoutLogs' | 'leftOut'>, Readonly<Omit<Tally, 'files'>> {
   readonly record: ParsedLogs
+  /** The errors in the requested range that no rule knows. */
+  readonly unknownErrors: readonly ErrorSeries[]
   readonly choice: ClusterChoice
   /** Files that were ignored because they are a compressed or uncompressed copy of another log. */
   readonly copies: readonly string[]
@@ -68,6 +71,7 @@ export async function readRecord(
 ): Promise<Reading> {
   const store = new EventStore(options.from, options.to, maxEvents)
   const choice = new ClusterChoice(options.cluster)
+  const errors = new UnknownErrors(options)
   const tally: Tally = {
     bytes: 0,
     lines: 0,
@@ -86,7 +90,7 @@ export async function readRecord(
   const toRead = inputs.found.filter(({ path }) => !knownCopies.has(path))
   const totalBytes = toRead.reduce((sum, { size }) => sum + size, 0)
   const progress = new Progress(io.err, totalBytes)
-  for (const input of toRead) await readInput(input, { options, io, store, choice, progress, tally })
+  for (const input of toRead) await readInput(input, { options, io, store, choice, errors, progress, tally })
   progress.end()
   const { files, ...counts } = tally
   const { record: distinct, copies } = withoutCopies({ files, events: store.inOrder() })
@@ -99,6 +103,7 @@ export async function readRecord(
   return {
     ...counts,
     choice,
+    unknownErrors: errors.of(record.files),
     record: { files: record.files, events: withoutStartingPeers(withoutClients(record.events, files), files) },
     withoutLogs: inputs.withoutLogs,
     leftOut: inputs.leftOut,
@@ -114,13 +119,14 @@ interface Context {
   readonly io: CommandIo
   readonly store: EventStore
   readonly choice: ClusterChoice
+  readonly errors: UnknownErrors
   readonly progress: Progress
   readonly tally: Tally
 }
 
 /** Reads a file, or each log of an archive. */
 async function readInput({ path, isFound }: Input, context: Context): Promise<void> {
-  const { options, io, store, choice, progress, tally } = context
+  const { options, io, store, choice, errors, progress, tally } = context
   const work = {
     read: (bytes: number): void => {
       tally.bytes += bytes
@@ -132,7 +138,7 @@ async function readInput({ path, isFound }: Input, context: Context): Promise<vo
   let bytesBefore = tally.bytes
   try {
     for await (const { path: name, bytes } of unpack(path, path === '-' ? io.in : undefined, work)) {
-      const file = new LogFileReader(name, options, store, choice)
+      const file = new LogFileReader(name, options, store, choice, errors)
       let hasFailed = false
       try {
         for await (const text of linesOf(bytes)) file.take(text)

@@ -13,6 +13,7 @@ import { fileColumns, fileRowsOf, inputText, moreFindingsOf, notesOf, otherFindi
 import { periodListsOf, type PeriodList } from './periods.ts'
 import type { Report } from './report.ts'
 import { textOf } from './text.ts'
+import { errorGroupText, errorsHeading, moreErrorsText } from './unknown-errors.ts'
 
 const pageCss = `
 * { box-sizing: border-box }
@@ -23,6 +24,7 @@ h1 { margin: 0; font-size: 28px }
 a { color: var(--link) }
 .summary p, .summary li { margin: 6px 0 }
 .note { border-left: 3px solid var(--warning); padding-left: 10px }
+code { overflow-wrap: anywhere }
 .files { overflow-x: auto }
 .files td { overflow-wrap: normal }
 `
@@ -52,6 +54,7 @@ function* pageOf(report: Report): Generator<Html> {
   yield markup`</div></header>\n`
   for (const { incident } of incidents) yield incidentHtml(incident, logsEndAt, { zone: options.zone, headingLevel: 2 })
   yield markup`\n<div class="ir">\n`
+  yield* errorsOf(report)
   yield* overviewOf(report)
   for (const list of periodListsOf(report)) yield* periodsOf(list, report)
   yield* findingsOf(report)
@@ -124,6 +127,16 @@ function* stepsOf(report: Report): Generator<Html> {
   yield markup`<details class="ir-fold"><summary>The report as text, with the reasons for each cause</summary><pre>`
   for (const line of textOf(report)) yield markup`${line.trimEnd()}\n`
   yield markup`</pre></details></section>\n`
+}
+
+function errorsOf({ errors, clock, names }: Report): Generator<Html> {
+  return card(errorsHeading, [
+    ...itemsOf(errors.groups, (group) => {
+      const { file, line, text } = group.first
+      return markup`${errorGroupText(group, clock)}, first at ${names.of(file)}:${line}<br><code>${text}</code>`
+    }),
+    ...moreErrorsText(errors).map(noteOf),
+  ])
 }
 
 function findingsOf(report: Report): Generator<Html> {

@@ -25,6 +25,7 @@ export interface AnalyzeJson {
   /** Overlapping losses as one incident, in the form of `/api/v1/incidents`. The newest first. */
   readonly incidentReports: readonly IncidentReportJson[]
   readonly troubles: readonly FindingJson[]
+  readonly unrecognizedErrors: ErrorsJson
   /** Controller elections and ISR changes that are no step of a loss. */
   readonly otherChanges: readonly FindingJson[]
   readonly quorum: readonly QuorumJson[]
@@ -152,6 +153,17 @@ export interface FindingJson {
   readonly at: Time
   readonly text: string
   readonly proof: readonly ProofJson[]
+}
+
+/** The lines at level ERROR or FATAL that no rule knows. */
+interface ErrorsJson {
+  readonly lines: number
+  readonly groups: readonly (FindingJson & {
+    readonly level: 'error' | 'fatal'
+    readonly until: Time
+    readonly lines: number
+    readonly files: number
+  })[]
 }
 
 interface QuorumJson {

@@ -83,6 +83,14 @@ function reportJson(report: Report): StreamedJson {
       ({ incident }) => incidentJson(incident, report.logsEndAt),
     ),
     troubles: longList(timeline.resourceErrors, findingJson),
+    unrecognizedErrors: {
+      lines: report.errors.lines,
+      groups: report.errors.groups.map(({ first, until, ...group }) => ({
+        ...group,
+        until: iso(until),
+        ...findingJson({ ...first, proof: [first] }),
+      })),
+    },
     otherChanges: longList(timeline.otherChanges, findingJson),
     quorum: longList(timeline.quorumGaps, ({ system, kind, seenBy, from, until, proof }) => ({
       system,

@@ -5,6 +5,7 @@ import { incidentMarkdown } from '../../report/markdown.ts'
 import { fileColumns, fileRowsOf, inputText, moreFindingsOf, notesOf, otherFindingsOf } from './findings.ts'
 import { periodListsOf } from './periods.ts'
 import type { Report } from './report.ts'
+import { errorGroupText, errorsHeading, moreErrorsText } from './unknown-errors.ts'
 
 export function* markdownOf(report: Report): Generator<string> {
   yield '# What happened\n'
@@ -21,6 +22,7 @@ function* blocksOf(report: Report): Generator<string> {
   if (incidents.length > 1) yield `${incidents.length} incidents, the worst first.`
   for (const { incident } of incidents)
     yield incidentMarkdown(incident, logsEndAt, { zone: options.zone, headingLevel: 2 })
+  yield* errorsOf(report)
   for (const { heading, periods, rest } of periodListsOf(report)) {
     yield* [`## ${heading}`, bulletsOf(periods.map(({ text }) => text))]
     if (rest !== undefined) yield markdownText(`And ${rest}.`)
@@ -34,6 +36,15 @@ function* blocksOf(report: Report): Generator<string> {
 }
 
 const bulletsOf = (items: readonly string[]): string => items.map((item) => `- ${markdownText(item)}`).join('\n')
+
+function* errorsOf({ errors, clock, names }: Report): Generator<string> {
+  if (errors.lines > 0) yield `## ${errorsHeading}`
+  for (const group of errors.groups) {
+    const { file, line, text } = group.first
+    yield* [markdownText(errorGroupText(group, clock)), codeBlock([`${names.of(file)}:${line} ${text}`])]
+  }
+  yield* moreErrorsText(errors).map(markdownText)
+}
 
 function* findingsOf(report: Report): Generator<string> {
   const { clock, cite } = report

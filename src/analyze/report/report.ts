@@ -15,6 +15,7 @@ import type { Reading } from '../input/record.ts'
 import { count, capitalize, truncate } from '../../model/text.ts'
 import { logClockOf, duration, named, type LogClock } from '../wording.ts'
 import { fileList, omissionsOf, type Omissions } from './omissions.ts'
+import { errorCountText, errorGroupsOf, type ErrorGroups } from './unknown-errors.ts'
 
 /** The timeline, and the input that it was built from. */
 interface Findings {
@@ -43,6 +44,7 @@ export interface Report extends Findings {
   /** Undefined if all input was read and understood. */
   readonly omissions: Omissions | undefined
   readonly severeLines: SevereLines
+  readonly errors: ErrorGroups
   readonly warnings: readonly string[]
   /** Notes on the files that were skipped or only partly read. */
   readonly readingNotes: readonly string[]
@@ -55,6 +57,7 @@ export function reportOf(findings: Findings, whole: Timeline, window: TimeRange)
   const clock = logClockOf(options.zone, from, until)
   const severeLines = severeLinesOf(findings)
   const omissions = omissionsOf(reading)
+  const errors = errorGroupsOf(reading.unknownErrors)
   const names = shortNames(timeline)
   const cite: Cite = ({ file, line, at, text }) =>
     options.format === 'json'
@@ -77,7 +80,8 @@ export function reportOf(findings: Findings, whole: Timeline, window: TimeRange)
         ? 'no line with a timestamp'
         : `${clock.full(from)} to ${clock.full(until)} ${clock.zoneAt(from)}`,
     requestedRange: requestedRangeText(findings, clock),
-    verdict: verdictOf(findings, incidents, severeLines, omissions, clock),
+    verdict: verdictOf(findings, { incidents, severeLines, errors, omissions, clock }),
+    errors,
     omissions,
     severeLines,
     warnings: [
@@ -97,15 +101,18 @@ export interface Verdict {
 }
 
 /**
- * The report's conclusion when no node is known to have been lost. If input was skipped or not understood, the conclusion always says
- * so, and never just "no loss of a node".
+ * The report's conclusion when no node is known to have been lost. If input was skipped, or an error was not
+ * understood, the conclusion always says so, and never just "no loss of a node".
  */
 function verdictOf(
   findings: Findings,
-  incidents: readonly LogIncident[],
-  severeLines: SevereLines,
-  omissions: Omissions | undefined,
-  clock: LogClock,
+  {
+    incidents,
+    severeLines,
+    errors,
+    omissions,
+    clock,
+  }: Pick<Report, 'incidents' | 'severeLines' | 'errors' | 'omissions' | 'clock'>,
 ): Verdict | undefined {
   const { timeline, reading } = findings
   if (timeline.failovers.length > 0) return undefined
@@ -115,11 +122,13 @@ function verdictOf(
     return { head, rest: `: nothing to analyze${incomplete ?? ''}` }
   }
   const sign = signOfLoss(findings)
-  const noLoss = (what: string): string =>
-    incomplete ??
-    (sign === undefined
-      ? `; these logs show no loss of a ${what}`
-      : `; a node may have been lost${signText(sign, clock)}`)
+  const noLoss = (what: string): string => {
+    if (incomplete !== undefined) return incomplete
+    if (sign !== undefined) return `; a node may have been lost${signText(sign, clock)}`
+    return errors.lines > 0
+      ? `; these logs also have ${errorCountText(errors)}`
+      : `; these logs show no loss of a ${what}`
+  }
   const [lost, ...more] = timeline.zookeeperGaps
   if (lost !== undefined) {
     const again = more.length === 0 ? '' : `, and ${count(more.length, 'more time')}`
@@ -138,7 +147,9 @@ function verdictOf(
       rest: `: a broker ran log recovery, which follows an unclean shutdown (old versions also run it at their first start)${incomplete ?? ''}`,
     }
   }
-  return omissions === undefined ? verdictWithoutLoss(findings, clock) : incompleteVerdict(omissions, findings, clock)
+  if (omissions !== undefined) return incompleteVerdict(omissions, findings, clock)
+  if (errors.lines === 0) return verdictWithoutLoss(findings, clock)
+  return { head: errorCountText(errors), rest: ': whether a node was lost or clients were affected is not known' }
 }
 
 /** Besides fatal errors, the lines that say that a server left the cluster or the quorum. */

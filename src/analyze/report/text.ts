@@ -10,6 +10,7 @@ import { keyDurationsText } from './durations.ts'
 import { stepLabel } from './labels.ts'
 import { leaderlessPeriodsOf, otherChangesOf, quorumPeriodsOf, zookeeperPeriodsOf, type PeriodList } from './periods.ts'
 import { ownerOf, type Report, beginText } from './report.ts'
+import { errorGroupText, errorsHeading, moreErrorsText } from './unknown-errors.ts'
 
 const nameWidth = 26
 const textWidth = 220
@@ -50,6 +51,7 @@ function* linesOf(report: Report): Generator<string> {
   yield* periodLines(leaderlessPeriodsOf(report, maxOfflinePeriods))
   if (failovers.length > 0) yield* periodLines(zookeeperPeriodsOf(report))
   yield ''
+  yield* errorLines(report)
   yield* zookeeperEvidenceOf(report)
   if (failovers.length === 0) yield* severeLinesText(report)
   for (const [index, failover] of failovers.entries()) {
@@ -80,6 +82,16 @@ function incidentLines({ incident, rejections }: LogIncident, { clock, logsEndAt
     ...details.map((line) => `      ${line}`),
     '',
   ]
+}
+
+function* errorLines({ errors, clock, names }: Report): Generator<string> {
+  if (errors.lines === 0) return
+  yield errorsHeading.toUpperCase()
+  for (const group of errors.groups) {
+    const { file, line, text } = group.first
+    yield* [`  ${errorGroupText(group, clock)}`, `      ${names.of(file)}:${line}  ${text}`]
+  }
+  yield* [...moreErrorsText(errors).map((text) => `  ${text}`), '']
 }
 
 function* zookeeperEvidenceOf(report: Report): Generator<string> {

@@ -15,7 +15,7 @@ import { Times } from './log-time.ts'
 import { componentOf, originOf } from './logger-name.ts'
 import { Matcher, needsNextLine, type Match, type Message } from './matcher.ts'
 import { owned, printable } from './owned.ts'
-import type { Coverage, LogParser, ParserOptions, ParserSink } from './parser.ts'
+import type { Coverage, LogParser, ParserOptions, ParserSink, UnknownErrorLine } from './parser.ts'
 import { composePrefixLength, Prefixes, sourceOf } from './prefixes.ts'
 import { recordsOf, type LogRecord } from './records.ts'
 import { Repeats } from './repeats.ts'
@@ -64,6 +64,8 @@ interface Found {
   readonly match: Match | typeof needsNextLine
 }
 
+const isError = (level: LogLevel | undefined): level is 'error' | 'fatal' => level === 'error' || level === 'fatal'
+
 const matcher = new Matcher(allRules)
 const noSink: ParserSink = { line: () => undefined, event: () => undefined }
 
@@ -90,6 +92,8 @@ class LineParser implements LogParser {
   #line = 0
   /** A matched line whose event is held back until the first line of its stack trace is read. */
   #waiting: ParsedLine | undefined
+  /** An error that matches no rule, held back in the same way. */
+  #unknownError: UnknownErrorLine | undefined
   /** A pasted line that lacks its trailing logger, and so may continue on the next line. */
   #wrapped: { readonly pieces: string[]; readonly line: number } | undefined
   /** True if the previous log line lacked a syslog-style prefix. If so, an indented line is its continuation. */
@@ -312,6 +316,19 @@ class LineParser implements LogParser {
     }
     this.#sink.line({ component: this.#componentOf(text, head, logger), level, at, line, text: whole, source })
     if (found !== undefined) this.#settle({ message: found.message, level, at, line, source }, found.match)
+    else if (isError(level) && this.#sink.unknownError !== undefined) {
+      const message = text.slice(head.messageAt, head.messageEnd)
+      this.#unknownError = { level, at, line, source, message, trace: head.trace ?? record.trace }
+    }
+  }
+
+  /** `next` is the text after the error, unless that is a new log line. */
+  #endUnknownError(next: string | undefined): void {
+    const error = this.#unknownError
+    if (error === undefined) return
+    this.#unknownError = undefined
+    const isTrace = error.trace === undefined && next !== undefined && traceBegins.test(next)
+    this.#sink.unknownError?.(isTrace ? { ...error, trace: next.trim() } : error)
   }
 
   /**
@@ -399,6 +416,7 @@ class LineParser implements LogParser {
     // Skip separator lines, such as grep's `--`.
     if (!/\w/.test(rest) || this.#addToWrapped(rest)) return
     this.#endWrapped()
+    this.#endUnknownError(rest)
     const isFrame = rest.startsWith('\t')
     if (this.#waiting !== undefined) this.#complete(isFrame ? undefined : rest.slice(0, maxTraceLength).trim())
     else if (isFrame && !indentedLevel.test(rest)) return
@@ -460,11 +478,14 @@ class LineParser implements LogParser {
    * first line of the stack trace, or undefined if there is none.
    */
   #complete(trace: string | undefined): void {
+    this.#endUnknownError(undefined)
     const waiting = this.#waiting
     if (waiting === undefined) return
     this.#waiting = undefined
     const match = matcher.match(waiting.message, trace)
+    const { level, message } = waiting
     if (match !== undefined) this.#settle(waiting, match)
+    else if (isError(level)) this.#sink.unknownError?.({ ...waiting, level, message: message.text, trace })
   }
 
   #settle(parsed: ParsedLine, match: Match | typeof needsNextLine): void {

@@ -16,11 +16,20 @@ export interface ReadLine {
   readonly source: string
 }
 
+/** A line at level ERROR or FATAL that matches no rule. Copy its strings before keeping them. */
+export interface UnknownErrorLine extends Pick<ReadLine, 'at' | 'line' | 'source'> {
+  readonly level: 'error' | 'fatal'
+  readonly message: string
+  /** The first line of its stack trace. */
+  readonly trace: string | undefined
+}
+
 /** Receives the parser's output in line order. */
 export interface ParserSink {
   line(line: ReadLine): void
   /** `source` is the container, host or file name in the line's prefix. Empty if there is none. */
   event(event: LogEvent, source: string): void
+  unknownError?(error: UnknownErrorLine): void
 }
 
 export interface ParserOptions {
