@@ -19,7 +19,10 @@ export interface AnalyzeOptions {
   readonly to: number | undefined
   /** The cluster whose lines are read from the log of an exporter that watches several. */
   readonly cluster: string | undefined
+  readonly canaryTopic: string | undefined
   readonly format: Format
+  /** Print only the summary of the text report. */
+  readonly isSummary: boolean
   readonly output: string | undefined
   /** The value of --time-zone. Undefined means this machine's time zone. */
   readonly timeZone: string | undefined
@@ -43,7 +46,9 @@ export function parseOptions(argv: readonly string[], now = Date.now()): Analyze
         from: { type: 'string' },
         to: { type: 'string' },
         cluster: { type: 'string', multiple: true },
+        'canary.topic': { type: 'string' },
         format: { type: 'string' },
+        summary: { type: 'boolean', default: false },
         output: { type: 'string' },
         'time-zone': { type: 'string' },
       },
@@ -56,7 +61,8 @@ export function parseOptions(argv: readonly string[], now = Date.now()): Analyze
   const { values, positionals } = parsed
   const format = formats.find((known) => known === (values.format ?? 'text'))
   if (format === undefined) return usageError(`--format=${values.format ?? ''}: expected one of ${formats.join(', ')}`)
-  const { 'time-zone': timeZone, output } = values
+  const { 'time-zone': timeZone, 'canary.topic': canaryTopic, summary: isSummary, output } = values
+  if (isSummary && format !== 'text') return usageError('--summary needs --format=text')
   const choice = chooseTimeZone(timeZone)
   if (!choice.ok) return usageError(`--time-zone: ${choice.message}`)
   const { zone } = choice
@@ -66,7 +72,21 @@ export function parseOptions(argv: readonly string[], now = Date.now()): Analyze
   const [cluster, ...otherClusters] = new Set(values.cluster)
   if (cluster === '' || otherClusters.length > 0) return usageError('--cluster takes the name of one cluster')
   if (positionals.length === 0) return usageError('no log files given')
-  return { ok: true, options: { files: positionals, ...range, cluster, format, output, timeZone, zone, zoneWarning } }
+  return {
+    ok: true,
+    options: {
+      files: positionals,
+      ...range,
+      cluster,
+      canaryTopic,
+      format,
+      isSummary,
+      output,
+      timeZone,
+      zone,
+      zoneWarning,
+    },
+  }
 }
 
 /** Parses --from and --to. Returns an error message if either is invalid. */

@@ -16,7 +16,19 @@ export interface Context {
   readonly logsEndAt: number
   /** False if input was skipped or not understood. */
   readonly isInputComplete: boolean
+  /** Kafka's own topics and the canary's. They never stand for what clients suffered. */
+  readonly isInternal: (topic: string) => boolean
   readonly cite: Cite
+}
+
+/** The canary's topic is the given one, or one that the exporter's log names. Without either, its name has to show it. */
+export function internalTopicsOf(
+  events: readonly TimedEvent[],
+  canaryTopic: string | undefined,
+): Context['isInternal'] {
+  const logged = events.filter(({ event }) => event === 'exporter_canary_fails').map(({ facts }) => facts?.['topic'])
+  const canaries = new Set([canaryTopic, ...logged].filter((topic) => topic !== undefined))
+  return (topic) => topic.startsWith('__') || (canaries.size > 0 ? canaries.has(topic) : /canary/i.test(topic))
 }
 
 /** A healthy server logs little, so a log counts as complete for this long after its last line. */

@@ -3,6 +3,7 @@
  * are served and redundancy is back. The stops of a rolling restart are joined too.
  */
 import type {
+  DirectoryFailure,
   Failover,
   FetchStall,
   QuorumLoss,
@@ -15,6 +16,7 @@ import type {
 /** The findings that belong to one incident. Each list is in the order of start. */
 export interface Findings {
   readonly failovers: Failover[]
+  readonly directoryFailures: DirectoryFailure[]
   readonly quorumGaps: QuorumLoss[]
   readonly zookeeperGaps: ZookeeperLoss[]
   readonly totalOutages: TotalOutage[]
@@ -51,7 +53,7 @@ const signsOf = <T extends { readonly from: number; readonly until: number | und
   items.map((item) => ({ from: item.from, until: endOf(item), addTo: (into) => void listIn(into).push(item) }))
 
 /** Redundancy is back once the broker has rejoined the ISRs. */
-function recoveryOf({ from, until, phases, isDurationUnknown }: Failover): number | undefined {
+export function recoveryOf({ from, until, phases, isDurationUnknown }: Failover): number | undefined {
   if (until === undefined) return isDurationUnknown ? from : undefined
   return Math.max(until, phases.find(({ name }) => name === 'back in ISR')?.until ?? until)
 }
@@ -64,6 +66,7 @@ export function partsOfIncidents(timeline: Timeline): IncidentParts[] {
   const lostQuorums = timeline.quorumGaps.filter(({ kind }) => kind === 'lost')
   const signs = [
     ...signsOf(timeline.failovers.filter(isOfServer), ({ failovers }) => failovers, recoveryOf),
+    ...signsOf(timeline.directoryFailures, ({ directoryFailures }) => directoryFailures),
     ...signsOf(lostQuorums, ({ quorumGaps }) => quorumGaps),
     ...signsOf(timeline.zookeeperGaps, ({ zookeeperGaps }) => zookeeperGaps),
     ...signsOf(timeline.totalOutages, ({ totalOutages }) => totalOutages),
@@ -76,6 +79,7 @@ export function partsOfIncidents(timeline: Timeline): IncidentParts[] {
     if (incident === undefined || from > incident.reach) {
       const findings = {
         failovers: [],
+        directoryFailures: [],
         quorumGaps: [],
         zookeeperGaps: [],
         totalOutages: [],
@@ -95,9 +99,14 @@ export function partsOfIncidents(timeline: Timeline): IncidentParts[] {
 /** Only clean stops, with no effect on clients, replication or the quorum. */
 export const isMaintenance = ({ failovers, ...others }: Findings): boolean =>
   failovers.every(({ how }) => how === 'stop') &&
-  [others.quorumGaps, others.zookeeperGaps, others.totalOutages, others.fetchStalls, others.unavailable].every(
-    ({ length }) => length === 0,
-  )
+  [
+    others.directoryFailures,
+    others.quorumGaps,
+    others.zookeeperGaps,
+    others.totalOutages,
+    others.fetchStalls,
+    others.unavailable,
+  ].every(({ length }) => length === 0)
 
 function withRollingRestartsJoined(incidents: readonly IncidentParts[]): IncidentParts[] {
   const joined: IncidentParts[] = []

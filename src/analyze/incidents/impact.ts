@@ -2,7 +2,7 @@
 import { groupBy } from '../../model/group-by.ts'
 import type { TopicImpact } from '../../model/incident.ts'
 import type { Unavailability } from '../timeline/types.ts'
-import type { Cite } from './context.ts'
+import type { Context } from './context.ts'
 
 /** A stretch of time in which at least one partition was unavailable. */
 export interface Spell {
@@ -10,11 +10,15 @@ export interface Spell {
   readonly until: number
   /** The highest number of partitions at one time. */
   readonly partitions: number
+  /** Whether that number was lower for more than a moment. */
+  readonly isVarying: boolean
+  /** The sum of the time of each partition. */
+  readonly cost: number
 }
 
 /** Joins overlapping periods. A period without an end lasts until `logsEndAt`. */
 export function spellsOf(
-  periods: readonly Pick<Unavailability, 'from' | 'until' | 'partition' | 'partitions'>[],
+  periods: readonly Pick<Unavailability, 'from' | 'until' | 'partition' | 'partitions' | 'topic'>[],
   logsEndAt: number,
 ): Spell[] {
   const edges = periods
@@ -26,20 +30,23 @@ export function spellsOf(
   const spells: Spell[] = []
   /** The number of open periods of each partition. A partition has two while it takes neither reads nor writes. */
   const open = new Map<string, number>()
-  // The exporter counts the same partitions without naming them, so the two counts are not added.
+  // The exporter counts the same partitions without naming them, so the counts are not added.
   let perExporter = 0
-  let current: { readonly from: number; partitions: number } | undefined
+  let withoutTopic = 0
+  let current: { readonly from: number; partitions: number; cost: number } | undefined
   for (const [index, { at, step, period }] of edges.entries()) {
     const { partition } = period
-    if (partition === undefined) perExporter += step * period.partitions
+    if (partition === undefined && period.topic === undefined) withoutTopic += step * period.partitions
+    else if (partition === undefined) perExporter += step * period.partitions
     else if (open.get(partition) === -step) open.delete(partition)
     else open.set(partition, (open.get(partition) ?? 0) + step)
-    current ??= { from: at, partitions: 0 }
+    current ??= { from: at, partitions: 0, cost: 0 }
     if (edges[index + 1]?.at === at) continue
-    const partitions = Math.max(open.size, perExporter)
+    const partitions = Math.max(open.size, perExporter, withoutTopic)
+    current.cost += partitions * ((edges[index + 1]?.at ?? at) - at)
     current.partitions = Math.max(current.partitions, partitions)
     if (partitions > 0) continue
-    spells.push({ ...current, until: at })
+    spells.push({ ...current, until: at, isVarying: current.cost < current.partitions * (at - current.from - 1000) })
     current = undefined
   }
   return spells
@@ -60,13 +67,17 @@ export const longestOf = <T extends { readonly from: number; readonly until: num
   )
 
 /** User topics first, the longest outage first. */
-export function topicImpactsOf(periods: readonly Unavailability[], logsEndAt: number, cite: Cite): TopicImpact[] {
-  const impacts = [...groupBy(periods, ({ topic }) => topic)].map(([topic, ofTopic]): TopicImpact => {
+export function topicImpactsOf(
+  periods: readonly Unavailability[],
+  { logsEndAt, isInternal, cite }: Context,
+): TopicImpact[] {
+  const impacts = [...groupBy(periods, ({ topic }) => topic)].flatMap(([topic, ofTopic]): TopicImpact | [] => {
+    if (topic === undefined) return []
     const unwritable = spellsOf(ofTopic, logsEndAt)
     const offline = ofTopic.filter(({ isOffline }) => isOffline)
     return {
       topic,
-      isInternal: topic.startsWith('__'),
+      isInternal: isInternal(topic),
       unwritableMs: totalMs(unwritable),
       unreadableMs: totalMs(spellsOf(offline, logsEndAt)),
       partitions: peakOf(unwritable),

@@ -1,35 +1,32 @@
 /** Builds the incidents of a timeline in the form that the running exporter records, so that one renderer shows both. */
+import { tellStory } from '../../incidents/story.ts'
+import { elapsedText } from '../../model/elapsed.ts'
 import { groupBy } from '../../model/group-by.ts'
-import type { Event, Incident, Span, TopicImpact } from '../../model/incident.ts'
+import type { Event, Incident, Span } from '../../model/incident.ts'
 import { count, list } from '../../model/text.ts'
-import { elapsedText } from '../../report/time.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
 import { isRejection } from '../timeline/availability.ts'
 import { between } from '../timeline/by-time.ts'
 import { isOf } from '../timeline/exporter.ts'
 import { topicOf } from '../timeline/leadership.ts'
-import type { FetchStall, QuorumLoss, TotalOutage, ZookeeperLoss } from '../timeline/types.ts'
+import type { FetchStall, QuorumLoss, TotalOutage, Unavailability, ZookeeperLoss } from '../timeline/types.ts'
 import { named } from '../wording.ts'
 import { hasAllBrokerLogs, type Context } from './context.ts'
 import { dataLossEventsOf, dataLossOf, isAboutDataLoss } from './data-loss.ts'
+import { endingOf } from './ending.ts'
+import { causesOf, systemOf } from './first-cause.ts'
 import { isMaintenance, partsOfIncidents, type IncidentParts } from './grouping.ts'
-import { longestOf, spellsOf, topicImpactsOf } from './impact.ts'
+import { longestOf, spellsOf, topicImpactsOf, type Spell } from './impact.ts'
 import { lanesOf } from './lanes.ts'
-import {
-  clusterEventsOf,
-  episodesOf,
-  lossesTitle,
-  notesOf,
-  serverLossesOf,
-  serversText,
-  withServerNames,
-} from './servers.ts'
+import { clusterEventsOf, episodesOf, directoryEpisodeOf, notesOf } from './servers.ts'
 
 /** An incident, with what the terminal shows besides the shared form. */
 export interface LogIncident {
   readonly incident: Incident
   /** `4,603 writes were rejected with NotEnoughReplicas (orders)` */
   readonly rejections: string | undefined
+  /** Why the figures say "at least". */
+  readonly limits: readonly string[]
 }
 
 export interface TimeRange {
@@ -57,9 +54,10 @@ export function incidentsOf(context: Context, range: TimeRange): LogIncident[] {
   })
   return built
     .sort((a, b) => worstFirst(a, b, context.logsEndAt))
-    .map(({ parts, incident, rejections }, rank) => ({
+    .map(({ parts, incident, rejections, limits }, rank) => ({
       incident: rank < maxCharts ? { ...incident, lanes: lanesOf(parts, context) } : incident,
       rejections,
+      limits,
     }))
 }
 
@@ -79,9 +77,9 @@ interface Ranked {
 const measures: readonly ((ranked: Ranked, logsEndAt: number) => number)[] = [
   ({ incident }) => Number(incident.dataLoss.state === 'lost'),
   ({ incident }) => Number(incident.kind === 'outage'),
-  // Logs name only some of the affected partitions, so the figures by topic understate a total outage.
-  ({ parts }, logsEndAt) => lengthOf(longestOf(parts.totalOutages, logsEndAt), logsEndAt),
-  ({ incident }) => incident.topics[0]?.unwritableMs ?? 0,
+  ({ incident }) => Number(incident.category === 'outage'),
+  // Logs name only some of the affected partitions, so incidents are compared by time. A total outage counts twice.
+  ({ incident, parts }, logsEndAt) => incident.impactMs + lengthOf(longestOf(parts.totalOutages, logsEndAt), logsEndAt),
   ({ parts }) => Number(parts.quorumGaps.length + parts.zookeeperGaps.length > 0),
   ({ incident }) => Number(incident.kind !== 'maintenance'),
   ({ incident }, logsEndAt) => lengthOf(incident, logsEndAt),
@@ -96,7 +94,7 @@ const lengthOf = (span: Span | undefined, logsEndAt: number): number =>
 function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent[], context: Context): LogIncident {
   const { from, until, failovers, unavailable } = parts
   const { logsEndAt, cite } = context
-  const topics = topicImpactsOf(unavailable, logsEndAt, cite)
+  const topics = topicImpactsOf(unavailable, context)
   const impact = impactOf(parts)
   const isCovered = hasAllBrokerLogs(context, parts)
   const lossLines = lines.filter(isAboutDataLoss)
@@ -104,7 +102,22 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
   const isHarmful = impact !== undefined || dataLoss.state === 'lost'
   const kind = isHarmful ? 'outage' : isMaintenance(parts) ? 'maintenance' : 'reduced_redundancy'
   const rejections = rejectionsIn(lines, context)
-  const limits = limitsOf(parts, isCovered, context)
+  const minIsrLimit = minIsrLimitOf(parts, context)
+  const limits = [...minIsrLimit, ...limitsOf(parts, isCovered, context)]
+  const isLowerBound = limits.length > 0
+  const { brokers, hasPartitions } = context.timeline
+  const isMinIsrUnknown = minIsrLimit.length > 0 || !isCovered || !hasPartitions
+  const facts = { origin: 'logs', kind, until, groups: undefined, moreGroups: 0, dataLoss, isLowerBound } as const
+  const story = tellStory({
+    ...facts,
+    ...causesOf(parts, lines, brokers),
+    // Logs may show only the topics with steady writes, and those are often the canary's and the offsets'.
+    topics: topics.filter(({ isInternal }) => !isInternal),
+    moreTopics: 0,
+    ending: endingOf(impact, { parts, lines, brokers, isMinIsrUnknown }),
+    periods: [...unavailable, ...parts.totalOutages],
+    now: logsEndAt,
+  })
   const events = [
     ...failovers.flatMap((failover) => clusterEventsOf(failover, context)),
     ...parts.quorumGaps.map((gap) => startOf(gap, quorumText(gap, logsEndAt), context)),
@@ -116,26 +129,24 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
   ]
   const incident: Incident = {
     id,
-    origin: 'logs',
     from,
-    until,
-    kind,
-    title: titleOf(parts, context),
+    ...facts,
+    ...story,
+    isProvisional: until === undefined,
     impact,
-    worst: worstOf(parts, topics, context),
+    worst: worstOf(parts, isLowerBound, context),
     topics: topics.slice(0, maxTopics),
     moreTopics: Math.max(0, topics.length - maxTopics),
-    groups: undefined,
-    moreGroups: 0,
-    dataLoss,
-    servers: failovers.flatMap((failover) => episodesOf(failover, context)),
+    servers: [
+      ...parts.directoryFailures.map((failure) => directoryEpisodeOf(failure, context)),
+      ...failovers.flatMap((failover) => episodesOf(failover, context)),
+    ].sort((a, b) => a.from - b.from),
     events: events.sort((a, b) => a.at - b.at),
     advice: lines
       .filter((line) => isOf(line, 'next_steps') && line.at <= (until ?? line.at))
       .map((line) => ({ at: line.at, text: line.facts?.['steps'] ?? line.text, evidence: [cite(line)] })),
     alerts: [],
     gaps: [],
-    isLowerBound: limits.length > 0,
     lanes: [],
     notes: [
       ...limits,
@@ -143,7 +154,7 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
       'Logs name only the partitions whose leader or ISR changed, or that rejected a write. They show neither stalled consumer groups nor alerts.',
     ],
   }
-  return { incident, rejections: rejections?.text }
+  return { incident, rejections: rejections?.text, limits }
 }
 
 function impactOf({ unavailable, totalOutages }: IncidentParts): Span | undefined {
@@ -156,9 +167,24 @@ function impactOf({ unavailable, totalOutages }: IncidentParts): Span | undefine
   )
 }
 
+function minIsrLimitOf(
+  { from, reach, until = reach }: IncidentParts,
+  { timeline, logsEndAt, isInternal }: Context,
+): string[] {
+  const periods = between(timeline.singleReplicas, from, until)
+  const ms = lengthOf(longestOf(periods, logsEndAt), logsEndAt)
+  if (ms === 0) return []
+  const partitions = [...new Set(periods.map(({ partition }) => partition))]
+  const topics = [...new Set(partitions.map(topicOf))].filter((topic) => !isInternal(topic))
+  const names = topics.length === 0 ? '' : `, in topics such as ${list(topics.slice(0, 2))},`
+  return [
+    `${count(partitions.length, 'partition')}${names} had one in-sync replica for up to ${elapsedText(ms)}. Logs do not show whether that was under min ISR, so this time is not counted.`,
+  ]
+}
+
 /** The reasons why the incident may have been worse than its figures. */
 function limitsOf(
-  { until, failovers, unavailable, totalOutages }: IncidentParts,
+  { until, failovers, unavailable, totalOutages, directoryFailures }: IncidentParts,
   isCovered: boolean,
   context: Context,
 ): string[] {
@@ -167,6 +193,10 @@ function limitsOf(
     totalOutages.some(({ from, earliestFrom }) => earliestFrom < from) ||
     failovers.some(({ isFromFirstLine, isDurationUnknown }) => isFromFirstLine || isDurationUnknown)
   const limits: readonly [boolean, string][] = [
+    [
+      directoryFailures.length > 0,
+      'After a log directory fails, writes to its partitions can stall until they time out (30 s by default), and brokers do not log that.',
+    ],
     [!isCovered, 'Input was skipped, or the log of a broker is missing or incomplete.'],
     [isCovered && !context.timeline.hasPartitions, 'No line shows the leader of a partition. Add state-change.log.'],
     [until === undefined, 'No line shows the end of the incident.'],
@@ -178,49 +208,30 @@ function limitsOf(
   return limits.flatMap(([applies, text]) => (applies ? text : []))
 }
 
-/** A clean stop alone does not explain an outage, so the title adds what does. */
-function titleOf(parts: IncidentParts, context: Context): string {
-  const { failovers, fetchStalls, totalOutages } = parts
-  const title = causeOf(parts, context)
-  const [first] = failovers
-  if (first === undefined || failovers.some(({ how }) => how !== 'stop')) return title
-  if (fetchStalls.some(({ from }) => from < first.from)) return `${title}, after replication had stalled`
-  const isOnlyBroker = totalOutages.length > 0 && context.timeline.brokers.length === 1
-  return isOnlyBroker ? `${title}, and these logs show no other broker to serve clients` : title
-}
-
-function causeOf(parts: IncidentParts, { timeline: { brokers } }: Context): string {
-  const { failovers, quorumGaps, zookeeperGaps, unavailable } = parts
-  const [first, second] = failovers
-  if (first !== undefined && second === undefined) return withServerNames(first.title, first, brokers)
-  if (isMaintenance(parts)) {
-    const isRolling = failovers.every(({ from }, index) => index === 0 || from > (failovers[index - 1]?.until ?? from))
-    if (isRolling) return `Rolling restart of ${serversText(failovers.flatMap(serverLossesOf), brokers)}`
-  }
-  if (first !== undefined) return lossesTitle(failovers, brokers)
-  const [quorum] = quorumGaps
-  if (quorum !== undefined) return `${systemOf(quorum)} lost its quorum`
-  const [zookeeper] = zookeeperGaps
-  if (zookeeper !== undefined) return `${named('Broker', zookeeper.brokers)} lost ZooKeeper`
-  if (unavailable.length === 0 && parts.fetchStalls.length > 0) return 'Replication stalled'
-  return unavailable.some(({ isOffline }) => isOffline) ? 'Partitions were offline' : 'Partitions took no writes'
-}
-
-/** The worst of: all brokers down, a topic without writes, a lost quorum. */
-function worstOf(parts: IncidentParts, [first]: readonly TopicImpact[], context: Context): Incident['worst'] {
-  const { logsEndAt } = context
+/** What cost clients most, in partitions times duration. Without an impact, a lost quorum. */
+function worstOf(parts: IncidentParts, isLowerBound: boolean, context: Context): Incident['worst'] {
+  const { logsEndAt, isInternal } = context
   const moment = ({ from, until }: Span, text: string): Incident['worst'] => ({ from, until, text })
+  const costliest = (some: readonly Unavailability[]): Spell | undefined =>
+    spellsOf(some, logsEndAt).sort((a, b) => b.cost - a.cost)[0]
+  const ofUsers = parts.unavailable.filter(({ topic }) => topic === undefined || !isInternal(topic))
+  const periods = ofUsers.length > 0 ? ofUsers : parts.unavailable
+  const unwritable = costliest(periods)
+  const offline = costliest(periods.filter(({ isOffline }) => isOffline))
+  // An offline partition costs reads as well as writes, so it counts twice.
+  const isWorse = (cost: number): boolean => 2 * cost >= (unwritable?.cost ?? 0)
   const total = longestOf(parts.totalOutages, logsEndAt)
-  if (total !== undefined) return moment(total, totalOutageText(total, parts, context))
-  const periods = parts.unavailable.filter(({ topic }) => topic === first?.topic)
-  const spell = longestOf(spellsOf(periods, logsEndAt), logsEndAt)
-  if (first !== undefined && spell !== undefined) {
+  if (total !== undefined && isWorse(lengthOf(total, logsEndAt) * (unwritable?.partitions ?? 0)))
+    return moment(total, totalOutageText(total, parts, context))
+  const spell = offline !== undefined && isWorse(offline.cost) ? offline : unwritable
+  if (spell !== undefined) {
     const isOpen = spell.until >= logsEndAt && periods.some(({ until }) => until === undefined)
     const span = { from: spell.from, until: isOpen ? undefined : spell.until }
-    const isLowerBound = periods.some((period) => period.isLowerBound)
+    const subject = `${spell.isVarying && !isLowerBound ? 'Up to ' : ''}${count(spell.partitions, 'partition')}`
+    const peak = spell.isVarying && isLowerBound ? ' (at the peak)' : ''
     return moment(
       span,
-      `${count(spell.partitions, 'partition')} of ${first.topic} took no writes ${forText(span, logsEndAt, isLowerBound)}`,
+      `${subject}${peak} ${spell === offline ? 'offline' : 'without writes'} ${forText(span, logsEndAt, isLowerBound)}`,
     )
   }
   const quorum = longestOf(parts.quorumGaps, logsEndAt)
@@ -229,8 +240,11 @@ function worstOf(parts: IncidentParts, [first]: readonly TopicImpact[], context:
   return zookeeper && moment(zookeeper, zookeeperText(zookeeper, logsEndAt))
 }
 
-const forText = (span: Span, logsEndAt: number, isLowerBound = false): string =>
-  `for ${isLowerBound || span.until === undefined ? 'at least ' : ''}${elapsedText(lengthOf(span, logsEndAt))}`
+function forText(span: Span, logsEndAt: number, isLowerBound = false): string {
+  const ms = lengthOf(span, logsEndAt)
+  if (span.until === undefined && ms < 1000) return 'when the logs end'
+  return `for ${isLowerBound || span.until === undefined ? 'at least ' : ''}${elapsedText(ms)}`
+}
 
 function totalOutageText(outage: TotalOutage, parts: IncidentParts, context: Context): string {
   const { logsEndAt } = context
@@ -243,8 +257,6 @@ function totalOutageText(outage: TotalOutage, parts: IncidentParts, context: Con
     earliestFrom < from && until !== undefined ? ` and at most ${elapsedText(until - earliestFrom)}` : ''
   return `${subject} down ${forText(outage, logsEndAt, earliestFrom < from)}${upperBound}`
 }
-
-const systemOf = ({ system }: QuorumLoss): string => (system === 'kraft' ? 'KRaft' : 'ZooKeeper')
 
 function quorumText(gap: QuorumLoss, logsEndAt: number): string {
   const source = gap.seenBy === undefined ? '' : `, according to member ${gap.seenBy}`
@@ -276,13 +288,16 @@ function stallEventOf(stalls: readonly FetchStall[], { cite }: Context): Event[]
   return [{ at: first.from, text, evidence: stalls.slice(0, maxEvidence).flatMap(({ proof }) => proof.map(cite)) }]
 }
 
-function rejectionsIn(lines: readonly TimedEvent[], { cite }: Context): Event | undefined {
+function rejectionsIn(lines: readonly TimedEvent[], { cite, isInternal }: Context): Event | undefined {
   const rejections = lines.filter(isRejection)
   const [first] = rejections
   if (first === undefined) return undefined
   const writesIn = (some: readonly TimedEvent[]): number => some.reduce((sum, { repeats }) => sum + 1 + repeats, 0)
   const topics = [...groupBy(rejections, ({ fields }) => topicOf(fields.partition ?? ''))]
-    .sort(([, a], [, b]) => writesIn(b) - writesIn(a))
+    .sort(
+      ([topicA, a], [topicB, b]) =>
+        Number(isInternal(topicA)) - Number(isInternal(topicB)) || writesIn(b) - writesIn(a),
+    )
     .map(([topic]) => topic)
   const writes = writesIn(rejections)
   const subject = writes === 1 ? '1 write was' : `${writes.toLocaleString('en-US')} writes were`

@@ -48,7 +48,7 @@ function writersOf({ roles, node, myid }: LogFileFacts): Actor[] {
   })
 }
 
-function serverLanes({ timeline: { files, failovers, brokers } }: Context, window: Window): Lane[] {
+function serverLanes({ timeline: { files, failovers, brokers, directoryFailures } }: Context, window: Window): Lane[] {
   const logs = files.flatMap((file) => writersOf(file).map((actor) => ({ actor, file })))
   const logsByName = groupBy(logs, ({ actor }) => serverName(actor, brokers))
   const losses = failovers
@@ -62,6 +62,9 @@ function serverLanes({ timeline: { files, failovers, brokers } }: Context, windo
       const problems = (lossesByName.get(name) ?? []).map(({ from, backAt, how }): Segment => {
         return { from, until: backAt, state: how === 'stop' ? 'maintenance' : 'critical', label: causes[how].label }
       })
+      for (const { broker, from, until } of directoryFailures)
+        if (name === `broker ${broker}`)
+          problems.push({ from, until, state: 'critical', label: 'log directory offline' })
       const covered = coverageOf((logsByName.get(name) ?? []).map(({ file }) => file))
       return { kind: 'server', name, segments: segmentsOf(problems, window, covered) }
     })
@@ -107,7 +110,7 @@ function leadersLane(
   window: Window,
   covered: Window | undefined,
 ): Lane {
-  const periods = leaderless.map((period) => ({ ...period, partitions: 1 }))
+  const periods = leaderless.map((period) => ({ ...period, topic: undefined, partitions: 1 }))
   const problems = spellsOf(periods, logsEndAt).map(({ from, until, partitions }): Segment => {
     return { from, until, state: 'critical', label: `${count(partitions, 'partition')} without a leader` }
   })

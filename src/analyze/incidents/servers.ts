@@ -1,28 +1,29 @@
-/** Describes the servers of an incident: each loss with its cause and steps, and the incident's title. */
+/** Describes the servers of an incident: each loss with its cause and steps. */
 import { groupBy } from '../../model/group-by.ts'
-import type { Event, ServerEpisode } from '../../model/incident.ts'
+import type { CauseKind, Event, ServerEpisode } from '../../model/incident.ts'
 import { capitalize, list } from '../../model/text.ts'
 import { keyDurationsText } from '../report/durations.ts'
 import { actorName } from '../timeline/actors.ts'
-import type { Actor, Failover, How, Loss, Phase, PhaseName } from '../timeline/types.ts'
+import type { Actor, DirectoryFailure, Failover, How, Loss, Phase, PhaseName } from '../timeline/types.ts'
 import { duration, isLong } from '../wording.ts'
 import type { Context } from './context.ts'
 
 /** `cause` is the value in the JSON, which is the running exporter's where it has one. `label` is for the chart. */
-export const causes: Readonly<Record<How, { readonly cause: string; readonly label: string; readonly verb: string }>> =
-  {
-    stop: { cause: 'clean_stop', label: 'stopped', verb: 'stopped cleanly' },
-    crash: { cause: 'crash', label: 'crashed', verb: 'crashed' },
-    ended: { cause: 'exited', label: 'exited', verb: 'exited' },
-    frozen: { cause: 'paused', label: 'paused', verb: 'paused' },
-    cut: { cause: 'unreachable', label: 'cut off', verb: 'lost the network' },
-    silent: { cause: 'unreachable', label: 'unreachable', verb: 'became unreachable' },
-    unknown: { cause: 'unknown', label: 'lost', verb: 'failed for an unknown reason' },
-  }
+export const causes: Readonly<
+  Record<How, { readonly cause: string; readonly kind: CauseKind; readonly label: string; readonly verb: string }>
+> = {
+  stop: { cause: 'clean_stop', kind: 'clean_stop', label: 'stopped', verb: 'stopped cleanly' },
+  crash: { cause: 'crash', kind: 'crash', label: 'crashed', verb: 'crashed' },
+  ended: { cause: 'exited', kind: 'down', label: 'exited', verb: 'exited' },
+  frozen: { cause: 'paused', kind: 'hung', label: 'paused', verb: 'hung' },
+  cut: { cause: 'unreachable', kind: 'unreachable', label: 'cut off', verb: 'could not reach the other nodes' },
+  silent: { cause: 'unreachable', kind: 'unreachable', label: 'unreachable', verb: 'became unreachable' },
+  unknown: { cause: 'unknown', kind: 'down', label: 'lost', verb: 'failed for an unknown reason' },
+}
 
 export const serverLossesOf = ({ losses }: Failover): Loss[] => losses.filter(({ actor }) => actor.role !== 'client')
 
-function kindOf({ role, id }: Actor, brokers: readonly number[]): ServerEpisode['kind'] {
+export function kindOf({ role, id }: Actor, brokers: readonly number[]): ServerEpisode['kind'] {
   if (role === 'zookeeper') return 'zookeeper'
   return role === 'broker' || (id !== undefined && brokers.includes(id)) ? 'broker' : 'controller'
 }
@@ -34,12 +35,19 @@ export const serverName = (actor: Actor, brokers: readonly number[]): string =>
   actor.id === undefined ? actorName(actor) : `${nouns[kindOf(actor, brokers)]} ${actor.id}`
 
 /** The timeline calls every KRaft process a node. An incident has one name for each server, that of `serverName`. */
-export function withServerNames(text: string, { losses }: Failover, brokers: readonly number[]): string {
+export function withServerNames(
+  text: string,
+  { losses }: Pick<Failover, 'losses'>,
+  brokers: readonly number[],
+): string {
   // With ZooKeeper, a node is a host with two processes.
   if (losses.some(({ actor }) => actor.role === 'zookeeper')) return text
   return text.replace(/\b([Nn])ode(s? \d+(?:(?:, | and )\d+)*)/g, (whole, initial: string, ids: string) => {
-    const areBrokers = ids.match(/\d+/g)?.every((id) => brokers.includes(Number(id))) === true
-    return areBrokers ? `${initial === 'N' ? 'Broker' : 'broker'}${ids}` : whole
+    const [noun, other] = new Set(
+      ids.match(/\d+/g)?.map((id) => (brokers.includes(Number(id)) ? 'broker' : 'controller')),
+    )
+    if (noun === undefined || other !== undefined) return whole
+    return `${initial === 'N' ? capitalize(noun) : noun}${ids}`
   })
 }
 
@@ -104,19 +112,34 @@ export function episodesOf(failover: Failover, context: Context): ServerEpisode[
 
 /** `brokers 1 and 2 and ZooKeeper server 1` */
 export function serversText(losses: readonly Loss[], brokers: readonly number[]): string {
-  const byKind = groupBy(losses, ({ actor }) => kindOf(actor, brokers))
+  const byKind = groupBy(
+    losses.filter(({ actor }) => actor.id !== undefined),
+    ({ actor }) => kindOf(actor, brokers),
+  )
   const parts = [...byKind].map(([kind, ofKind]) => {
-    const ids = [...new Set(ofKind.map(({ actor }) => String(actor.id ?? actor.name)))]
+    const ids = [...new Set(ofKind.map(({ actor }) => String(actor.id)))]
     ids.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
     return `${nouns[kind]}${ids.length === 1 ? '' : 's'} ${list(ids)}`
   })
-  return list(parts)
+  const withoutId = new Set(losses.flatMap(({ actor }) => (actor.id === undefined ? actorName(actor) : [])))
+  return list([...parts, ...withoutId])
 }
 
-/** `Brokers 1 and 2 crashed; broker 3 stopped cleanly` */
-export function lossesTitle(failovers: readonly Failover[], brokers: readonly number[]): string {
-  const byCause = groupBy(failovers.flatMap(serverLossesOf), ({ how }) => how)
-  return capitalize(
-    [...byCause].map(([how, losses]) => `${serversText(losses, brokers)} ${causes[how].verb}`).join('; '),
-  )
+export function directoryEpisodeOf(
+  { broker, path, isFull, from, until, proof }: DirectoryFailure,
+  { cite }: Context,
+): ServerEpisode {
+  const text = `${path === undefined ? 'A log directory' : `Log directory ${path}`} went offline${isFull ? ': disk full' : ''}`
+  const evidence = proof.map(cite)
+  return {
+    kind: 'broker',
+    id: String(broker),
+    name: `broker ${broker}`,
+    from,
+    until,
+    cause: isFull ? 'disk_full' : 'disk_failed',
+    causeText: `had a ${isFull ? 'full' : 'failed'} log directory`,
+    evidence,
+    phases: [{ at: from, text, evidence }],
+  }
 }

@@ -26,6 +26,8 @@ const maxSearchedLength = 2_000
 const routineErrors: readonly (readonly [message: string, trace: string])[] = [
   // A broker asked a controller that is not active, as after each start and each election.
   ['Unexpected error handling request', 'NotControllerException'],
+  // After a leader change, the retries of an idempotent producer arrive out of order, and it sends them again.
+  ['Error processing append operation', 'OutOfOrderSequenceException'],
   // A reassignment added a replica.
   ['to exist, but it was missing. Creating', ''],
 ]

@@ -12,6 +12,7 @@ import { maxCharts } from '../incidents/incidents.ts'
 import { fileColumns, fileRowsOf, inputText, moreFindingsOf, notesOf, otherFindingsOf } from './findings.ts'
 import { periodListsOf, type PeriodList } from './periods.ts'
 import type { Report } from './report.ts'
+import { errorSummaryOf, tallyText } from './summary.ts'
 import { textOf } from './text.ts'
 import { errorGroupText, errorsHeading, moreErrorsText } from './unknown-errors.ts'
 
@@ -74,6 +75,17 @@ function itemsOf<T>(items: readonly T[], render: (item: T) => HtmlValue): Html[]
   return rows.length === 0 ? [] : [markup`<ul>\n`, ...rows, markup`</ul>\n`]
 }
 
+/** Further items go into a fold-out. */
+const maxOpenItems = 10
+
+function foldedItemsOf<T>(items: readonly T[], render: (item: T) => HtmlValue): Html[] {
+  const folded = items.slice(maxOpenItems)
+  return [
+    ...itemsOf(items.slice(0, maxOpenItems), render),
+    ...(folded.length === 0 ? [] : [foldOut(undefined, `${folded.length} more`, markup`${itemsOf(folded, render)}`)]),
+  ]
+}
+
 function* card(heading: string, content: readonly Html[]): Generator<Html> {
   if (content.length === 0) return
   yield markup`<section class="ir-card"><h2 class="ir-heading">${heading}</h2>\n`
@@ -88,9 +100,10 @@ function* summaryOf(report: Report): Generator<Html> {
   for (const warning of warnings) yield noteOf(`Warning: ${warning}`)
   if (verdict !== undefined) yield markup`<p><b>${verdict.head}</b>${verdict.rest}.</p>\n`
   else if (omissions !== undefined) yield markup`<p><b>Incomplete</b>: ${omissions.summary}.</p>\n`
+  yield* errorSummaryOf(report).map(noteOf)
   if (incidents.length < 2) return
-  yield markup`<p>${incidents.length} incidents, the worst first:</p>\n`
-  yield* itemsOf(incidents, ({ incident }) => {
+  yield markup`<p>${incidents.length} incidents, the worst first (${tallyText(report)}):</p>\n`
+  yield* foldedItemsOf(incidents, ({ incident }) => {
     const { id, from, title, worst } = incident
     const link = markup`<a href="#incident-${id}">${title}</a>`
     return markup`${badgesOf(incident)} <time>${clock.seconds(from)}</time> ${link}${worst && `. ${worst.text}.`}`
@@ -107,16 +120,9 @@ function* overviewOf({ overview, options, clock }: Report): Generator<Html> {
   ])
 }
 
-/** Further periods go into a fold-out. */
-const maxOpenPeriods = 10
-
 function periodsOf({ heading, periods, rest }: PeriodList, { cite }: Report): Generator<Html> {
-  const listOf = (some: typeof periods): Html[] =>
-    itemsOf(some, ({ text, proof }) => [text, evidenceOf(proof.map(cite))])
-  const folded = periods.slice(maxOpenPeriods)
   return card(heading, [
-    ...listOf(periods.slice(0, maxOpenPeriods)),
-    ...(folded.length === 0 ? [] : [foldOut(undefined, `${folded.length} more`, markup`${listOf(folded)}`)]),
+    ...foldedItemsOf(periods, ({ text, proof }) => [text, evidenceOf(proof.map(cite))]),
     ...(rest === undefined ? [] : [markup`<p>And ${rest}.</p>\n`]),
   ])
 }

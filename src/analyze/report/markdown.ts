@@ -5,7 +5,10 @@ import { incidentMarkdown } from '../../report/markdown.ts'
 import { fileColumns, fileRowsOf, inputText, moreFindingsOf, notesOf, otherFindingsOf } from './findings.ts'
 import { periodListsOf } from './periods.ts'
 import type { Report } from './report.ts'
+import { entryOf, errorSummaryOf, tallyText } from './summary.ts'
 import { errorGroupText, errorsHeading, moreErrorsText } from './unknown-errors.ts'
+
+const maxListed = 10
 
 export function* markdownOf(report: Report): Generator<string> {
   yield '# What happened\n'
@@ -19,7 +22,12 @@ function* blocksOf(report: Report): Generator<string> {
   for (const warning of warnings) yield `**Warning:** ${markdownText(warning)}`
   if (verdict !== undefined) yield `${markdownText(`${verdict.head}${verdict.rest}`)}.`
   else if (omissions !== undefined) yield `**Incomplete:** ${markdownText(omissions.summary)}.`
-  if (incidents.length > 1) yield `${incidents.length} incidents, the worst first.`
+  yield* errorSummaryOf(report).map(markdownText)
+  if (incidents.length > 1) {
+    const entries = incidents.slice(0, maxListed).map(({ incident }) => entryOf(incident, report))
+    yield `${incidents.length} incidents, the worst first (${tallyText(report)}):`
+    yield bulletsOf([...entries, ...(incidents.length > maxListed ? [`and ${incidents.length - maxListed} more`] : [])])
+  }
   for (const { incident } of incidents)
     yield incidentMarkdown(incident, logsEndAt, { zone: options.zone, headingLevel: 2 })
   yield* errorsOf(report)

@@ -4,7 +4,7 @@ import { allRules } from '../../logs/rules/all.ts'
 import { groupBy } from '../../model/group-by.ts'
 import type { Severity } from '../../model/log-event.ts'
 import { isFatalEvent } from '../../verdicts/brokers/exit-causes.ts'
-import type { Cite } from '../incidents/context.ts'
+import { internalTopicsOf, type Cite } from '../incidents/context.ts'
 import { incidentsOf, type LogIncident, type TimeRange } from '../incidents/incidents.ts'
 import { overviewOf, type Overview } from '../incidents/lanes.ts'
 import { between } from '../timeline/by-time.ts'
@@ -65,7 +65,8 @@ export function reportOf(findings: Findings, whole: Timeline, window: TimeRange)
       : { file: names.of(file), line, text: `${clock.time(at)}  ${text}` }
   const logsEndAt = until ?? 0
   const { events } = reading.record
-  const context = { timeline: whole, events, logsEndAt, isInputComplete: omissions === undefined, cite }
+  const isInternal = internalTopicsOf(events, options.canaryTopic)
+  const context = { timeline: whole, events, logsEndAt, isInputComplete: omissions === undefined, isInternal, cite }
   const incidents = incidentsOf(context, window)
   return {
     ...findings,
@@ -137,7 +138,7 @@ function verdictOf(
   const [error] = timeline.resourceErrors
   if (error !== undefined) return { head: capitalize(error.text), rest: noLoss('node') }
   const [worst] = incidents
-  if (worst !== undefined) return { head: worst.incident.title, rest: incomplete ?? '; these logs do not show why' }
+  if (worst !== undefined) return { head: worst.incident.title, rest: incomplete ?? '' }
   if (sign !== undefined)
     return { head: 'A node may have been lost', rest: `${signText(sign, clock)}${incomplete ?? ''}` }
   // If a broker crashed before the logs begin, its log recovery is the only sign of that crash.

@@ -1,15 +1,17 @@
-/** Renders the report as plain text: the worst incident first, then each failover with the log lines that prove it. */
+/** Renders the report as plain text: the summary, each incident, then each failover with the log lines that prove it. */
 import type { TopicImpact } from '../../model/incident.ts'
-import { kinds, lengthText, measuredText, statementsOf } from '../../report/summary.ts'
+import { measuredText, statementsOf } from '../../report/summary.ts'
 import type { LogIncident } from '../incidents/incidents.ts'
+import { withServerNames } from '../incidents/servers.ts'
 import { notesOf } from './findings.ts'
 import type { Failover, Phase, Proof } from '../timeline/types.ts'
 import { count, withoutControlCharacters } from '../../model/text.ts'
-import { afterText, isLong, named, bytesText, spanText, type LogClock } from '../wording.ts'
+import { afterText, isLong, named, spanText, type LogClock } from '../wording.ts'
 import { keyDurationsText } from './durations.ts'
 import { stepLabel } from './labels.ts'
 import { leaderlessPeriodsOf, otherChangesOf, quorumPeriodsOf, zookeeperPeriodsOf, type PeriodList } from './periods.ts'
 import { ownerOf, type Report, beginText } from './report.ts'
+import { furtherWarningsOf, headingOf, summaryLinesOf } from './summary.ts'
 import { errorGroupText, errorsHeading, moreErrorsText } from './unknown-errors.ts'
 
 const nameWidth = 26
@@ -24,26 +26,17 @@ export function* textOf(report: Report): Generator<string> {
 }
 
 function* linesOf(report: Report): Generator<string> {
-  const { timeline, clock, range, requestedRange, verdict, omissions, warnings } = report
-  const { failovers, files } = timeline
-  const { incidents } = report
-  yield `${count(files.length, 'log file')}, ${bytesText(report.reading.bytes)}, ${range}`
-  if (requestedRange !== undefined) yield requestedRange
-  yield ''
-  for (const warning of warnings) yield* [`WARNING: ${warning}`, '']
-  const incomplete = omissions === undefined ? '' : ` (INCOMPLETE: ${omissions.summary})`
-  const verdictLine = verdict && `${verdict.head.toUpperCase()}${verdict.rest}`
-  if (incidents.length === 0) yield verdictLine ?? `WHAT HAPPENED${incomplete}`
-  else {
-    if (verdictLine !== undefined) yield* [verdictLine, '']
-    yield incidents.length === 1
-      ? `INCIDENT${incomplete}`
-      : `${incidents.length} INCIDENTS, THE WORST FIRST${incomplete}`
-    for (const incident of incidents.slice(0, maxIncidents)) yield* incidentLines(incident, report)
-    if (incidents.length > maxIncidents)
-      yield* [`  and ${incidents.length - maxIncidents} more: --format=html shows all`, '']
-    yield `WHAT HAPPENED${incomplete}`
-  }
+  yield* summaryLinesOf(report)
+  if (report.options.isSummary) return
+  const { timeline, clock, verdict, incidents } = report
+  const failovers = timeline.failovers.map((failover) => withNames(failover, timeline.brokers))
+  for (const warning of furtherWarningsOf(report)) yield* ['', warning]
+  if (incidents.length > 0) yield* ['', 'DETAILS (--summary omits them)']
+  for (const [rank, incident] of incidents.slice(0, maxIncidents).entries())
+    yield* incidentLines(incident, rank === 0, report)
+  if (incidents.length > maxIncidents)
+    yield* [`  and ${incidents.length - maxIncidents} more: --format=html shows all`, '']
+  if (incidents.length + failovers.length > 0) yield 'WHAT HAPPENED'
   for (const [index, failover] of failovers.entries()) yield* summaryOf(failover, index, clock)
   for (const { at, text } of timeline.resourceErrors.slice(verdict === undefined ? 0 : 1))
     yield `  ${clock.time(at)}  ${text}`
@@ -63,25 +56,37 @@ function* linesOf(report: Report): Generator<string> {
   yield* filesOf(report)
 }
 
-function incidentLines({ incident, rejections }: LogIncident, { clock, logsEndAt, options }: Report): string[] {
-  const { from, until, kind, title, topics, moreTopics } = incident
-  const period = `${clock.seconds(from)} to ${until === undefined ? 'the end of the logs' : clock.seconds(until)}`
+/** Calls each KRaft node a broker or a controller, as the incidents do. */
+function withNames(failover: Failover, brokers: readonly number[]): Failover {
+  const renamed = <T extends { readonly text: string }>(item: T): T => ({
+    ...item,
+    text: withServerNames(item.text, failover, brokers),
+  })
+  return {
+    ...failover,
+    title: withServerNames(failover.title, failover, brokers),
+    phases: failover.phases.map(renamed),
+    losses: failover.losses.map((loss) => ({ ...loss, because: loss.because.map(renamed) })),
+  }
+}
+
+function incidentLines({ incident, rejections, limits }: LogIncident, isInSummary: boolean, report: Report): string[] {
+  const { logsEndAt, options } = report
+  const { summary, topics, moreTopics } = incident
   const topicLine = ({ topic, unwritableMs, unreadableMs, partitions }: TopicImpact): string => {
     const reads = unreadableMs === 0 ? '' : `, no reads for ${measuredText(unreadableMs, incident)}`
     return `Topic ${topic}: no writes for ${measuredText(unwritableMs, incident)}${reads} (${count(partitions, 'partition')})`
   }
   const more = moreTopics + Math.max(0, topics.length - maxTopics)
   const details = [
+    ...(isInSummary ? [] : [summary.impact, summary.cause, summary.end]),
     ...statementsOf(incident, logsEndAt, options.zone).map(({ name, text }) => `${name}: ${text}`),
     ...topics.slice(0, maxTopics).map(topicLine),
     ...(more === 0 ? [] : [`and ${count(more, 'more topic')}`]),
     ...(rejections === undefined ? [] : [rejections]),
+    ...limits.slice(isInSummary ? 1 : 0).map((limit) => `Note: ${limit}`),
   ]
-  return [
-    `  ${kinds[kind].name}, ${period} (${lengthText(incident, incident, logsEndAt)}): ${title}`,
-    ...details.map((line) => `      ${line}`),
-    '',
-  ]
+  return [`  ${headingOf(incident, report)}`, ...details.map((line) => `      ${line}`), '']
 }
 
 function* errorLines({ errors, clock, names }: Report): Generator<string> {

@@ -13,6 +13,8 @@ export function actorName({ role, id, name }: Actor): string {
     case 'zookeeper':
       return id === undefined || name !== String(id) ? `the ZooKeeper server at ${name}` : `ZooKeeper server ${id}`
     case 'node':
+      // The exporter knows some controllers only by their address.
+      if (id === undefined && /:\d+$/.test(name)) return `controller ${name}`
       return id === undefined ? `the node that wrote ${name}` : `node ${id}`
     case 'client':
       return `the client with session ${name}`

@@ -9,7 +9,7 @@ import { between, countUntil } from './by-time.ts'
 import { isOf, type ExporterView } from './exporter.ts'
 import { topicOf, type Leadership, type PartitionState } from './leadership.ts'
 import { followMs, openEnd } from './timing.ts'
-import type { FetchStall, LeaderlessTime, Proof, Unavailability } from './types.ts'
+import type { DirectoryFailure, FetchStall, LeaderlessTime, Proof, SingleReplicaTime, Unavailability } from './types.ts'
 
 /** A leader handover takes less than this, and clients retry through it without an error. */
 const minUnavailableMs = 1000
@@ -31,6 +31,8 @@ interface PartitionFacts {
   /** The lines in which the leader rejected a write. */
   readonly rejections: readonly TimedEvent[]
   readonly downtime: BrokerDowntime
+  readonly partition: string
+  readonly directoryFailures: readonly DirectoryFailure[]
   readonly stallsByLeader: ReadonlyMap<number | undefined, readonly FetchStall[]>
 }
 
@@ -40,8 +42,13 @@ export interface Availability {
   readonly unavailable: readonly Unavailability[]
   /** The logged periods without a leader, and those in which no controller was left to log them. In time order. */
   readonly leaderless: readonly LeaderlessTime[]
+  readonly singleReplicas: readonly SingleReplicaTime[]
   /** Some partitions are missing from `unavailable`, for lack of memory. */
   readonly isTruncated: boolean
+}
+
+interface Faults extends Pick<PartitionFacts, 'downtime' | 'directoryFailures'> {
+  readonly fetchStalls: readonly FetchStall[]
 }
 
 export const isRejection = ({ event }: TimedEvent): boolean => event === 'kafka_not_enough_replicas'
@@ -49,8 +56,7 @@ export const isRejection = ({ event }: TimedEvent): boolean => event === 'kafka_
 export function availabilityOf(
   events: readonly TimedEvent[],
   leadership: Leadership,
-  downtime: BrokerDowntime,
-  fetchStalls: readonly FetchStall[],
+  { downtime, fetchStalls, directoryFailures }: Faults,
 ): Availability {
   const stallsByLeader = groupBy(
     fetchStalls.filter(({ hasLeaderLog }) => hasLeaderLog),
@@ -60,6 +66,7 @@ export function availabilityOf(
   const rejected = groupBy(events.filter(isRejection), ({ fields }) => fields.partition ?? '')
   const unavailable: Unavailability[] = []
   const leaderless: LeaderlessTime[] = []
+  const singleReplicas: SingleReplicaTime[] = []
   let isTruncated = false
   for (const partition of new Set([...leadership.states.keys(), ...rejected.keys()])) {
     const facts: PartitionFacts = {
@@ -67,6 +74,8 @@ export function availabilityOf(
       leaderless: logged.get(partition) ?? [],
       rejections: rejected.get(partition) ?? [],
       downtime,
+      partition,
+      directoryFailures,
       stallsByLeader,
     }
     isTruncated ||= unavailable.length + leaderless.length > maxPeriods
@@ -78,13 +87,15 @@ export function availabilityOf(
     if (isTruncated) continue
     const offline = merged([...withoutLeader, ...leaderAway, ...leaderStarting(facts)])
     const unwritable = merged([...offline, ...leaderLost, ...writeRules.flatMap((rule) => rule(facts))])
+    for (const period of singleReplicaTimes(facts, unwritable)) singleReplicas.push(period)
     const topic = topicOf(partition)
     for (const period of [...offline, ...unwritable.filter((period) => !offline.includes(period))]) {
       if (period.until - period.from < minUnavailableMs) continue
       unavailable.push({ ...period, topic, partition, partitions: 1, until: known(period.until) })
     }
   }
-  return { unavailable, leaderless: leaderless.sort((a, b) => a.from - b.from), isTruncated }
+  singleReplicas.sort((a, b) => a.from - b.from)
+  return { unavailable, leaderless: leaderless.sort((a, b) => a.from - b.from), singleReplicas, isTruncated }
 }
 
 /** A failover takes a session timeout. A leader that is down for longer than this was not replaced. */
@@ -273,6 +284,46 @@ const followerStalled: Rule = (facts) =>
     }),
   )
 
+/** A leader removes a silent follower within 1.5 times `replica.lag.time.max.ms`, which is 30 s by default. */
+const maxShrinkMs = 50_000
+
+/** A follower in a failed directory stops fetching, but may stay in the ISR until its leader removes it. */
+const directoryOffline: Rule = ({ directoryFailures, partition, states }) =>
+  directoryFailures.flatMap(({ broker, from, until = openEnd, partitions, proof }) => {
+    const removal = between(states, from, Math.min(from + maxShrinkMs, until + followMs)).find(
+      ({ isr }) => isr?.includes(broker) === false,
+    )
+    if (removal === undefined) return []
+    const { isrBefore } = removal.event.fields
+    const before = isrBefore ?? (partitions.has(partition) ? states[countUntil(states, from) - 1]?.isr : undefined)
+    if (before?.includes(broker) !== true) return []
+    return {
+      from,
+      until: removal.at,
+      isOffline: false,
+      isLowerBound: false,
+      proof: [...proof.slice(-1), removal.event],
+    }
+  })
+
+/** Kafka rarely logs that a partition is under min ISR unless it rejects a write, so these periods are in doubt. */
+function singleReplicaTimes({ partition, states }: PartitionFacts, unwritable: readonly Period[]): SingleReplicaTime[] {
+  const isReplicated = states.some(
+    ({ isr = [], event }) => Math.max(isr.length, event.fields.isrBefore?.length ?? 0) > 1,
+  )
+  if (!isReplicated) return []
+  const periods = states.flatMap(({ at, isr }, index) =>
+    isr?.length === 1
+      ? { from: at, until: states[index + 1]?.at ?? openEnd, isOffline: false, isLowerBound: true, proof: [] }
+      : [],
+  )
+  const isCounted = ({ from, until }: Period): boolean =>
+    (unwritable[countUntil(unwritable, from + minUnavailableMs) - 1]?.until ?? from) >= until - minUnavailableMs
+  return merged(periods)
+    .filter((period) => period.until - period.from >= minUnavailableMs && !isCounted(period))
+    .map(({ from, until }) => ({ partition, from, until: known(until) }))
+}
+
 const loggedUnderMinIsr: Rule = ({ states }) =>
   states.flatMap(({ at, event }, index) =>
     event.event === 'kafka_isr_under_min'
@@ -315,16 +366,20 @@ const rejectedWrites: Rule = ({ rejections, states, downtime }) =>
   })
 
 /** The causes that fail writes, but not reads. */
-const writeRules: readonly Rule[] = [followerDown, followerStalled, loggedUnderMinIsr, rejectedWrites]
+const writeRules: readonly Rule[] = [followerDown, followerStalled, directoryOffline, loggedUnderMinIsr, rejectedWrites]
 
 /**
  * The same periods according to the exporter's log. Each line lists the topics, as in `orders (2), bills (1), 3 more`,
  * and holds until the next line. The exporter logs a change only once it has seen it, so the periods are lower bounds.
  */
-export function unavailabilityPerExporter({ unavailable, stalled, alone }: ExporterView): Unavailability[] {
+export function unavailabilityPerExporter({ unavailable, stalled, unwritable, alone }: ExporterView): Unavailability[] {
   const isOwnFault = (at: number): boolean =>
     alone.some(({ from, until = openEnd }) => at >= from - takeOverMs && at <= until)
-  return [...unavailable, ...stalled]
+  const withoutTopic = unwritable.map((span): Unavailability => {
+    const partitions = Number(span.proof[0]?.facts?.['unwritable']) || 1
+    return { ...span, topic: undefined, partition: undefined, partitions, isOffline: false, isLowerBound: true }
+  })
+  const byTopic = [...unavailable, ...stalled]
     .filter(({ from }) => !isOwnFault(from))
     .flatMap(({ proof }) =>
       proof.flatMap((line, index) =>
@@ -340,5 +395,5 @@ export function unavailabilityPerExporter({ unavailable, stalled, alone }: Expor
         })),
       ),
     )
-    .filter(({ from, until = openEnd }) => until - from >= minUnavailableMs)
+  return [...byTopic, ...withoutTopic].filter(({ from, until = openEnd }) => until - from >= minUnavailableMs)
 }

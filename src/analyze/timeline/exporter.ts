@@ -60,6 +60,8 @@ export interface ExporterView {
   readonly unavailable: readonly Span[]
   /** Periods in which writes with acks=all were stalled. */
   readonly stalled: readonly Span[]
+  /** Periods in which writes still failed after one of those had ended, as under min ISR. */
+  readonly unwritable: readonly Span[]
 }
 
 /** The longest delay between an event and the exporter's log line about it. */
@@ -143,6 +145,7 @@ export function exporterViewOf({ events, files }: ParsedLogs, actors: Actors): E
       }),
     unavailable: spansOf(exporterEvents, ['partitions_unavailable'], 'partitions_available'),
     stalled: spansOf(exporterEvents, ['writes_stalled'], 'writes_resumed'),
+    unwritable: unwritableSpansOf(exporterEvents),
   }
 }
 
@@ -160,6 +163,20 @@ function spansOf(events: readonly TimedEvent[], begins: readonly KindName[], end
     if (!isOpen || !(isBegin || isOf(event, end))) continue
     last.proof.push(event)
     if (!isBegin) last.until = event.at
+  }
+  return spans
+}
+
+/** Each span begins at a line with the number of partitions, `unwritable`. */
+function unwritableSpansOf(events: readonly TimedEvent[]): Span[] {
+  const spans: Span[] = []
+  for (const [index, event] of events.entries()) {
+    const last = spans.at(-1)
+    const isBegin = event.facts?.['unwritable'] !== undefined
+    if (last !== undefined && (isBegin || isOf(event, 'partitions_writable'))) last.until ??= event.at
+    // A new process does not log the end of what the previous one saw.
+    if (last !== undefined && event.event === 'exporter_listening') last.until ??= events[index - 1]?.at
+    if (isBegin) spans.push({ from: event.at, until: undefined, proof: [event] })
   }
   return spans
 }

@@ -17,6 +17,7 @@ import { absencesOf, type Absence } from './absences.ts'
 import { availabilityOf, unavailabilityPerExporter } from './availability.ts'
 import { brokerDowntimeOf, brokersIn } from './broker-downtime.ts'
 import { explain, type ExplainedAbsence } from './causes.ts'
+import { directoryFailuresIn } from './directories.ts'
 import { exporterViewOf } from './exporter.ts'
 import { fetchStallsIn, isExplainedBy } from './fetch-stalls.ts'
 import { quorumLossesOf, zookeeperLossesOf } from './gaps.ts'
@@ -59,7 +60,16 @@ export function timelineOf(record: ParsedLogs): Timeline {
     { record, actors, brokers },
   )
   const fetchStalls = fetchStallsIn(record)
-  const { unavailable, leaderless, isTruncated } = availabilityOf(record.events, leadership, downtime, fetchStalls)
+  const directoryFailures = directoryFailuresIn(
+    record.events,
+    actors,
+    groups.flatMap((group) => group.absences),
+  )
+  const { unavailable, leaderless, singleReplicas, isTruncated } = availabilityOf(record.events, leadership, {
+    downtime,
+    fetchStalls,
+    directoryFailures,
+  })
   const nextBegins = nextBeginOfSameNodes(groups)
   const failovers = groups.map((group, index) => {
     const ids = idsOf(group)
@@ -102,6 +112,8 @@ export function timelineOf(record: ParsedLogs): Timeline {
     totalOutages: downtime.totalOutages,
     fetchStalls: fetchStalls.filter((stall) => !isExplainedBy(stall, failovers)),
     unavailable: [...unavailable, ...unavailabilityPerExporter(exporterView)].sort((a, b) => a.from - b.from),
+    singleReplicas,
+    directoryFailures,
     exporterAlone: exporterView.alone,
     warnings: [
       ...warningsOf(record),
@@ -240,7 +252,11 @@ function withoutMajority({ absences }: Group, states: MemberStates): number[] {
  * ZooKeeper does not log why it exited. So if the broker on the same host exited too, the broker's exit cause is added
  * as a hint.
  */
-function lossOf({ actor, cause, from, backAt }: ExplainedAbsence, group: Group, causeText: string): Loss {
+function lossOf(
+  { actor, cause, from, backAt }: ExplainedAbsence,
+  group: Group,
+  texts: Pick<Loss, 'causeText' | 'detail'>,
+): Loss {
   const broker =
     cause.how === 'ended'
       ? group.absences.find((other) => other.actor.role === 'broker' && other.actor.id === actor.id)
@@ -249,5 +265,5 @@ function lossOf({ actor, cause, from, backAt }: ExplainedAbsence, group: Group, 
   const end = broker && ends[broker.cause.how]
   const text = `the broker on the same node ${end ?? ''} at the same time, so this server probably ${end === 'crashed' ? 'did' : 'was'} too`
   const because = end === undefined ? cause.because : [...cause.because, { text, proof: [] }]
-  return { actor, how: cause.how, causeText, from, backAt, because }
+  return { actor, how: cause.how, ...texts, from, backAt, because }
 }

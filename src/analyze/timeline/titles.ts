@@ -4,7 +4,7 @@ import { hostOf, type Actors } from './actors.ts'
 import { exitLinesOf, type ExplainedAbsence } from './causes.ts'
 import { recordedExitCause } from './exporter.ts'
 import type { Group } from './groups.ts'
-import type { How, Failover, Order, Phase, PhaseName } from './types.ts'
+import type { How, Failover, Loss, Order, Phase, PhaseName } from './types.ts'
 import { fullList } from '../../model/text.ts'
 import { duration, named } from '../wording.ts'
 import { exitCauseText } from '../../incidents/exit-cause-text.ts'
@@ -69,10 +69,14 @@ export function exitTextOf(absence: Absence, { events }: ParsedLogs, actors: Act
 }
 
 /** The cause of one loss, as the rest of a sentence that begins with the server's name. */
-export function causeTextOf(absence: ExplainedAbsence, describeExit: (absence: Absence) => string | undefined): string {
+export function causeTextOf(
+  absence: ExplainedAbsence,
+  describeExit: (absence: Absence) => string | undefined,
+): Pick<Loss, 'causeText' | 'detail'> {
   const { how } = absence.cause
-  if (how === 'unknown' && !absence.isConfirmed) return unconfirmedTitle(absence)
-  return (how === 'crash' ? describeExit(absence) : undefined) ?? causeTitles[how](false)
+  const exit = how === 'crash' ? describeExit(absence) : undefined
+  const detail = how === 'unknown' && !absence.isConfirmed ? unconfirmedTitle(absence) : exit
+  return { causeText: detail ?? causeTitles[how](false), detail }
 }
 
 export function titleOf(

@@ -50,6 +50,8 @@ export interface Loss {
   readonly how: How
   /** `how` in words, such as `exited: disk full (/data)`. */
   readonly causeText: string
+  /** The same, if it says more than `how` does. */
+  readonly detail: string | undefined
   /** The time of the first line about the failure. For a network failure, the real start was earlier. */
   readonly from: number
   /** The time at which the process was back. Undefined if no line shows that. */
@@ -214,9 +216,31 @@ export interface FetchStall {
   readonly proof: readonly Proof[]
 }
 
+/** A log directory that was offline while its broker kept running. */
+export interface DirectoryFailure {
+  readonly broker: number
+  /** Undefined if only the controller's log shows the failure. */
+  readonly path: string | undefined
+  readonly isFull: boolean
+  readonly from: number
+  /** Only a restart brings a directory back, so this is when the broker's process began to exit. */
+  readonly until: number | undefined
+  /** The first of the partitions that had a replica in it. */
+  readonly partitions: ReadonlySet<string>
+  readonly proof: readonly Proof[]
+}
+
+/** A period in which a replicated partition had one in-sync replica, and no line shows whether it took writes. */
+export interface SingleReplicaTime {
+  readonly partition: string
+  readonly from: number
+  readonly until: number | undefined
+}
+
 /** A period in which partitions of a topic took no writes with acks=all. */
 export interface Unavailability {
-  readonly topic: string
+  /** Undefined if the exporter logged only how many partitions rejected writes. */
+  readonly topic: string | undefined
   /** Undefined if the exporter's log is the source, which has only the number of partitions. */
   readonly partition: string | undefined
   readonly partitions: number
@@ -248,6 +272,9 @@ export interface Timeline {
   readonly fetchStalls: readonly FetchStall[]
   /** In the order of their start. */
   readonly unavailable: readonly Unavailability[]
+  /** In the order of their start. */
+  readonly singleReplicas: readonly SingleReplicaTime[]
+  readonly directoryFailures: readonly DirectoryFailure[]
   /** Periods in which the exporter reached no broker, although no log shows that the brokers had left the cluster. */
   readonly exporterAlone: readonly { readonly from: number; readonly until: number | undefined }[]
   /** Reasons why the whole timeline may be wrong. */
