@@ -179,7 +179,7 @@ describe('a clean stop of broker 1', () => {
     unfenced(115, 1),
     calm(200),
   ]
-  const stalled = 'Broker 1 was stopped cleanly, after replication had stalled'
+  const stalled = 'Replication stalled: cause not known'
   it.each([
     ['is maintenance if the last fetch was recent', '1,2', [cancelled(100, 400)], { kind: 'maintenance' }, []],
     ['is an outage after a cut', '1,2', [cancelled(100, 15_500)], { kind: 'outage', title: stalled }, [['a', 15, 0]]],
@@ -209,7 +209,7 @@ describe('a clean stop of broker 1', () => {
   it('is an outage if there is no other broker, and the title says why', async () => {
     const { incidentReports } = await analyzeInput(calm(0, 1) + leads(1, 1, 'a-0', 0, '1') + restart)
     expect(incidentReports).toMatchObject([
-      { kind: 'outage', title: 'Broker 1 was stopped cleanly, and these logs show no other broker to serve clients' },
+      { kind: 'outage', title: 'Broker 1 stopped cleanly, and these logs show no other broker to serve clients' },
     ])
   })
 })
@@ -305,7 +305,11 @@ describe('three overlapping crashes', () => {
   it('are one incident, whose worst moment is that all brokers were down', async () => {
     const { incidentReports, incidents } = await analyzeFiles('--from=2026-12-18T02:00', night)
     expect(incidentReports).toMatchObject([
-      { kind: 'outage', title: 'Brokers 1, 2 and 3 crashed', worst: { text: 'All 3 brokers down for 89 s' } },
+      {
+        kind: 'outage',
+        title: 'Brokers 1 and 2 crashed; then broker 3 crashed',
+        worst: { text: 'All 3 brokers down for 89 s' },
+      },
     ])
     expect(incidents.at(-1)?.figures['without a leader']).toBeGreaterThan(89_000)
   })
@@ -315,7 +319,7 @@ describe('three overlapping crashes', () => {
   })
   it('lead the terminal output, which lists the longest offline period first', async () => {
     const { out } = await run(['--time-zone=UTC', night])
-    expect(out.split('\n').slice(3, 5).join('\n')).toContain('All 3 brokers down')
+    expect(out.split('\n').slice(3, 8).join('\n')).toContain('All 3 brokers down')
     expect(/.* without a leader: .*/.exec(out)?.[0]).toContain('test-topic-2 without a leader: 02:01:27.455')
   })
   it('are enough for a postmortem in Markdown', async () => {
@@ -337,7 +341,11 @@ describe('a rolling restart, followed by a total outage', () => {
   const report = analyzeFiles(join(fixtures, 'logs/rolling-restart-then-outage'))
   it('are two incidents', async () => {
     expect((await report).incidentReports).toMatchObject([
-      { kind: 'outage', title: 'Brokers 1, 2 and 3 crashed', worst: { text: 'All 3 brokers down for 36 s' } },
+      {
+        kind: 'outage',
+        title: 'Broker 1 crashed; then broker 2 crashed (and 1 more)',
+        worst: { text: 'All 3 brokers down for 36 s' },
+      },
       { kind: 'maintenance', title: 'Rolling restart of brokers 1, 2 and 3', topics: [] },
     ])
   })
@@ -368,7 +376,7 @@ describe('a rolling restart, followed by a total outage', () => {
 
 it('does not call brokers down, or their partitions leaderless, if they only cannot reach each other', async () => {
   const { incidentReports, incidents, leaderless } = await analyzeFiles(join(fixtures, 'logs/2.6.0/I'))
-  expect(incidentReports.map(({ worst }) => worst?.text)).toEqual([expect.stringContaining('took no writes')])
+  expect(incidentReports.map(({ worst }) => worst?.text)).toEqual([expect.stringContaining('without writes')])
   expect(incidents.map(({ order }) => order)).toEqual([null])
   expect(leaderless).toEqual([])
 })

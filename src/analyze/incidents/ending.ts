@@ -1,5 +1,5 @@
 /** Finds what ended the impact on clients or, if there was none, the incident. */
-import { ongoing, togetherMs } from '../../incidents/story.ts'
+import { ongoing, togetherMs, unionOf } from '../../incidents/story.ts'
 import type { Ending, Span } from '../../model/incident.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
 import { followMs, openEnd } from '../timeline/timing.ts'
@@ -47,11 +47,13 @@ const allBack: Rule = (_, facts) =>
     facts,
   )
 
-const brokerBack: Rule = (at, facts) =>
-  backOf(
-    brokerLossesOf(facts).filter(({ backAt }) => isJustBefore(at, backAt)),
+const brokerBack: Rule = (at, facts) => {
+  const since = unionOf([...facts.parts.unavailable, ...facts.parts.totalOutages]).at(-1)?.from ?? at
+  return backOf(
+    brokerLossesOf(facts).filter(({ backAt = openEnd }) => backAt >= since - togetherMs && isJustBefore(at, backAt)),
     facts,
   )
+}
 
 const quorumBack: Rule = (at, { parts }) => {
   if (parts.quorumGaps.some(({ until }) => isJustBefore(at, until)))
@@ -59,8 +61,13 @@ const quorumBack: Rule = (at, { parts }) => {
   return undefined
 }
 
-const uncleanElection: Rule = (at, { lines }) =>
-  lines.some((line) => line.event.endsWith('_unclean_election') && isNear(line.at, at))
+const uncleanElection: Rule = (at, { lines, parts }) =>
+  lines.some(
+    (line) =>
+      line.event.endsWith('_unclean_election') &&
+      isNear(line.at, at) &&
+      parts.unavailable.some(({ partition, until }) => until === at && partition === line.fields.partition),
+  )
     ? { kind: 'unclean_election', text: 'an unclean leader election chose a replica that was not in sync' }
     : undefined
 

@@ -3,12 +3,12 @@ import { degradedLabels } from '../../incidents/loss-text.ts'
 import { togetherMs, type StoryFacts } from '../../incidents/story.ts'
 import { groupBy } from '../../model/group-by.ts'
 import type { Cause } from '../../model/incident.ts'
-import { truncate } from '../../model/text.ts'
+import { capitalize, truncate } from '../../model/text.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
 import { between } from '../timeline/by-time.ts'
 import { isOf } from '../timeline/exporter.ts'
 import { followMs, openEnd } from '../timeline/timing.ts'
-import type { DirectoryFailure, Failover, Loss, QuorumLoss } from '../timeline/types.ts'
+import type { DirectoryFailure, Failover, Loss, PhaseName, QuorumLoss } from '../timeline/types.ts'
 import { named } from '../wording.ts'
 import { isMaintenance, recoveryOf, type IncidentParts } from './grouping.ts'
 import { causes as lossKinds, kindOf, serverLossesOf, serversText } from './servers.ts'
@@ -25,7 +25,7 @@ export function causesOf(
 ): Pick<StoryFacts, 'causes' | 'symptom' | 'plannedTitle'> {
   const symptom = firstSymptomOf(parts)
   const failovers = parts.failovers
-    .filter((failover) => !isConsequence(failover, parts))
+    .filter((failover) => !isConsequence(failover, parts) && !isBystander(failover, parts))
     .map((failover) => ({
       ...failover,
       losses: failover.losses.filter((loss) => !isFencedByHungController(loss, failover, lines)),
@@ -34,8 +34,9 @@ export function causesOf(
   const isExplained =
     faults.some(({ from }) => from <= symptom.at + detectionMs) ||
     failovers.some(({ from }) => from <= symptom.at + togetherMs)
+  const harmful = new Set(failovers.filter((failover) => failover.how === 'stop' && hasAddedHarm(failover, parts)))
   const isCause = (failover: Failover): boolean =>
-    failover.how !== 'stop' || (isExplained && (faults.length === 0 || hasAddedHarm(failover, parts)))
+    failover.how !== 'stop' || (isExplained && (faults.length + harmful.size === 0 || harmful.has(failover)))
   const causes = joined([
     ...parts.directoryFailures.map(directoryCause),
     ...togetherIn(failovers.filter(isCause)).flatMap((together) => lossCauses(together, brokers)),
@@ -85,6 +86,16 @@ function isConsequence(
   return scope === 'broker' && (how === 'silent' || how === 'unknown') && quorumGaps.some(isDuring)
 }
 
+/** While ZooKeeper keeps its quorum, the loss of one of its servers does not explain what a broker's exit cost. */
+const isBystander = (
+  { scope }: Failover,
+  { failovers, unavailable, quorumGaps, zookeeperGaps }: IncidentParts,
+): boolean =>
+  scope === 'zookeeper' &&
+  unavailable.length > 0 &&
+  quorumGaps.length + zookeeperGaps.length === 0 &&
+  failovers.some(({ how }) => how === 'stop' || how === 'crash')
+
 /** A controller that resumes after a pause fences the healthy brokers whose heartbeats it has missed. */
 function isFencedByHungController({ actor, how }: Loss, { losses }: Failover, lines: readonly TimedEvent[]): boolean {
   if (how !== 'cut') return false
@@ -106,15 +117,29 @@ function degradedCauseIn(lines: readonly TimedEvent[], before: number): Cause | 
   return { kind, at: line.at, servers: [{ kind: 'broker', id }], text: `broker ${id} was ${degradedLabels[kind]}` }
 }
 
-/** Beside a failure, a clean stop is a cause only if harm began while a server that had been healthy was missing. */
+const handovers: ReadonlySet<PhaseName> = new Set([
+  'leaders elected',
+  'ISR shrunk',
+  'leaderless',
+  'fetchers moved',
+  'partitions unavailable',
+])
+
+/** Beside another cause, a clean stop is a cause only if harm began while a server that had been healthy was missing. */
 function hasAddedHarm(stop: Failover, { failovers, unavailable, quorumGaps, totalOutages }: IncidentParts): boolean {
   const isRepair = failovers.some(
     ({ how, from, nodes, scope }) =>
       how !== 'stop' && from < stop.from && scope === stop.scope && stop.nodes.every((id) => nodes.includes(id)),
   )
+  // A broker that was drained before its decommissioning held no replica.
+  const isDrained =
+    stop.until === undefined &&
+    quorumGaps.length + totalOutages.length === 0 &&
+    !stop.phases.some(({ name, afterMs }) => handovers.has(name) && afterMs <= followMs)
   const until = recoveryOf(stop) ?? openEnd
   return (
     !isRepair &&
+    !isDrained &&
     [unavailable, quorumGaps, totalOutages].some((harms) =>
       harms.some(({ from }) => from >= stop.from && from <= until),
     )
@@ -176,8 +201,11 @@ function joined(causes: Cause[]): Cause[] {
 
 function plannedTitleOf(parts: IncidentParts, brokers: readonly number[]): string | undefined {
   const { failovers } = parts
-  if (!isMaintenance(parts)) return undefined
   const servers = serversText(failovers.flatMap(serverLossesOf), brokers)
+  const isOnlyBroker = parts.totalOutages.length > 0 && brokers.length === 1
+  if (isOnlyBroker && parts.directoryFailures.length === 0 && failovers.every(({ how }) => how === 'stop'))
+    return `${capitalize(servers)} stopped cleanly, and these logs show no other broker to serve clients`
+  if (!isMaintenance(parts)) return undefined
   const isOneAtATime = failovers.every(({ from }, index) => index === 0 || from > (failovers[index - 1]?.until ?? from))
   if (failovers.length > 1 && isOneAtATime) return `Rolling restart of ${servers}`
   return failovers.every(({ until }) => until !== undefined) ? `Restart of ${servers}` : undefined

@@ -35,11 +35,7 @@ export const serverName = (actor: Actor, brokers: readonly number[]): string =>
   actor.id === undefined ? actorName(actor) : `${nouns[kindOf(actor, brokers)]} ${actor.id}`
 
 /** The timeline calls every KRaft process a node. An incident has one name for each server, that of `serverName`. */
-export function withServerNames(
-  text: string,
-  { losses }: Pick<Failover, 'losses'>,
-  brokers: readonly number[],
-): string {
+export function withServerNames(text: string, { losses }: Failover, brokers: readonly number[]): string {
   // With ZooKeeper, a node is a host with two processes.
   if (losses.some(({ actor }) => actor.role === 'zookeeper')) return text
   return text.replace(/\b([Nn])ode(s? \d+(?:(?:, | and )\d+)*)/g, (whole, initial: string, ids: string) => {

@@ -28,6 +28,11 @@ const routineErrors: readonly (readonly [message: string, trace: string])[] = [
   ['Unexpected error handling request', 'NotControllerException'],
   // After a leader change, the retries of an idempotent producer arrive out of order, and it sends them again.
   ['Error processing append operation', 'OutOfOrderSequenceException'],
+  // A tool, such as this exporter, asked a controller that had not loaded its metadata yet.
+  ['Unexpected error handling request', '-to-controller communication is not supported'],
+  // A group coordinator's partition moved during a write, as in each rolling restart.
+  ['failed due to: For requests intended only for the leader', ''],
+  ['Execution of FlushBatch failed', 'NotLeaderOrFollowerException'],
   // A reassignment added a replica.
   ['to exist, but it was missing. Creating', ''],
 ]

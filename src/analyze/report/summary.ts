@@ -1,8 +1,8 @@
 /** The summary with which a report begins. As text it fits one screen, however many incidents there are. */
 import { groupBy } from '../../model/group-by.ts'
-import type { Category, Incident } from '../../model/incident.ts'
+import type { Incident } from '../../model/incident.ts'
 import { count, truncate } from '../../model/text.ts'
-import { lengthText, measuredText } from '../../report/summary.ts'
+import { categories, lengthText, measuredText, openingOf } from '../../report/summary.ts'
 import type { LogIncident } from '../incidents/incidents.ts'
 import { bytesText } from '../wording.ts'
 import type { Report } from './report.ts'
@@ -11,21 +11,12 @@ import { errorCountText } from './unknown-errors.ts'
 const screen = { rows: 24, columns: 120 }
 const maxWarnings = 2
 
-const names: Readonly<Record<Category, string>> = {
-  outage: 'Outage',
-  failover: 'Routine failover',
-  failover_test: 'Failover test',
-  maintenance: 'Maintenance',
-  reduced_redundancy: 'Reduced redundancy',
-  unconfirmed: 'Not confirmed',
-}
-
 const rowsOf = (lines: readonly string[]): number =>
   lines.reduce((rows, { length }) => rows + Math.max(1, Math.ceil(length / screen.columns)), 0)
 
 /** `outage: 2, maintenance: 1` */
 export const tallyText = ({ incidents }: Report): string =>
-  [...groupBy(incidents, ({ incident }) => names[incident.category])]
+  [...groupBy(incidents, ({ incident }) => categories[incident.category].name)]
     .map(([name, { length }]) => `${name.toLowerCase()}: ${length}`)
     .join(', ')
 
@@ -33,14 +24,14 @@ export function headingOf(incident: Incident, { clock, logsEndAt }: Report): str
   const { from, until, category, title } = incident
   const end = until === undefined ? 'the end of the logs' : clock.seconds(until)
   const length = (until ?? logsEndAt) > from ? ` (${lengthText(incident, incident, logsEndAt)})` : ''
-  return `${names[category]}, ${clock.seconds(from)} to ${end}${length}: ${title}`
+  return `${categories[category].name}, ${clock.seconds(from)} to ${end}${length}: ${title}`
 }
 
 /** One line of a list of incidents. */
 export function entryOf(incident: Incident, { clock }: Report): string {
   const { category, from, title, impactMs, dataLoss } = incident
   const impact = impactMs === 0 ? '' : `, clients affected for ${measuredText(impactMs, incident)}`
-  return `${names[category]}, ${clock.seconds(from)}${dataLoss.state === 'lost' ? ', records lost' : ''}${impact}: ${title}`
+  return `${categories[category].name}, ${clock.seconds(from)}${dataLoss.state === 'lost' ? ', records lost' : ''}${impact}: ${title}`
 }
 
 /** Empty if every error was recognized. */
@@ -96,7 +87,7 @@ export function summaryLinesOf(report: Report): string[] {
 }
 
 function storyLinesOf({ incident, limits }: LogIncident, report: Report): string[] {
-  const { impact, cause, end } = incident.summary
-  const lines = [impact, cause, end, ...limits.slice(0, 1).map((limit) => `It may have been worse: ${limit}`)]
+  const worst = incident.worst === undefined ? [] : [`Worst moment: ${incident.worst.text}.`]
+  const lines = [...openingOf(incident), ...worst, ...limits.slice(0, 1).map((limit) => `Note: ${limit}`)]
   return [`  ${headingOf(incident, report)}`, ...lines.map((line) => `      ${line}`)]
 }

@@ -1,6 +1,6 @@
 /** Renders the report as plain text: the summary, each incident, then each failover with the log lines that prove it. */
 import type { TopicImpact } from '../../model/incident.ts'
-import { measuredText, statementsOf } from '../../report/summary.ts'
+import { measuredText, openingOf, statementsOf } from '../../report/summary.ts'
 import type { LogIncident } from '../incidents/incidents.ts'
 import { withServerNames } from '../incidents/servers.ts'
 import { notesOf } from './findings.ts'
@@ -58,6 +58,7 @@ function* linesOf(report: Report): Generator<string> {
 
 /** Calls each KRaft node a broker or a controller, as the incidents do. */
 function withNames(failover: Failover, brokers: readonly number[]): Failover {
+  if (!failover.losses.some(({ actor }) => actor.role === 'node')) return failover
   const renamed = <T extends { readonly text: string }>(item: T): T => ({
     ...item,
     text: withServerNames(item.text, failover, brokers),
@@ -72,14 +73,14 @@ function withNames(failover: Failover, brokers: readonly number[]): Failover {
 
 function incidentLines({ incident, rejections, limits }: LogIncident, isInSummary: boolean, report: Report): string[] {
   const { logsEndAt, options } = report
-  const { summary, topics, moreTopics } = incident
+  const { topics, moreTopics } = incident
   const topicLine = ({ topic, unwritableMs, unreadableMs, partitions }: TopicImpact): string => {
     const reads = unreadableMs === 0 ? '' : `, no reads for ${measuredText(unreadableMs, incident)}`
     return `Topic ${topic}: no writes for ${measuredText(unwritableMs, incident)}${reads} (${count(partitions, 'partition')})`
   }
   const more = moreTopics + Math.max(0, topics.length - maxTopics)
   const details = [
-    ...(isInSummary ? [] : [summary.impact, summary.cause, summary.end]),
+    ...(isInSummary ? [] : openingOf(incident)),
     ...statementsOf(incident, logsEndAt, options.zone).map(({ name, text }) => `${name}: ${text}`),
     ...topics.slice(0, maxTopics).map(topicLine),
     ...(more === 0 ? [] : [`and ${count(more, 'more topic')}`]),

@@ -36,7 +36,7 @@ export function quorumLossesOf(
   const onlyMember = states.members.length === 1 ? states.members[0] : undefined
   const changes =
     onlyMember === undefined
-      ? [...loggedChanges(states, true), ...changesByAbsence(absences, states)]
+      ? [...loggedChanges(states, true), ...changesByAbsence(absences, states), ...changesByDecision(record)]
       : // Ignore the starts of the only known member, because they do not show whether the others had a leader.
         loggedChanges(states, false)
   const proofs = record.events.filter(isProofOfLoss)
@@ -60,6 +60,15 @@ const loggedChanges = (states: MemberStates, includeStarts: boolean): Change[] =
       .filter(({ serves }) => includeStarts || serves !== undefined)
       .map(({ at, serves, event }) => ({ at, member, serves: serves === true, proof: event })),
   )
+
+/** A leader that no other voter replaced during its pause logs no election. Only its decisions show that it is back. */
+const changesByDecision = ({ events }: ParsedLogs): Change[] =>
+  events.flatMap((proof) => {
+    const { event, at, fields } = proof
+    return event === 'kraft_broker_unfenced' && fields.self !== undefined
+      ? { at, member: fields.self, serves: true, proof }
+      : []
+  })
 
 /** Marks members that crashed or were paused as not serving, because they cannot log that themselves. */
 function changesByAbsence(absences: readonly ExplainedAbsence[], states: MemberStates): Change[] {

@@ -80,7 +80,7 @@ it('a path that does not exist is in the report, not only on standard error', as
 
 it('a list of incidents says that it is incomplete', async () => {
   const directory = directoryWith({ 'a.log': lost, 'kafka-0': lost })
-  expect((await run([directory])).out).toContain('WHAT HAPPENED (INCOMPLETE: 1 path was skipped)')
+  expect((await run([directory])).out).toContain('INCIDENT (INCOMPLETE: 1 path was skipped)')
   expect((await run(['--format=html', directory])).out).toContain('<b>Incomplete</b>: 1 path was skipped')
   expect(await analyzeFiles(directory)).toMatchObject({ verdict: null, incomplete: { summary: '1 path was skipped' } })
 })
