@@ -9,6 +9,7 @@ import type { QuorumKind } from '../verdicts/quorum/quorum.ts'
 import { quorumEventText } from './events.ts'
 import { nothingAffected, type AffectedByName, type Periods } from '../verdicts/ledger/account.ts'
 import {
+  bounded,
   byImpact,
   keepEnds,
   lengthOf,
@@ -16,11 +17,13 @@ import {
   maxItems,
   ofClients,
   severities,
+  type ImpactPeriods,
   type ImpactRecord,
   type Period,
   type Run,
 } from './record.ts'
 import { affectsClients, type Sample } from './sample.ts'
+import { unionOf } from './story.ts'
 
 /**
  * A fault that is seen before and after a gap of at most this length is taken to have lasted through it. Kafka needs
@@ -52,7 +55,7 @@ export interface SavedDurations {
   readonly count: number
 }
 
-export interface SavedImpact {
+export interface SavedImpact extends ImpactPeriods {
   readonly span?: Period | undefined
   readonly unwritable: SavedDurations
   readonly unreadable: SavedDurations
@@ -199,12 +202,18 @@ class Durations {
   }
 }
 
+function periodsOf(runs: readonly Run[], earlier: readonly Period[] = []): readonly Period[] {
+  return unionOf([...earlier, ...runs.filter((run) => ofClients.has(run.severity) && lengthOf(run) > 0)])
+}
+
 export class ClientImpact {
   readonly #unwritable: Durations
   readonly #unreadable: Durations
   readonly #groups: Durations
   #areGroupsKnown: boolean
   #span: Period | undefined
+  /** Its `periods` lack the latest runs, whose ends may still be corrected. */
+  #past: ImpactPeriods
   #latestRuns: readonly Run[]
   #longestRuns: readonly Run[]
   #events: readonly Event[]
@@ -220,6 +229,13 @@ export class ClientImpact {
     this.#span = saved?.span
     this.#latestRuns = saved?.latestRuns ?? []
     this.#longestRuns = saved?.longestRuns ?? []
+    const { periods = periodsOf(this.#longestRuns), unlistedMs, stretches } = saved ?? {}
+    this.#past = {
+      periods,
+      unlistedMs,
+      stretches:
+        stretches ?? [...this.#longestRuns, ...this.#latestRuns].filter(({ severity }) => severity === 'unwritable'),
+    }
     this.#events = saved?.events ?? []
     this.#lostQuorums = new Set(saved?.lostQuorums)
   }
@@ -243,6 +259,7 @@ export class ClientImpact {
     this.#areGroupsKnown ||= sample.groups !== undefined
     const wasAffected = this.#last !== undefined && affectsClients(this.#last)
     this.#followRuns(sample, changes, dating)
+    this.#followStretches(sample)
     if (affectsClients(sample) || wasAffected) {
       const from = Math.min(this.#span?.from ?? at, ...Object.values(changes).map((change) => change.from))
       const ends = this.#latestRuns.flatMap(({ severity, until }) => (ofClients.has(severity) ? [until] : []))
@@ -282,12 +299,15 @@ export class ClientImpact {
       groups: this.#areGroupsKnown ? groups : undefined,
       moreGroups: this.#groups.count - groups.length,
       runs: this.runs,
+      ...this.#past,
+      periods: periodsOf(this.#latestRuns, this.#past.periods),
       events: this.#events,
     }
   }
 
   save(): SavedImpact {
     return {
+      ...this.#past,
       span: this.#span,
       unwritable: this.#unwritable.save(),
       unreadable: this.#unreadable.save(),
@@ -298,6 +318,25 @@ export class ClientImpact {
       events: this.#events,
       lostQuorums: [...this.#lostQuorums],
     }
+  }
+
+  #followStretches({ at, counts: { unwritable: count } }: Sample): void {
+    const run = this.latestRun('unwritable')
+    if (run === undefined || (count === 0 && (this.#last?.counts.unwritable ?? 0) === 0)) return
+    // The end of a run can be dated back, to before its last stretches.
+    const stretches = (this.#past.stretches ?? []).filter(({ from }) => from <= run.until)
+    const last = (stretches.at(-1)?.from ?? -Infinity) >= run.from ? stretches.pop() : undefined
+    if (last === undefined) stretches.push(run)
+    else {
+      const [min, max] = [Math.min(last.min, count), Math.max(last.max, count)]
+      if (max < 2 * min) stretches.push({ ...last, until: at, min, max })
+      else
+        stretches.push(
+          { ...last, until: run.until },
+          ...(count > 0 ? [{ ...run, from: at, min: count, max: count }] : []),
+        )
+    }
+    this.#past = bounded({ ...this.#past, stretches })
   }
 
   /** `changes`: the dates of the states that the ledger keeps. The other states are those of servers. */
@@ -312,7 +351,10 @@ export class ClientImpact {
       if (run !== undefined && (wasRunning || from === run.until)) {
         return [{ ...run, until: at, min: Math.min(run.min, count), max: Math.max(run.max, count) }]
       }
-      if (run !== undefined) this.#longestRuns = longestRuns([...this.#longestRuns, run])
+      if (run !== undefined) {
+        this.#longestRuns = longestRuns([...this.#longestRuns, run])
+        this.#past = bounded({ ...this.#past, periods: periodsOf([run], this.#past.periods) })
+      }
       return [{ severity, from, until: at, min: count, max: count }]
     })
   }

@@ -1,91 +1,102 @@
-/** Turns a record into the incident that people read: its kind, title, worst moment and the other sentences. */
-import { groupBy } from '../model/group-by.ts'
-import type { Incident, IncidentDataLoss, ServerEpisode, Span } from '../model/incident.ts'
-import { brokers, capitalize, count, durationText, list, records } from '../model/text.ts'
+/** Turns a record into the incident that people read. causes.ts, ending.ts and worst.ts find the parts of its story. */
+import type { Cause, Event, Incident, IncidentDataLoss, ServerEpisode, Span } from '../model/incident.ts'
+import { capitalize, durationText, records } from '../model/text.ts'
+import { minOutageMs } from '../verdicts/failovers/server-loss.ts'
 import { resolveAfterMs } from './alerts.ts'
+import { causesOf, diagnose } from './causes.ts'
 import { maxBridgedGapMs } from './client-impact.ts'
 import { hasImpact, isDataAtRisk } from './draft.ts'
-import { isConfirmed, isPlanned } from './episodes.ts'
+import { endingOf } from './ending.ts'
+import { isPlanned } from './episodes.ts'
 import { exitCauseText } from './exit-cause-text.ts'
-import { degradedLabels, lossVerbs, memberEvents, serverName } from './loss-text.ts'
+import { degradedLabels, memberEvents, serverName } from './loss-text.ts'
 import {
+  briefMs,
   lengthOf,
+  minImpactMs,
+  totalOf,
   type DataLossRecord,
   type DegradedPeriod,
   type IncidentRecord,
   type Loss,
   type LossCheck,
   type Period,
-  type Run,
   type Severity,
 } from './record.ts'
-import { ongoing, tellStory } from './story.ts'
-import { hasOnlyRestarts, isMaintenance } from './rolling-restart.ts'
-import { minOutageMs, serverKey } from '../verdicts/failovers/server-loss.ts'
+import { hasOnlyRestarts, isCausedByTest, isMaintenance } from './rolling-restart.ts'
+import { tellStory, unionOf, type StoryFacts } from './story.ts'
+import {
+  distinct,
+  eventTextOf,
+  howLost,
+  isUnconfirmed,
+  mayHaveBeenKilled,
+  serversText,
+  serversWere,
+} from './suspects.ts'
+import { worstRun, worstText } from './worst.ts'
 
 /** `now` is the time of the last observation. Whatever an open record shows until then still lasts. */
-export function describeIncident(record: IncidentRecord, now: number): Incident {
-  const { id, from, until, impact, advice, alerts, lanes } = record
+export function describeIncident(
+  record: IncidentRecord,
+  now: number,
+  isProvisional = record.until === undefined,
+): Incident {
+  const { id, from, until, impact, alerts, lanes } = record
+  const { topics, moreTopics, groups, moreGroups, periods = [], unlistedMs = 0 } = impact
   const spanOf = (period: Period): Span => ({
     from: period.from,
     until: until === undefined && period.until >= now ? undefined : period.until,
   })
-  const gaps = withoutOverlap([...record.gaps, ...record.unconfirmed])
-  const worst = worstRun(impact.runs)
+  const gaps = unionOf([...record.gaps, ...record.unconfirmed])
+  const worst = worstRun(impact)
   const kind = kindOf(record, until ?? now)
-  const servers = [...record.losses.map((loss) => lossEpisode(loss, record)), ...record.degraded.map(degradedEpisode)]
-  return {
-    id,
+  const servers = [
+    ...record.losses.map((loss) => lossEpisode(loss, record)),
+    ...record.degraded.map((period) => degradedEpisode(period, record)),
+  ]
+  const isLowerBound = gaps.length > 0 || !record.isStartSeen
+  const facts = {
     origin: 'exporter',
     kind,
-    ...tellStory({
-      ...impact,
-      groups: impact.groups,
-      origin: 'exporter',
-      kind,
-      until,
-      now,
-      dataLoss: dataLossOf(record.dataLoss),
-      isLowerBound: gaps.length > 0 || !record.isStartSeen,
-      periods: impact.span ? [spanOf(impact.span)] : [],
-      causes: [],
-      ending: until === undefined ? ongoing : { kind: 'unknown', at: until, text: '' },
-      symptom: titleWithoutServers(record),
-    }),
-    title: titleOf(record, kind, until ?? now),
-    isProvisional: until === undefined,
-    from,
     until,
+    topics,
+    moreTopics,
+    groups,
+    moreGroups,
+    dataLoss: dataLossOf(record.dataLoss),
+    isLowerBound,
+  } as const
+  const isTest = isCausedByTest(record)
+  const story = tellStory({
+    ...facts,
+    ...causesAndTitle(record, kind, until ?? now),
+    now,
+    isTest,
+    periods: periods.map(spanOf),
+    // A record of an earlier release may lack some of its periods.
+    impactMs: Math.max(totalOf(periods) + unlistedMs, ...topics.map(({ unwritableMs }) => unwritableMs)),
+    ending: endingOf(record, now, kind === 'maintenance' && !isTest),
+    hasLostQuorum: impact.runs.some((run) => run.severity === 'quorum_lost' && lengthOf(run) >= minOutageMs),
+    symptom: symptomOf(record),
+  })
+  return {
+    id,
+    from,
+    ...facts,
+    ...story,
+    isProvisional,
     impact: impact.span && spanOf(impact.span),
     worst: worst && { ...spanOf(worst), text: worstText(worst, record) },
-    topics: impact.topics,
-    moreTopics: impact.moreTopics,
-    groups: impact.groups,
-    moreGroups: impact.moreGroups,
-    dataLoss: dataLossOf(record.dataLoss),
     servers: servers.sort((a, b) => a.from - b.from),
-    events: impact.events,
-    advice,
+    events: [...impact.events, ...faultEvents(record)].sort((a, b) => a.at - b.at),
+    advice: adviceOf(record),
     alerts,
     gaps: gaps.map(spanOf),
-    isLowerBound: gaps.length > 0 || !record.isStartSeen,
     lanes,
     notes: notesOf(record),
   }
 }
-
-function withoutOverlap(periods: readonly Period[]): readonly Period[] {
-  const result: Period[] = []
-  for (const period of periods.toSorted((a, b) => a.from - b.from)) {
-    const last = result.at(-1)
-    if (last === undefined || period.from > last.until) result.push(period)
-    else result[result.length - 1] = { from: last.from, until: Math.max(last.until, period.until) }
-  }
-  return result
-}
-
-/** The exporter's metadata is up to a second old, so a shorter impact may be an orderly leader change. */
-export const minImpactMs = 1_000
 
 export function kindOf(record: IncidentRecord, now: number): Incident['kind'] {
   const { impact, dataLoss, unconfirmed, losses, degraded } = record
@@ -95,36 +106,31 @@ export function kindOf(record: IncidentRecord, now: number): Incident['kind'] {
   return unconfirmed.length > 0 && isOnlyUnreachable ? 'unconfirmed' : 'reduced_redundancy'
 }
 
-/** The servers of a quorum become unreachable a little before or after the brokers, as their probes time out. */
-const probeTimeoutMs = 10_000
+/** The loss of a quorum is among the recorded events. */
+function faultEvents(record: IncidentRecord): readonly Event[] {
+  return diagnose(record).roots.flatMap((root) =>
+    root.fault === undefined || root.kind === 'quorum_lost'
+      ? []
+      : [{ at: root.fault.from, text: capitalize(eventTextOf(root)) }],
+  )
+}
 
-function isUnconfirmed(loss: Loss, { unconfirmed }: IncidentRecord): boolean {
-  if (loss.givenUpAt !== undefined) return false
-  if (loss.kind === 'broker')
-    return unconfirmed.some(({ from, until }) => loss.lostAt < until && (loss.backAt ?? until) > from)
-  return !loss.hasEnded && unconfirmed.some(({ from }) => Math.abs(loss.lostAt - from) <= probeTimeoutMs)
+/** Advice that merely returns after a brief interruption is folded away with it. */
+function adviceOf({ advice, until: end = Infinity }: IncidentRecord): readonly Event[] {
+  let shown: string | undefined
+  return advice.map(({ at, text, until }, index) => {
+    const isBrief = (until ?? advice[index + 1]?.at ?? end) - at < briefMs || text === shown
+    if (!isBrief) shown = text
+    if (until !== undefined) shown = undefined
+    return { at, text, ...(isBrief && { isBrief }) }
+  })
 }
 
 // Servers
 
-/** A process cannot exit while its disk hangs, so a kill looks like a hang. */
-function mayHaveBeenKilled({ kind, id, cause, lostAt }: Loss, { degraded }: IncidentRecord): boolean {
-  const wasDegraded = degraded.some(
-    ({ from, until = Infinity, ...period }) => period.id === id && from <= lostAt && until >= lostAt,
-  )
-  return kind === 'broker' && cause === 'hung' && wasDegraded
-}
-
-function causeOf(loss: Loss, record: IncidentRecord): { readonly cause: string; readonly verb: string } {
-  if (isPlanned(loss)) return { cause: 'clean_stop', verb: lossVerbs.clean_stop }
-  if (isUnconfirmed(loss, record)) return { cause: 'unconfirmed', verb: 'did not respond to the exporter' }
-  const isOnlySilent = (!isConfirmed(loss) && !loss.isFoundLost) || mayHaveBeenKilled(loss, record)
-  return { cause: loss.cause, verb: isOnlySilent ? 'stopped responding' : lossVerbs[loss.cause] }
-}
-
 function lossEpisode(loss: Loss, record: IncidentRecord): ServerEpisode {
   const { kind, id, lostAt, overAt, reason, isInTurn, isLostAgain } = loss
-  const { cause, verb } = causeOf(loss, record)
+  const { cause, verb } = howLost(loss, record)
   const events = memberEvents({ ...loss, overAt: isLostAgain === true ? undefined : overAt })
   const why = reason === undefined ? '' : `: ${exitCauseText[reason]()}`
   return {
@@ -141,66 +147,59 @@ function lossEpisode(loss: Loss, record: IncidentRecord): ServerEpisode {
   }
 }
 
-function degradedEpisode({ id, reason, from, until }: DegradedPeriod): ServerEpisode {
+function degradedEpisode(period: DegradedPeriod, record: IncidentRecord): ServerEpisode {
+  const { id, reason, from, until } = period
+  const isBrief =
+    (until ?? Infinity) - from < briefMs && !diagnose(record).roots.some(({ degraded }) => degraded === period)
   const name = serverName({ kind: 'broker', id })
   const phases = [
     { at: from, text: `${capitalize(name)} responds, but is ${degradedLabels[reason]}` },
     ...(until === undefined ? [] : [{ at: until, text: `${capitalize(name)} no longer shows this symptom` }]),
   ]
-  return { kind: 'broker', id, name, from, until, cause: reason, causeText: `was ${degradedLabels[reason]}`, phases }
-}
-
-/** `brokers 1 and 2`, or `broker 1 and ZooKeeper zk1:2181`. */
-function serversText(losses: readonly Loss[]): string {
-  const distinct = [...new Map(losses.map((loss) => [serverKey(loss), loss])).values()]
-  const ids = distinct.flatMap(({ kind, id }) => (kind === 'broker' ? [Number(id)] : [])).sort((a, b) => a - b)
-  const others = distinct.filter(({ kind }) => kind !== 'broker').map(serverName)
-  return list([...(ids.length > 0 ? [brokers(ids)] : []), ...others])
+  return {
+    kind: 'broker',
+    id,
+    name,
+    from,
+    until,
+    cause: reason,
+    causeText: `was ${degradedLabels[reason]}`,
+    phases,
+    ...(isBrief && { isBrief }),
+  }
 }
 
 // Title
 
-const maxClauses = 3
-
-function titleOf(record: IncidentRecord, kind: Incident['kind'], now: number): string {
-  const { losses, degraded, aliases } = record
-  const isRolling = new Set(losses.map(serverKey)).size > 1 && (aliases.length > 0 || isOneAtATime(losses))
-  if (isRolling && hasOnlyRestarts(record, now)) return `Rolling restart of ${serversText(losses)}`
-  if (kind === 'maintenance' && losses.every(({ backAt }) => backAt !== undefined))
-    return `Restart of ${serversText(losses)}`
-  const ofLosses = [...groupBy(losses, (loss) => causeOf(loss, record).verb)].map(([verb, same]) => {
-    const servers = new Set(same.map(serverKey)).size
-    const times = servers === 1 && same.length > 1 ? ` ${same.length} times` : ''
-    const reason = same.find((loss) => loss.reason !== undefined)?.reason
-    const isShared = reason !== undefined && (servers === 1 || same.every((loss) => loss.reason === reason))
-    return {
-      at: same[0]?.lostAt ?? 0,
-      text: `${serversText(same)} ${verb}${times}${isShared ? `: ${exitCauseText[reason]()}` : ''}`,
-    }
-  })
-  const ofDegraded = [
-    ...groupBy(
-      degraded.filter((period) => !isEffectOfLoss(period, losses)),
-      ({ reason }) => reason,
-    ),
-  ].map(([reason, same]) => {
-    const ids = [...new Set(same.map(({ id }) => Number(id)))]
-    return {
-      at: same[0]?.from ?? 0,
-      text: `${brokers(ids)} ${ids.length === 1 ? 'was' : 'were'} ${degradedLabels[reason]}`,
-    }
-  })
-  const clauses = [...ofLosses, ...ofDegraded].sort((a, b) => a.at - b.at).map(({ text }) => text)
-  if (clauses.length === 0) return titleWithoutServers(record)
-  return capitalize([...clauses.slice(0, maxClauses), ...(clauses.length > maxClauses ? ['and more'] : [])].join('; '))
-}
-
-/** A broker that waits for a lost server can look degraded for a few seconds. */
-const maxEffectMs = 10_000
-
-function isEffectOfLoss({ id, from, until = Infinity }: DegradedPeriod, losses: readonly Loss[]): boolean {
-  const overlaps = (loss: Loss): boolean => loss.id !== id && loss.lostAt < until && (loss.backAt ?? Infinity) > from
-  return until - from < maxEffectMs && losses.some(overlaps)
+/** Planned work is one cause, however many servers it stops. */
+function causesAndTitle(
+  record: IncidentRecord,
+  kind: Incident['kind'],
+  now: number,
+): Pick<StoryFacts, 'causes' | 'plannedTitle'> {
+  const causes = causesOf(record)
+  if (isCausedByTest(record)) {
+    const servers = diagnose(record).roots.flatMap((root) => root.servers)
+    return { causes, plannedTitle: `Failover test of ${serversText(servers)}` }
+  }
+  const [first] = causes
+  if (first === undefined || !hasOnlyRestarts(record, now)) return { causes }
+  const losses = diagnose(record).roots.flatMap(({ loss }) => loss ?? [])
+  const planned = (what: string, done: string): Pick<StoryFacts, 'causes' | 'plannedTitle'> => {
+    const servers = distinct(causes.flatMap((cause) => cause.servers))
+    const cause: Cause = { ...first, servers, text: `${serversWere(losses)} ${done}` }
+    return { causes: [cause], plannedTitle: `${what} of ${serversText(losses)}` }
+  }
+  if (kind === 'maintenance' && losses.every(({ isRemoved }) => isRemoved === true))
+    return planned('Removal', 'stopped')
+  if (distinct(losses).length > 1 && isOneAtATime(losses))
+    return planned('Rolling restart', 'restarted one after another')
+  // Each step may have stopped several servers, such as those of one node or rack.
+  if (record.aliases.length > 0)
+    return kind === 'maintenance' ? planned('Rolling restart', 'restarted in several steps') : { causes }
+  return kind === 'maintenance' && losses.every(({ backAt }) => backAt !== undefined)
+    ? planned('Restart', 'restarted')
+    : { causes }
 }
 
 function isOneAtATime(losses: readonly Loss[]): boolean {
@@ -218,40 +217,11 @@ const titles: Readonly<Record<Severity, string>> = {
   under_replicated: 'Partitions were under-replicated',
 }
 
-function titleWithoutServers({ dataLoss, impact }: IncidentRecord): string {
+function symptomOf({ dataLoss, impact }: IncidentRecord): string {
   if (dataLoss.records + dataLoss.canaryRecords > 0) return 'Committed records were lost'
   if (dataLoss.check === 'unclean_election') return 'Unclean leader election'
-  const worst = worstRun(impact.runs)
+  const worst = worstRun(impact)
   return worst === undefined ? 'A voter was missing from the quorum' : titles[worst.severity]
-}
-
-// The worst moment
-
-/** `runs` are sorted worst first. A second offline must not hide minutes without writes. */
-function worstRun(runs: readonly Run[]): Run | undefined {
-  const [worst] = runs.filter((run) => lengthOf(run) >= minImpactMs)
-  const lasting = runs.find((run) => lengthOf(run) >= minOutageMs)
-  const hidesImpact = lasting !== undefined && worst !== undefined && hasImpact([worst], 0) && !hasImpact([lasting], 0)
-  return hidesImpact ? worst : (lasting ?? worst)
-}
-
-const worstTexts: Readonly<Record<Severity, (number: number) => string>> = {
-  all_brokers_down: (number) => (number === 1 ? 'the only broker down' : `all ${number} brokers down`),
-  unreadable: (number) => `${count(number, 'partition')} offline`,
-  unwritable: (number) => `${count(number, 'partition')} without writes`,
-  quorum_lost: () => 'no quorum',
-  stalled_groups: (number) => `${count(number, 'consumer group')} stalled`,
-  servers_down: (number) => `${count(number, 'server')} down`,
-  degraded: (number) => `${count(number, 'broker')} degraded`,
-  under_replicated: (number) => `${count(number, 'partition')} under-replicated`,
-}
-
-function worstText(run: Run, { from, gaps, isStartSeen }: IncidentRecord): string {
-  const isVarying = run.min < run.max && run.severity !== 'quorum_lost' && run.severity !== 'all_brokers_down'
-  const touchesGap = gaps.some((gap) => gap.from <= run.until && gap.until >= run.from)
-  const isLowerBound = touchesGap || (!isStartSeen && run.from - from < minOutageMs)
-  const duration = `${isLowerBound ? 'at least ' : ''}${durationText(Math.round(lengthOf(run) / 1_000))}`
-  return capitalize(`${isVarying ? 'up to ' : ''}${worstTexts[run.severity](run.max)} for ${duration}`)
 }
 
 // Data loss
@@ -283,18 +253,18 @@ function dataLossOf({ check, records: lost, topics, canaryRecords }: DataLossRec
 
 function notesOf(record: IncidentRecord): readonly string[] {
   const { notes, gaps, unconfirmed, isStartSeen, losses, alerts } = record
-  const totalOf = (periods: readonly Period[]): string =>
-    durationText(Math.max(1, Math.round(periods.reduce((sum, period) => sum + lengthOf(period), 0) / 1_000)))
+  const totalText = (periods: readonly Period[]): string =>
+    durationText(Math.max(1, Math.round(totalOf(periods) / 1_000)))
   const candidates: readonly (readonly [applies: boolean, text: string])[] = [
     [!isStartSeen, 'The incident had already begun when the exporter first saw it.'],
     [
       gaps.length > 0,
-      `For ${totalOf(gaps)} the exporter was not running, was paused or got no metadata. ` +
+      `For ${totalText(gaps)} the exporter was not running, was paused or got no metadata. ` +
         `A gap of up to ${maxBridgedGapMs / 1_000} s is counted for a topic that was affected before and after it, if no server failed or returned in it.`,
     ],
     [
       unconfirmed.length > 0,
-      `For ${totalOf(unconfirmed)} the exporter could not reach brokers, and Kafka showed no sign of a failure. ` +
+      `For ${totalText(unconfirmed)} the exporter could not reach brokers, and Kafka showed no sign of a failure. ` +
         'This time is not counted: the fault may have been in the network of the exporter.',
     ],
     [

@@ -3,11 +3,12 @@
  * file adds each sample to it.
  */
 import type { Event } from '../model/incident.ts'
+import { serversText, type ServerName } from '../model/turns.ts'
 import { quorumEventsBetween } from '../verdicts/failovers/quorum-events.ts'
 import { lossCheckOf } from '../verdicts/failovers/recovery-proofs.ts'
 import { ClientImpact, type SavedImpact } from './client-impact.ts'
-import { confirmationOf, nextDoubt, type Doubt } from './confirmation.ts'
-import { isConfirmed, isDown, nextDegraded, nextLosses } from './episodes.ts'
+import { confirmationOf, nextDoubt, type Confirmation, type Doubt } from './confirmation.ts'
+import { isConfirmed, isDown, nextDegraded, nextFaults, nextLosses } from './episodes.ts'
 import { dataLossBetween, dataLossEvents } from './events.ts'
 import { maxIsrDelayMs } from '../verdicts/ledger/late-isr.ts'
 import {
@@ -27,7 +28,10 @@ import { affectsClients, type Observed, type Sample } from './sample.ts'
 import { minOutageMs, serverKey } from '../verdicts/failovers/server-loss.ts'
 
 /** The parts of a draft that are plain data. */
-export interface DraftFacts extends Omit<IncidentRecord, 'aliases' | 'impact' | 'lanes' | 'isDisruptive'> {
+export interface DraftFacts extends Omit<
+  IncidentRecord,
+  'aliases' | 'impact' | 'lanes' | 'isDisruptive' | 'seenUntil'
+> {
   /** The state of the check for lost records now. `dataLoss.check` holds the obstacles that are final. */
   readonly lossCheck: LossCheck
   /** A condition was overdue although it was no accepted effect of maintenance. */
@@ -58,6 +62,7 @@ export class Draft {
   #facts: DraftFacts
   #impact: ClientImpact
   #doubt: SavedDraft['doubt']
+  #confirmation: Confirmation | undefined
   #last: Sample | undefined
   #steppedAt: number | undefined
 
@@ -83,6 +88,12 @@ export class Draft {
   /** The start of the impact that is probably not real. */
   get doubtedSince(): number | undefined {
     return this.#doubt?.isProbable === false ? this.#doubt.from : undefined
+  }
+
+  /** Whether the newest loss of brokers is real. undefined if there was none. */
+  get confirmation(): Confirmation | undefined {
+    if (this.#doubt === undefined) return this.#confirmation
+    return this.#doubt.isProbable ? 'probable' : 'improbable'
   }
 
   /** When the current or last period without writes began. */
@@ -111,8 +122,20 @@ export class Draft {
     if (!this.#facts.notes.includes(note)) this.change({ notes: [...this.#facts.notes, note] })
   }
 
-  addAdvice(advice: Event): void {
-    this.change({ advice: keepEnds([...this.#facts.advice, advice], maxItems.advice) })
+  /** Adds or extends the period of a failover test. */
+  addTest(servers: readonly ServerName[], period: Period): void {
+    this.change({ test: { ...period, servers: servers.map(serverKey) } })
+    this.addNote(`A failover test of ${serversText(servers)} was running.`)
+  }
+
+  /** An empty text means that there is nothing to do any more. */
+  addAdvice({ at, text }: Event): void {
+    const { advice } = this.#facts
+    const current = advice.at(-1)?.until === undefined ? advice.at(-1) : undefined
+    if (text === (current?.text ?? '')) return
+    const next =
+      current !== undefined && text === '' ? advice.with(-1, { ...current, until: at }) : [...advice, { at, text }]
+    this.change({ advice: keepEnds(next, maxItems.advice) })
   }
 
   /** Whether this state shows a server's loss, or an impact on clients, that the previous one did not. */
@@ -126,7 +149,7 @@ export class Draft {
 
   /** Returns the period whose impact was taken back, if this sample refutes one. */
   observe(sample: Sample, state: Observed, before: Observed): Period | undefined {
-    const { from, gaps, unconfirmed, losses: known } = this.#facts
+    const { from, gaps, unconfirmed, faults, losses: known } = this.#facts
     const losses = nextLosses(known, state)
     const added = losses.filter(
       (loss) => !known.some((k) => k.lostAt === loss.lostAt && serverKey(k) === serverKey(loss)),
@@ -138,9 +161,11 @@ export class Draft {
     this.change({
       losses,
       degraded: nextDegraded(this.#facts.degraded, state, from),
+      faults: nextFaults(faults ?? [], state, from, faults === undefined ? before : undefined),
       wasOverdue: this.#facts.wasOverdue || state.conditions.some(({ isOverdue }) => isOverdue === true),
       changedAt: isChanged ? sample.at : this.#facts.changedAt,
     })
+    this.#followDemotions(state, before)
     if (lostAt !== undefined && !wasAffected && this.#doubt === undefined) {
       const underReplicated = before.judgement.underReplicated ?? 0
       this.#doubt = {
@@ -185,18 +210,17 @@ export class Draft {
     const found = dataLossBetween(before, state)
     if (found === undefined) return
     this.change({ dataLoss: sumOfDataLoss(dataLoss, found) })
+    if (found.check === 'unclean_election') this.change({ uncleanAt: state.at.wall })
     if (isDataAtRisk(found)) this.change({ isListed: true })
   }
 
   /** The record as of `now`, without lanes. */
   record(now: number): Omit<IncidentRecord, 'lanes'> {
     const { id, from, until, losses, degraded, advice, alerts, gaps, isStartSeen, notes } = this.#facts
-    const { dataLoss, lossCheck, wasOverdue, unconfirmed } = this.#facts
+    const { dataLoss, lossCheck, wasOverdue, unconfirmed, faults, test, demotions, uncleanAt } = this.#facts
     const doubt = this.#doubt?.isProbable === false ? this.#doubt : undefined
     const impact = (doubt ? new ClientImpact(doubt.impactBefore) : this.#impact).record()
-    // A turn does not accept an impact that began well before its first stop.
-    const beganWithStop = losses.some(({ lostAt }) => lostAt - (impact.span?.from ?? lostAt) < minOutageMs)
-    const isAccepted = beganWithStop && losses.every(({ isInTurn }) => isInTurn === true) && !wasOverdue
+    const isAccepted = losses.length > 0 && losses.every(({ isInTurn }) => isInTurn === true) && !wasOverdue
     return {
       id,
       aliases: [],
@@ -204,6 +228,11 @@ export class Draft {
       until,
       losses,
       degraded,
+      faults,
+      test,
+      demotions,
+      uncleanAt,
+      seenUntil: until === undefined ? now : undefined,
       impact,
       dataLoss: { ...dataLoss, check: worseCheck(dataLoss.check, lossCheck) },
       advice,
@@ -220,11 +249,24 @@ export class Draft {
     return { facts: this.#facts, impact: this.#impact.save(), doubt: this.#doubt }
   }
 
+  #followDemotions(
+    { at, judgement: { replication } }: Observed,
+    { judgement: { replication: previous } }: Observed,
+  ): void {
+    if (replication === undefined || replication === previous) return
+    const isDemoted = [...replication.perBroker].some(([id, { leaders, inSync = Infinity }]) => {
+      const share = previous?.perBroker.get(id)
+      return inSync < (share?.inSync ?? 0) || leaders < (share?.leaders ?? 0)
+    })
+    if (isDemoted) this.change({ demotions: keepEnds([...(this.#facts.demotions ?? []), at.wall], maxItems.events) })
+  }
+
   #followDoubt(sample: Sample, state: Observed): Period | undefined {
     if (this.#doubt === undefined) return undefined
     const { from, losses, unconfirmed } = this.#facts
     const doubt = { ...this.#doubt, ...nextDoubt(this.#doubt, losses, state) }
     const confirmation = confirmationOf(doubt, losses, sample, state)
+    this.#confirmation = confirmation
     const isOver = confirmation === 'confirmed' || confirmation === 'refuted'
     this.#doubt = isOver ? undefined : { ...doubt, isProbable: confirmation === 'probable' }
     if (confirmation !== 'refuted') return undefined

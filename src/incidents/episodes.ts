@@ -1,11 +1,14 @@
 /**
- * Keeps an incident's own list of lost servers and degraded brokers. Failover records will not do: they keep only the
+ * Keeps an incident's own list of lost servers and other faults. Failover records will not do: they keep only the
  * last loss of a server, and only the newest fifty records.
  */
+import { truncate } from '../model/text.ts'
 import type { Stop } from '../model/turns.ts'
+import { faultsOf } from '../verdicts/faults/faults.ts'
+import { originsOf, type Origin } from '../verdicts/faults/origins.ts'
 import { serversInMaintenance } from '../verdicts/turn-phases.ts'
 import { controllerIdAt } from '../verdicts/servers/controllers.ts'
-import { keepEnds, maxItems, type DegradedPeriod, type Loss } from './record.ts'
+import { keepEnds, maxItems, type DegradedPeriod, type FaultPeriod, type Loss } from './record.ts'
 import { isPartOfBroker, type Observed } from './sample.ts'
 import { serverKey, type LostMember } from '../verdicts/failovers/server-loss.ts'
 
@@ -23,7 +26,8 @@ export function nextLosses(before: readonly Loss[], state: Observed): readonly L
     if (loss.overAt !== undefined) return loss
     const member = members.get(serverKey(loss))
     if (member !== undefined && isSameLoss(loss, member)) {
-      return withTurn({ ...member, lostAt: loss.lostAt, isInTurn: loss.isInTurn })
+      const { lostAt, isInTurn, isSpare, nodeId } = loss
+      return withTurn({ ...member, lostAt, isInTurn, isSpare, nodeId })
     }
     // The server is down again before it was in sync, or its failover record was dropped because it recovered at once.
     const isLostAgain = member !== undefined && member.lostAt > loss.lostAt
@@ -35,7 +39,17 @@ export function nextLosses(before: readonly Loss[], state: Observed): readonly L
   const added = [...members.values()].filter(
     (member) => isDown(member) && !followed.has(serverKey(member)) && !isPartOfBroker(member, state),
   )
-  return withoutExcess([...updated, ...added.map(withTurn)])
+  return withoutExcess([...updated, ...added.map((member) => withTurn(newLoss(member, state)))])
+}
+
+function newLoss(member: LostMember, state: Observed): Loss {
+  const { kind, id } = member
+  if (kind === 'controller') return { ...member, nodeId: controllerIdAt(state, id)?.toString() }
+  const isSpare =
+    kind === 'broker' &&
+    state.judgement.brokers.get(Number(id))?.state === 'down' &&
+    faultsOf(state, ['broker_down']).some(({ subject, holds }) => subject['broker'] === id && holds === false)
+  return isSpare ? { ...member, isSpare } : member
 }
 
 export const isDown = ({ backAt, overAt }: LostMember): boolean => backAt === undefined && overAt === undefined
@@ -96,4 +110,39 @@ export function nextDegraded(
     return [{ id, reason, from: Math.min(at.wall, Math.max(since, last?.until ?? earliest)) }]
   })
   return keepEnds([...updated, ...added], maxItems.servers)
+}
+
+const keyOf = ({ kind, brokers, subject }: Origin): string => `${kind} ${brokers.join()} ${truncate(subject)}`
+
+/** `calm` is the state before the incident, if this is its first sample. */
+export function nextFaults(
+  before: readonly FaultPeriod[],
+  state: Observed,
+  earliest: number,
+  calm: Observed | undefined,
+): readonly FaultPeriod[] {
+  const now = state.at.wall
+  const current = new Map(
+    originsOf(state)
+      .slice(0, maxItems.events / 2)
+      .map((origin) => [keyOf(origin), origin]),
+  )
+  const older = new Set(calm && originsOf(calm).map(keyOf))
+  // That a fault is no longer seen proves its end only while the cluster answers.
+  const isOver = (period: FaultPeriod): boolean =>
+    !current.has(keyOf(period)) &&
+    state.judgement.hasMetadata &&
+    (period.kind !== 'quorum_lost' ||
+      state.conditions.every(({ condition, heldSince }) => condition !== 'quorum_lost' || heldSince === undefined))
+  const updated = before.map((period) =>
+    period.until === undefined && isOver(period) ? { ...period, until: now } : period,
+  )
+  const newest = new Map(updated.map((period) => [keyOf(period), period]))
+  const added = [...current].flatMap(([key, { since = now, kind, brokers, subject }]): readonly FaultPeriod[] => {
+    const last = newest.get(key)
+    if (last !== undefined && last.until === undefined) return []
+    const from = Math.min(now, Math.max(since, last?.until ?? earliest))
+    return [{ kind, brokers, subject: truncate(subject), from, ...(older.has(key) && { isOlder: true }) }]
+  })
+  return keepEnds([...updated, ...added], maxItems.events)
 }

@@ -1,9 +1,8 @@
 /** Builds incident records from the failover records in the state file of a release that recorded no incidents. */
 import { count, durationText } from '../model/text.ts'
-import { minImpactMs } from './describe.ts'
 import { isPlanned } from './episodes.ts'
 import type { Failover } from '../verdicts/failovers/failovers.ts'
-import { newId, noDataLossRecord, noImpactRecord, sumOfDataLoss, type IncidentRecord } from './record.ts'
+import { minImpactMs, newId, noDataLossRecord, noImpactRecord, sumOfDataLoss, type IncidentRecord } from './record.ts'
 import { minOutageMs } from '../verdicts/failovers/server-loss.ts'
 
 /** Overlapping failovers become one incident. An open failover is left to the recorder, which takes it up. */

@@ -2,6 +2,7 @@
 import { count } from '../model/text.ts'
 import type { DegradedReason } from '../verdicts/brokers/degraded.ts'
 import type { LossCause, LostMember } from '../verdicts/failovers/server-loss.ts'
+import type { Loss } from './record.ts'
 
 export const lossVerbs: Readonly<Record<LossCause, string>> = {
   clean_stop: 'stopped cleanly',
@@ -23,7 +24,9 @@ export const degradedLabels: Readonly<Record<DegradedReason, string>> = {
 
 const kinds = { broker: 'broker', zookeeper: 'ZooKeeper', controller: 'controller' } as const
 
-export const serverName = ({ kind, id }: Pick<LostMember, 'kind' | 'id'>): string => `${kinds[kind]} ${id}`
+export type NamedServer = Pick<Loss, 'kind' | 'id' | 'nodeId'>
+
+export const serverName = ({ kind, id, nodeId = id }: NamedServer): string => `${kinds[kind]} ${nodeId}`
 
 /** Names the session timeout where it applies, because that setting decides how long a failover takes. */
 function sessionEndText(member: LostMember): string {

@@ -5,6 +5,7 @@
 import type { AlertEvent, Event, GroupImpact, Lane, TopicImpact } from '../model/incident.ts'
 import type { DegradedReason } from '../verdicts/brokers/degraded.ts'
 import type { LostMember } from '../verdicts/failovers/server-loss.ts'
+import type { Origin } from '../verdicts/faults/origins.ts'
 
 export interface Period {
   readonly from: number
@@ -17,6 +18,10 @@ export interface Loss extends LostMember {
   readonly isInTurn?: boolean | undefined
   /** The server went down again before it was in sync. `overAt` is the time of that next loss. */
   readonly isLostAgain?: boolean | undefined
+  /** The broker had no replicas that clients use when it went down. */
+  readonly isSpare?: boolean | undefined
+  /** A controller's node id. Its `id` is its address. */
+  readonly nodeId?: string | undefined
 }
 
 /** One period in which a broker responded, but did not work. */
@@ -27,7 +32,25 @@ export interface DegradedPeriod {
   readonly until?: number | undefined
 }
 
-/** The states that can be an incident's worst moment, the worst first. */
+/** One period of any other fault that can cause an incident. */
+export interface FaultPeriod extends Omit<Origin, 'since'> {
+  readonly from: number
+  readonly until?: number | undefined
+  /** The fault was already there while the cluster was healthy. */
+  readonly isOlder?: boolean | undefined
+}
+
+/** A failover test. `servers` holds the `serverKey` of each name of the tested servers. */
+export interface TestPeriod extends Period {
+  readonly servers: readonly string[]
+}
+
+export interface Advice extends Event {
+  /** Set if no other advice followed directly. */
+  readonly until?: number | undefined
+}
+
+/** The states that can be an incident's worst moment, the gravest first. */
 export const severities = [
   'all_brokers_down',
   'unreadable',
@@ -55,7 +78,17 @@ export interface Run extends Period {
   readonly max: number
 }
 
-export interface ImpactRecord {
+/** When clients were affected. The keys are absent in the files of earlier releases. */
+export interface ImpactPeriods {
+  /** Ascending, and without overlap. */
+  readonly periods?: readonly Period[] | undefined
+  /** The sum of the periods that the list has no room for. */
+  readonly unlistedMs?: number | undefined
+  /** The runs without writes, cut wherever the number of partitions doubled or halved. */
+  readonly stretches?: readonly Run[] | undefined
+}
+
+export interface ImpactRecord extends ImpactPeriods {
   /** From the first to the last moment at which clients were affected. */
   readonly span?: Period | undefined
   readonly topics: readonly TopicImpact[]
@@ -88,9 +121,17 @@ export interface IncidentRecord {
   readonly until?: number | undefined
   readonly losses: readonly Loss[]
   readonly degraded: readonly DegradedPeriod[]
+  readonly faults?: readonly FaultPeriod[] | undefined
+  readonly test?: TestPeriod | undefined
+  /** The times at which a broker lost leaderships or left ISRs. */
+  readonly demotions?: readonly number[] | undefined
+  /** The time of the last unclean leader election. */
+  readonly uncleanAt?: number | undefined
+  /** For an open record: the time of the last observation. */
+  readonly seenUntil?: number | undefined
   readonly impact: ImpactRecord
   readonly dataLoss: DataLossRecord
-  readonly advice: readonly Event[]
+  readonly advice: readonly Advice[]
   readonly alerts: readonly AlertEvent[]
   /** The exporter was not running, was paused, or got no current metadata. */
   readonly gaps: readonly Period[]
@@ -103,14 +144,54 @@ export interface IncidentRecord {
   readonly notes: readonly string[]
 }
 
+export type RecordFacts = Omit<IncidentRecord, 'lanes'>
+
+/** The exporter's metadata is up to a second old, so a shorter impact may be an orderly leader change. */
+export const minImpactMs = 1_000
+/** A broker that waits for another can look degraded for this long. Nobody acts on advice that is gone so soon. */
+export const briefMs = 10_000
+
 /** The length of each list in a record. They keep a record of the largest incident at a few hundred kilobytes. */
-export const maxItems = { topics: 100, groups: 50, servers: 300, events: 100, advice: 50, alerts: 200, gaps: 50 }
+export const maxItems = {
+  topics: 100,
+  groups: 50,
+  servers: 300,
+  events: 100,
+  advice: 50,
+  alerts: 200,
+  gaps: 50,
+  periods: 100,
+}
 
 export const noImpactRecord: ImpactRecord = { topics: [], moreTopics: 0, moreGroups: 0, runs: [], events: [] }
 
 export const noDataLossRecord: DataLossRecord = { check: 'pending', records: 0, topics: [], canaryRecords: 0 }
 
 export const lengthOf = ({ from, until }: Period): number => until - from
+
+/** Proportional to the total wait of all records: a pause twice as long holds up twice as many, for twice as long. */
+export const costOf = (period: Period, partitions: number): number => partitions * lengthOf(period) ** 2
+
+/** Keeps the newest period and stretch, which may still grow, and of the others those that cost most. */
+export function bounded({ periods = [], unlistedMs = 0, stretches = [] }: ImpactPeriods): ImpactPeriods {
+  const excessOf = <T>(items: readonly T[], weigh: (item: T) => number): readonly T[] =>
+    items.length <= maxItems.periods
+      ? []
+      : items
+          .slice(0, -1)
+          .sort((a, b) => weigh(b) - weigh(a))
+          .slice(maxItems.periods - 1)
+  const shortest = excessOf(periods, lengthOf)
+  const cheapest = excessOf(stretches, (run) => costOf(run, run.max))
+  return {
+    periods: periods.filter((period) => !shortest.includes(period)),
+    unlistedMs: unlistedMs + totalOf(shortest),
+    stretches: stretches.filter((run) => !cheapest.includes(run)),
+  }
+}
+
+export const totalOf = (periods: readonly Period[]): number =>
+  periods.reduce((sum, period) => sum + lengthOf(period), 0)
 
 /** Shortens a list in the middle: a postmortem needs the beginning of an incident, and the page needs the present. */
 export function keepEnds<T>(items: readonly T[], max: number): readonly T[] {

@@ -1,11 +1,15 @@
-/** Decides which records are restarts, and joins the restarts of a rolling restart into one record. */
+/** Decides which records are planned work, and joins the restarts of a rolling restart into one record. */
 import { groupBy } from '../model/group-by.ts'
 import type { GroupImpact, TopicImpact } from '../model/incident.ts'
+import { diagnose } from './causes.ts'
 import { isDataAtRisk } from './draft.ts'
 import { isPlanned } from './episodes.ts'
+import type { NamedServer } from './loss-text.ts'
 import {
+  bounded,
   byImpact,
   keepEnds,
+  lengthOf,
   longestRuns,
   maxItems,
   sumOfDataLoss,
@@ -13,6 +17,7 @@ import {
   type IncidentRecord,
   type Loss,
 } from './record.ts'
+import { maxFailoverMs, togetherMs } from './story.ts'
 import { serverKey } from '../verdicts/failovers/server-loss.ts'
 
 type Record = Omit<IncidentRecord, 'lanes'>
@@ -30,30 +35,58 @@ function isRestart(loss: Loss, now: number): boolean {
   return loss.kind !== 'broker' && loss.hasEnded && loss.cause === 'unknown' && downMs <= maxQuorumRestartMs
 }
 
-/** Whether nothing happened but restarts. A restarting broker may look degraded while it shuts down or starts. */
-export function hasOnlyRestarts({ losses, degraded, dataLoss }: Record, now: number): boolean {
-  const isRestarting = ({ id }: { id: string }): boolean =>
-    losses.some((loss) => loss.kind === 'broker' && loss.id === id)
+/** Whether nothing happened but restarts, and the symptoms that they bring about. */
+export function hasOnlyRestarts(record: Record, now: number): boolean {
+  const { losses, dataLoss } = record
+  if (losses.length === 0 || !losses.every((loss) => isRestart(loss, now)) || isDataAtRisk(dataLoss)) return false
+  const { roots, unexplainedFrom } = diagnose(record)
+  return unexplainedFrom === undefined && roots.length > 0 && roots.every(({ loss }) => loss !== undefined)
+}
+
+/** Whether nothing failed but the servers of a failover test, while it ran. */
+export function isCausedByTest(record: Record): boolean {
+  const { test } = record
+  if (test === undefined) return false
+  const { roots, unexplainedFrom } = diagnose(record)
+  const isTested = ({ kind, id, nodeId = id }: NamedServer): boolean =>
+    [id, nodeId].some((name) => test.servers.includes(serverKey({ kind, id: name })))
+  // A loss is dated to the start of the probe that failed, which can precede the test.
+  const isInTime = (at: number): boolean => at >= test.from - togetherMs && at <= test.until
   return (
-    losses.length > 0 &&
-    losses.every((loss) => isRestart(loss, now)) &&
-    degraded.every(isRestarting) &&
-    !isDataAtRisk(dataLoss)
+    unexplainedFrom === undefined &&
+    roots.length > 0 &&
+    roots.every(({ servers, from }) => servers.some(isTested) && isInTime(from))
+  )
+}
+
+/** A test that costs more than a failover has found an outage, and a server that stays down has failed. */
+function isHarmlessTest(record: Record, now: number): boolean {
+  const { test, impact, dataLoss, until = now } = record
+  const hasFailedOver = (impact.periods ?? []).every((period) => lengthOf(period) <= maxFailoverMs)
+  return (
+    isCausedByTest(record) && hasFailedOver && !isDataAtRisk(dataLoss) && until - (test?.until ?? 0) <= maxRestartMs
   )
 }
 
 /** One quorum server that exits may have crashed. Several that restart one after another were restarted on purpose. */
 export function isMaintenance(record: Record, now: number): boolean {
   const { losses, aliases, isDisruptive } = record
+  if (isHarmlessTest(record, now)) return true
   return hasOnlyRestarts(record, now) && !isDisruptive && (losses.some(isPlanned) || aliases.length > 0)
+}
+
+/** Whether a restart that begins at `at` may still be joined to this record. */
+export function awaitsNextRestart(record: Record, at: number): boolean {
+  const { until, test } = record
+  return until !== undefined && at - until <= maxPauseMs && test === undefined && hasOnlyRestarts(record, until)
 }
 
 /** A server that restarts for the second time begins another rolling restart. */
 export function continuesRollingRestart(earlier: Record, later: Record, now: number): boolean {
-  if (earlier.until === undefined || later.from - earlier.until > maxPauseMs) return false
+  if (!awaitsNextRestart(earlier, later.from) || later.test !== undefined) return false
   const restarted = new Set(earlier.losses.map(serverKey))
   const isNextServer = later.losses.every((loss) => !restarted.has(serverKey(loss)))
-  return isNextServer && hasOnlyRestarts(earlier, now) && hasOnlyRestarts(later, now)
+  return isNextServer && hasOnlyRestarts(later, now)
 }
 
 export function joined(earlier: Record, later: Record): Record {
@@ -64,6 +97,9 @@ export function joined(earlier: Record, later: Record): Record {
     until: later.until,
     losses: keepEnds([...earlier.losses, ...later.losses], maxItems.servers),
     degraded: keepEnds([...earlier.degraded, ...later.degraded], maxItems.servers),
+    faults: keepEnds([...(earlier.faults ?? []), ...(later.faults ?? [])], maxItems.events),
+    demotions: keepEnds([...(earlier.demotions ?? []), ...(later.demotions ?? [])], maxItems.events),
+    seenUntil: later.seenUntil,
     impact: sumOfImpacts(earlier.impact, later.impact),
     dataLoss: sumOfDataLoss(
       // The later check covers what the earlier one had left to do.
@@ -99,6 +135,11 @@ function sumOfImpacts(a: ImpactRecord, b: ImpactRecord): ImpactRecord {
     moreTopics: Math.max(a.moreTopics, b.moreTopics, topics.length - maxItems.topics),
     groups: (a.groups ?? b.groups) && groups.sort((x, y) => y.stalledMs - x.stalledMs).slice(0, maxItems.groups),
     moreGroups: Math.max(a.moreGroups, b.moreGroups, groups.length - maxItems.groups),
+    ...bounded({
+      periods: [...(a.periods ?? []), ...(b.periods ?? [])],
+      unlistedMs: (a.unlistedMs ?? 0) + (b.unlistedMs ?? 0),
+      stretches: [...(a.stretches ?? []), ...(b.stretches ?? [])],
+    }),
     runs: longestRuns([...a.runs, ...b.runs]),
     events: keepEnds([...a.events, ...b.events], maxItems.events),
   }

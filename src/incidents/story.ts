@@ -31,7 +31,9 @@ export interface StoryFacts extends Pick<
   readonly plannedTitle?: string | undefined
   /** What was seen, such as "Partitions were offline". It is in the title only if no cause is known. */
   readonly symptom: string
+  /** All causes are faults of a failover test. */
   readonly isTest?: boolean | undefined
+  readonly hasLostQuorum?: boolean | undefined
 }
 
 type Told = StoryFacts & Pick<Story, 'impactPeriods' | 'impactMs'>
@@ -59,26 +61,32 @@ export function unionOf<T extends Span>(spans: readonly T[]): readonly Pick<T, '
 }
 
 /** Kafka's slowest ordinary failover: the removal of a silent follower from the ISR. */
-const maxFailoverMs = faultKinds.unreachable_isr.waitSeconds * 1_000
+export const maxFailoverMs = faultKinds.unreachable_isr.waitSeconds * 1_000
 const serverLosses: ReadonlySet<CauseKind> = new Set(['crash', 'hung', 'unreachable', 'down', 'clean_stop'])
 
-function categoryOf({ kind, isTest, causes, ending, impactMs, dataLoss }: Told): Category {
+function categoryOf({ kind, isTest, causes, ending, impactMs, dataLoss, hasLostQuorum }: Told): Category {
+  const [first] = causes
   if (kind === 'maintenance' && isTest === true) return 'failover_test'
   const isRoutine =
     ending.kind === 'failover' &&
     impactMs <= maxFailoverMs &&
     dataLoss.state !== 'lost' &&
-    causes.length > 0 &&
-    causes.every((cause) => serverLosses.has(cause.kind))
+    hasLostQuorum !== true &&
+    first !== undefined &&
+    first.isStartUnseen !== true &&
+    causes.every((cause) => serverLosses.has(cause.kind) && isTogether(first, cause))
   return kind === 'outage' && isRoutine ? 'failover' : kind
 }
 
-function titleOf({ plannedTitle, causes: [first, second, ...rest], symptom }: Told): string {
+const maxCausesInTitle = 3
+
+function titleOf({ plannedTitle, causes, symptom }: Told): string {
   if (plannedTitle !== undefined) return plannedTitle
-  if (first === undefined) return `${symptom}: cause not known`
-  if (second === undefined) return capitalize(first.text)
-  const more = rest.length > 0 ? ` (and ${rest.length} more)` : ''
-  return capitalize(`${first.text}; ${isTogether(first, second) ? '' : 'then '}${second.text}${more}`)
+  if (causes.length === 0) return `${symptom}: cause not known`
+  const clauses = causes
+    .slice(0, maxCausesInTitle)
+    .map((cause, index) => `${isTogether(causes[index - 1] ?? cause, cause) ? '' : 'then '}${cause.text}`)
+  return capitalize([...clauses, ...(causes.length > clauses.length ? ['and more'] : [])].join('; '))
 }
 
 /** Polls cannot put faults in order that are closer than this. */
@@ -143,7 +151,9 @@ function topicEffects(told: Told): readonly string[] {
     'topic',
   )
   const partitions = topics.reduce((sum, topic) => sum + topic.partitions, 0)
-  const subject = `${told.moreTopics > 0 ? 'partitions' : count(partitions, 'partition')} of ${names}`
+  // A count that leaves out topics would contradict that of the worst moment.
+  const isCountWhole = told.moreTopics === 0 && topics.length === told.topics.length
+  const subject = `${isCountWhole ? count(partitions, 'partition') : 'partitions'} of ${names}`
   const lasting = (ms: number): string => forText(ms, topics.length, told)
   const noReads = reads > 0 ? `, with reads interrupted${lasting(reads) || ' as well'}` : ''
   return [`${subject} took no writes with acks=all${lasting(writes)}${noReads}`]
@@ -175,24 +185,38 @@ function timeoutClause({ causes }: Told): readonly string[] {
 
 const maxCausesTold = 4
 
-function causeSentence({ causes, kind, origin, isTest }: Told): string {
+/** Where to look, for the causes that name only what was seen from outside. */
+const hints: Partial<Record<CauseKind, string>> = {
+  hung: ' (typical of a paused or frozen process)',
+  unreachable: ' (typical of a failed host or network)',
+  not_writing: ' (typical of a hung disk)',
+}
+
+function causeSentence({ causes, kind, origin, isTest, hasLostQuorum }: Told): string {
   if (causes.length === 0) {
     return `The cause is not known: ${origin === 'logs' ? 'these logs show' : 'the exporter saw'} no failure that explains it.`
   }
   const clauses = causes.slice(0, maxCausesTold).map((cause, index) => {
     const previous = causes[index - 1]
-    if (previous === undefined) return cause.text
+    if (previous === undefined) return `${cause.text}${hints[cause.kind] ?? ''}`
     return `${isTogether(previous, cause) ? 'at the same time' : `${elapsedText(cause.at - previous.at)} later`} ${cause.text}`
   })
   const more = causes.length - clauses.length
-  const text = [...clauses, ...(more > 0 ? [`${more} more followed`] : [])].join('; ')
-  if (kind === 'maintenance') return `This was ${isTest === true ? 'a failover test' : 'maintenance'}: ${text}.`
+  const isQuorumUntold = hasLostQuorum === true && !causes.some((cause) => cause.kind === 'quorum_lost')
+  const text = [
+    ...clauses,
+    ...(more > 0 ? [`${more} more followed`] : []),
+    ...(isQuorumUntold ? ['as a result the quorum was lost'] : []),
+  ].join('; ')
+  if (kind === 'maintenance' || isTest === true)
+    return `This was ${isTest === true ? 'a failover test' : 'maintenance'}: ${text}.`
   if (kind === 'unconfirmed') return `The cause is not known: ${text}, but Kafka showed no sign of a failure.`
   return causes[0]?.isStartUnseen === true ? `How it began is not known: ${text}.` : `It began when ${text}.`
 }
 
-function endSentence({ ending, impactMs, origin, until }: Told): string {
-  const subject = impactMs > 0 ? 'the impact' : 'it'
+function endSentence({ ending, impactMs, origin, until, kind, isTest }: Told): string {
+  const subject = impactMs > 0 && (kind !== 'maintenance' || isTest === true) ? 'the impact' : 'it'
+  if (ending.kind === 'ongoing' && ending.text !== '') return `Whether it has ended is not known: ${ending.text}.`
   if (ending.kind === 'ongoing') return origin === 'logs' ? 'These logs do not show its end.' : 'It has not ended yet.'
   const rest = until === undefined && origin === 'exporter' ? '; the cluster has not fully recovered yet' : ''
   if (ending.kind === 'unknown') return `What ended ${subject} is not known${ending.text && `: ${ending.text}`}${rest}.`

@@ -57,6 +57,8 @@ export type CauseKind =
   | 'controller_down'
   | 'min_isr_raised'
   | 'throttled'
+  // The impact began for an unknown reason, before the causes that follow.
+  | 'unknown'
 
 /** A fault or a planned stop that nothing earlier in the incident explains. */
 export interface Cause {

@@ -52,9 +52,9 @@ export class IncidentLog {
     const key = JSON.stringify(
       steps.map(({ action, kind, reason, targets }) => [action, kind, reason, targets.map(({ id }) => id)]),
     )
-    if (key === this.#steps || steps.length === 0) return
+    if (key === this.#steps) return
     this.#steps = key
-    this.recorder.advise(state.at.wall, truncate(adviceOf(steps, state), maxAdviceLength))
+    this.recorder.advise(state.at.wall, steps.length === 0 ? '' : truncate(adviceOf(steps, state), maxAdviceLength))
   }
 
   get #isWatchingAlerts(): boolean {

@@ -6,9 +6,11 @@ import * as z from 'zod'
 import { recordsOfFailovers } from '../incidents/from-failovers.ts'
 import { exitCauseText } from '../incidents/exit-cause-text.ts'
 import { degradedLabels } from '../incidents/loss-text.ts'
+import { completed } from '../incidents/older-records.ts'
 import { lossCheckObstacles, severities, type IncidentRecord } from '../incidents/record.ts'
 import { maxRecords, type IncidentRecorder, type SavedProgress } from '../incidents/recorder.ts'
 import { lossCauses } from '../verdicts/failovers/server-loss.ts'
+import { originKinds } from '../verdicts/faults/origins.ts'
 import type { FailureReason } from '../model/result.ts'
 import type { Section } from './file.ts'
 import { arrayOf } from './schemas.ts'
@@ -53,7 +55,22 @@ const loss = z.object({
     .transform((reason) => reason as FailureReason | undefined),
   isInTurn: z.boolean().optional(),
   isLostAgain: z.boolean().optional(),
+  isSpare: z.boolean().optional(),
+  nodeId: z.string().optional(),
 })
+
+const fault = z.object({
+  kind: z.enum(originKinds),
+  brokers: arrayOf(z.number()),
+  subject: z.string(),
+  from: time,
+  until: time.optional(),
+  isOlder: z.boolean().optional(),
+})
+/** A later release may know more kinds, which must not cost the whole record. */
+const faults = arrayOf(z.unknown()).transform((rows) => rows.flatMap((row) => fault.safeParse(row).data ?? []))
+
+const impactPeriods = z.object({ periods: arrayOf(period), unlistedMs: amount, stretches: arrayOf(run) }).partial()
 
 const alert = z.object({
   at: time,
@@ -84,7 +101,11 @@ const common = z.object({
     topics: arrayOf(z.object({ topic: z.string(), records: amount })),
     canaryRecords: amount,
   }),
-  advice: arrayOf(event),
+  faults: faults.optional(),
+  test: period.extend({ servers: arrayOf(z.string()) }).optional(),
+  demotions: arrayOf(time).optional(),
+  uncleanAt: time.optional(),
+  advice: arrayOf(event.extend({ until: time.optional() })),
   alerts: arrayOf(alert),
   gaps: arrayOf(period),
   unconfirmed: arrayOf(period),
@@ -95,7 +116,7 @@ const common = z.object({
 const record: z.ZodType<IncidentRecord> = common.extend({
   aliases: arrayOf(id),
   until: time,
-  impact: z.object({
+  impact: impactPeriods.extend({
     span: period.optional(),
     topics: arrayOf(
       z.object({
@@ -121,7 +142,7 @@ const durations = z.object({
   count: amount,
 })
 
-const impact = z.object({
+const impact = impactPeriods.extend({
   span: period.optional(),
   unwritable: durations,
   unreadable: durations,
@@ -185,7 +206,7 @@ export function incidentSection(recorder: IncidentRecorder, store: Store): Secti
         : recordsOfFailovers(store.state.failovers.records)
       const saved: unknown = Array.isArray(incidentProgress) ? incidentProgress[0] : undefined
       recorder.restore(
-        rows.flatMap((row) => record.safeParse(row).data ?? []),
+        rows.flatMap((row) => record.safeParse(row).data ?? []).map(completed),
         progress.safeParse(saved).data,
       )
     },

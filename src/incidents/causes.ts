@@ -1,0 +1,224 @@
+/**
+ * Finds the causes of an incident. A suspect is a cause unless another one explains it: as its consequence, or as the
+ * stop that repairs it.
+ */
+import type { Cause, CauseKind } from '../model/incident.ts'
+import { memoize } from '../model/memoize.ts'
+import { sources } from '../model/sources.ts'
+import { isSameServer } from '../model/turns.ts'
+import { minOutageMs } from '../verdicts/failovers/server-loss.ts'
+import { isConfirmed, isPlanned } from './episodes.ts'
+import { briefMs, lengthOf, type Period, type RecordFacts } from './record.ts'
+import { togetherMs } from './story.ts'
+import { distinct, isOfDisk, suspectsOf, type Suspect } from './suspects.ts'
+
+export interface Diagnosis {
+  readonly suspects: readonly Suspect[]
+  /** The suspects that nothing explains, the earliest first. */
+  readonly roots: readonly Suspect[]
+  /** When clients began to suffer, if that was well before all of `roots`. */
+  readonly unexplainedFrom: number | undefined
+}
+
+/** A broker hands over its partitions for up to this long before its port closes. */
+const shutdownMs = 30_000
+/** Disks and configs are polled rarely, so their faults show up to this long after their effects. */
+const slowPollMs = sources.disks.pace.calmMs + sources.disks.pace.deadlineMs
+
+export const diagnose = memoize(diagnosisOf)
+
+function diagnosisOf(record: RecordFacts): Diagnosis {
+  const suspects = suspectsOf(record)
+  const relevant = preferring(suspects, (suspect) => !isBystander(suspect, suspects, record))
+  const dated = relevant.map((suspect) => backdated(suspect, relevant, record)).sort((a, b) => a.from - b.from)
+  const unexplained = preferring(dated, (b) => !dated.some((a) => a !== b && explains(a, b, record)))
+  const periods = record.impact.periods ?? []
+  const roots = withoutFinishedWork(
+    unexplained.filter((root) => !isRepairAttempt(root, dated, periods)),
+    periods,
+  )
+  const [first] = roots
+  const early = periods.find(({ from, until }) => Math.min(until, first?.from ?? until) - from >= briefMs)
+  // Only the time of a loss is exact. Any other fault may be older than its first sign.
+  const isLate = first === undefined || first.loss !== undefined || first.from - record.from > slowPollMs
+  return { suspects, roots, unexplainedFrom: isLate ? early?.from : undefined }
+}
+
+function preferring<T>(items: readonly T[], test: (item: T) => boolean): readonly T[] {
+  const preferred = items.filter(test)
+  return preferred.length > 0 ? preferred : items
+}
+
+const isStop = ({ loss }: Suspect): boolean => loss !== undefined && isPlanned(loss)
+
+/** The others are symptoms: the exporter infers them from how the cluster behaves. */
+const isObserved = (suspect: Suspect): boolean =>
+  suspect.loss !== undefined || isOfDisk(suspect) || suspect.kind === 'min_isr_raised'
+
+const shareServer = (a: Suspect, b: Suspect): boolean =>
+  a.servers.some((server) => b.servers.some((other) => isSameServer(server, other)))
+
+/** Whether a suspect did no harm that anything shows. */
+function isBystander(suspect: Suspect, all: readonly Suspect[], record: RecordFacts): boolean {
+  const { kind, loss, fault } = suspect
+  if (loss !== undefined) {
+    const isLostProbe = !isConfirmed(loss) && lengthOf(suspect) < minOutageMs
+    return (
+      kind === 'unconfirmed' || isLostProbe || loss.isSpare === true || (loss.isRemoved === true && isStop(suspect))
+    )
+  }
+  // The cluster was healthy in spite of this fault, until a server was lost.
+  return fault?.isOlder === true && all.some((other) => other.loss !== undefined && other.from - record.from < briefMs)
+}
+
+/** A fault that is polled rarely began with the symptoms before it, unless something else accounts for those. */
+function backdated(suspect: Suspect, all: readonly Suspect[], record: RecordFacts): Suspect {
+  if (suspect.loss !== undefined || !isObserved(suspect)) return suspect
+  const isOwn = (other: Suspect): boolean => !isObserved(other) && shareServer(suspect, other)
+  const isStartTaken = all.some(
+    (other) =>
+      other !== suspect &&
+      !isOwn(other) &&
+      other.from - record.from < minOutageMs &&
+      (isObserved(other) || other.until < suspect.from - briefMs),
+  )
+  const signs = [...all.filter(isOwn).map(({ from }) => from), ...(isStartTaken ? [] : [record.from])]
+  return { ...suspect, from: Math.min(suspect.from, ...signs.filter((at) => suspect.from - at <= slowPollMs)) }
+}
+
+function explains(a: Suspect, b: Suspect, record: RecordFacts): boolean {
+  if (b.loss !== undefined) return explainsLoss(a, b, record)
+  if (isObserved(b) || (a.loss !== undefined && explainsLoss(b, a, record))) return false
+  if (b.kind === 'quorum_lost' || b.fault?.kind === 'voter_missing') return explainsQuorumFault(a, b)
+  return explainsSymptom(a, { ...b, until: Math.min(b.until, record.until ?? record.seenUntil ?? Infinity) })
+}
+
+/** A broker with these faults keeps running, so its crash is another failure. */
+const survivable: ReadonlySet<CauseKind> = new Set(['slow', 'isr_flapping', 'link_broken'])
+
+/** The server had a fault, and then died of it or was stopped because of it. */
+function explainsLoss(a: Suspect, b: Suspect, { impact }: RecordFacts): boolean {
+  if (a.loss !== undefined || !shareServer(a, b) || a.from > b.from + togetherMs || a.until < b.from - briefMs)
+    return false
+  if (isOfDisk(a)) return true
+  // A broker that Kafka has dropped counts as lost, although it still answers.
+  if (a.kind === 'session_expired' && a.from <= b.from && a.until > b.from + togetherMs) return true
+  const lastedMs = Math.min(a.until, b.from) - a.from
+  if (!isStop(b)) return lastedMs >= briefMs && !survivable.has(a.kind)
+  // A broker that shuts down stops replicating too, but it has left the ISRs before.
+  const hasHarmed = impact.periods?.some(
+    ({ from, until }) => Math.min(until, b.from) - Math.max(from, a.from) >= minOutageMs,
+  )
+  const mayBeShutdown = hasHarmed !== true && (a.kind === 'not_replicating' || a.kind === 'session_expired')
+  return lastedMs >= (mayBeShutdown ? shutdownMs : briefMs)
+}
+
+function explainsQuorumFault(a: Suspect, b: Suspect): boolean {
+  if (a.from > b.from + briefMs || a.until < b.from - briefMs) return false
+  if (b.kind === 'quorum_lost') {
+    const isVoter = a.servers.some(
+      ({ kind, id }) => kind !== 'broker' || b.fault?.brokers.includes(Number(id)) === true,
+    )
+    return isVoter && (a.loss !== undefined || a.from < b.from)
+  }
+  if (a.kind === 'quorum_lost') return a.from <= b.from
+  // A new leader of the quorum briefly reports every voter as missing.
+  if (a.loss !== undefined && (a.loss.kind === 'controller' || lengthOf(b) < minOutageMs)) return true
+  return a.servers.some(({ kind, id }) => kind === 'broker' && id === b.fault?.subject) && a.kind !== 'session_expired'
+}
+
+/** Almost any fault brings these about. */
+const unspecific: ReadonlySet<CauseKind> = new Set(['controller_down', 'throttled'])
+
+/** Of two symptoms that begin together, the one with the higher rank says more. */
+function rankOf(suspect: Suspect): number {
+  if (isObserved(suspect)) return 5
+  if (suspect.kind === 'quorum_lost' || suspect.kind === 'address_wrong') return 4
+  if (suspect.kind === 'link_broken') return 1
+  return unspecific.has(suspect.kind) ? 0 : suspect.degraded === undefined ? 2 : 3
+}
+
+function explainsSymptom(a: Suspect, b: Suspect): boolean {
+  const isBrief = lengthOf(b) < briefMs
+  const leadMs =
+    isStop(a) && (isBrief || shareServer(a, b))
+      ? shutdownMs
+      : shareServer(a, b) || a.kind === 'quorum_lost'
+        ? briefMs
+        : minOutageMs
+  const isFirst =
+    Math.abs(a.from - b.from) <= leadMs && rankOf(a) !== rankOf(b) ? rankOf(a) > rankOf(b) : a.from < b.from
+  const recoveredAt = a.loss === undefined ? a.until : (a.loss.overAt ?? Infinity)
+  if (!isFirst || b.from > recoveredAt + briefMs || a.kind === 'throttled') return false
+  if (isBrief && (isObserved(a) || lengthOf(a) >= briefMs)) return true
+  if (unspecific.has(b.kind)) return true
+  // No ISR can change without a controller, so every broker that waits for one looks broken.
+  if (a.kind === 'quorum_lost' || a.kind === 'controller_down') return b.until <= a.until + shutdownMs
+  if (a.loss === undefined) return shareServer(a, b) || (isOfDisk(a) && b.until <= (a.fault?.from ?? 0) + briefMs)
+  // A broker that has started is not listed until it has caught up with the metadata.
+  if (shareServer(a, b))
+    return b.kind === 'session_expired' || (b.kind !== 'address_wrong' && b.until <= a.until + 2 * briefMs)
+  // Other brokers wait for a lost one until Kafka drops it.
+  return a.loss.kind === 'broker' && b.until <= (a.loss.givenUpAt ?? a.until) + minOutageMs
+}
+
+/** A clean stop during an outage that no lost server has caused. */
+function isRepairAttempt(suspect: Suspect, all: readonly Suspect[], periods: readonly Period[]): boolean {
+  if (!isStop(suspect)) return false
+  const period = periods.find(
+    ({ from, until }) => suspect.from - from >= briefMs && until >= suspect.from - minOutageMs,
+  )
+  return (
+    period !== undefined &&
+    !all.some(
+      ({ loss, from }) => loss !== undefined && from < period.from + briefMs && (loss.overAt ?? Infinity) > period.from,
+    )
+  )
+}
+
+/** A harmless restart that was over before a failure shares the incident only because the two were close in time. */
+function withoutFinishedWork(roots: readonly Suspect[], periods: readonly Period[]): readonly Suspect[] {
+  // The exit of a quorum server may be the next step of the work.
+  const failure = roots.find((root) => !isStop(root) && (root.loss?.kind ?? 'broker') === 'broker')
+  if (failure === undefined) return roots
+  const harmFrom = Math.min(failure.from, periods.find((period) => lengthOf(period) >= minOutageMs)?.from ?? Infinity)
+  return roots.filter((root) => !isStop(root) || (root.loss?.overAt ?? Infinity) >= harmFrom)
+}
+
+/** Servers that fail alike at the same time are one cause, and so is a fault that recurs. */
+export function causesOf(record: RecordFacts): readonly Cause[] {
+  const { roots, unexplainedFrom } = diagnose(record)
+  const groups: (readonly [Suspect, ...Suspect[]])[] = []
+  for (const root of roots) {
+    const index = groups.findIndex(
+      ([first, ...others], position) =>
+        first.kind === root.kind &&
+        (root.from - first.from < togetherMs
+          ? first.textFor([]) === root.textFor([])
+          : (root.loss === undefined || position === groups.length - 1) &&
+            [first, ...others].every(({ textFor, servers }) => textFor(servers) === root.textFor(root.servers))),
+    )
+    const group = groups[index]
+    if (group === undefined) groups.push([root])
+    else groups[index] = [...group, root]
+  }
+  const causes = groups.map((group): Cause => {
+    const [{ kind, from, textFor, loss }] = group
+    const servers = distinct(group.flatMap((root) => root.servers))
+    const times = loss !== undefined && servers.length === 1 && group.length > 1 ? ` ${group.length} times` : ''
+    const isStartUnseen = loss?.isFoundLost ?? (!record.isStartSeen && from - record.from < briefMs)
+    return {
+      kind,
+      at: from,
+      servers: servers.map((server) => ({ kind: server.kind, id: server.id })),
+      text: `${textFor(servers)}${times}`,
+      ...(isStartUnseen && { isStartUnseen }),
+    }
+  })
+  // A node's broker and its ZooKeeper server fail together, and clients notice the broker.
+  const orderOf = ({ at, servers }: Cause): number =>
+    servers.some(({ kind }) => kind !== 'broker') ? at + togetherMs : at
+  causes.sort((a, b) => orderOf(a) - orderOf(b))
+  if (unexplainedFrom === undefined || causes.length === 0) return causes
+  return [{ kind: 'unknown', at: unexplainedFrom, servers: [], text: 'writes stopped (cause not known)' }, ...causes]
+}

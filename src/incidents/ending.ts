@@ -1,0 +1,172 @@
+/** Finds what ended an incident's impact on clients: the recorded change that lies closest to its end. */
+import type { CauseKind, Ending } from '../model/incident.ts'
+import { isSameServer } from '../model/turns.ts'
+import { minOutageMs } from '../verdicts/failovers/server-loss.ts'
+import { diagnose } from './causes.ts'
+import { isPlanned } from './episodes.ts'
+import { briefMs, lengthOf, type Period, type RecordFacts } from './record.ts'
+import { maxFailoverMs, ongoing, togetherMs } from './story.ts'
+import { isUnconfirmed, serversText, serversWere, type Suspect } from './suspects.ts'
+
+const ofLinks: ReadonlySet<CauseKind> = new Set(['link_broken', 'not_replicating', 'not_fetched_from', 'isolated'])
+
+type Change = Ending & { readonly at: number }
+
+/** Planned work ends with its last server, and not with its last pause. */
+export function endingOf(record: RecordFacts, now: number, isRestart: boolean): Ending {
+  const { until, gaps } = record
+  const periods = isRestart ? [] : (record.impact.periods ?? [])
+  if (until === undefined && (periods.at(-1)?.until ?? now) >= now) return ongoing
+  // A leader change after the recovery can add a moment.
+  const period =
+    periods.findLast((each) => lengthOf(each) >= minOutageMs) ??
+    periods.toSorted((a, b) => lengthOf(b) - lengthOf(a))[0]
+  const at = period?.until ?? until ?? now
+  const gap = gaps.find(
+    (each) => each.from <= at && each.until >= at && (lengthOf(each) >= minOutageMs || each.until >= now),
+  )
+  if (gap !== undefined) {
+    const text = 'the exporter could not observe the cluster'
+    return until === undefined && gap.until >= now ? { ...ongoing, text } : { kind: 'unknown', at: undefined, text }
+  }
+  if (until !== undefined && at >= until && record.losses.some(({ overAt }) => overAt === undefined))
+    return { kind: 'unknown', at: undefined, text: 'it continues in the next incident' }
+  const change = period === undefined ? recoveryOf(record, at) : reliefOf(record, period)
+  return { kind: 'unknown', text: '', ...change, at }
+}
+
+function recoveryOf(record: RecordFacts, at: number): Change | undefined {
+  const { losses } = record
+  const last = diagnose(record).roots.toSorted((a, b) => b.until - a.until)[0]
+  if (losses.every(({ overAt = at }) => overAt < (last?.until ?? 0))) return last && clearingOf(last)
+  const back = losses.filter(({ isRemoved }) => isRemoved !== true)
+  if (back.length === 0) return { kind: 'server_removed', at, text: `${serversWere(losses)} decommissioned` }
+  if (back.every((loss) => isUnconfirmed(loss, record)))
+    return { kind: 'server_back', at, text: `${serversText(back)} responded again` }
+  return {
+    kind: 'server_back',
+    at,
+    text: `${serversWere(back)} back${back.some(({ kind }) => kind === 'broker') ? ' and in sync' : ''}`,
+  }
+}
+
+function reliefOf(record: RecordFacts, period: Period): Change | undefined {
+  const { suspects, roots } = diagnose(record)
+  const isNear = (at = Infinity, beforeMs = briefMs): boolean =>
+    at > period.from && at >= period.until - beforeMs && at <= period.until + briefMs
+  // A change can be seen after its effect, but that is the less likely order.
+  const distanceOf = ({ at }: Change): number => (at <= period.until ? period.until - at : 3 * (at - period.until))
+  const closest = (changes: readonly Change[]): Change | undefined =>
+    changes.toSorted((a, b) => distanceOf(a) - distanceOf(b))[0]
+  const losses = suspects.filter(
+    ({ loss, kind, from }) => loss !== undefined && kind !== 'unconfirmed' && from <= period.until + minOutageMs,
+  )
+  const returned = losses.filter(
+    ({ loss, from }) =>
+      from < period.until &&
+      isNear(loss?.backAt, period.until - (loss?.overAt ?? Infinity) > maxFailoverMs ? 0 : Infinity),
+  )
+  const returnText = (at: number): string => {
+    const back = returned.filter(({ until }) => until <= Math.max(at, period.until) + togetherMs)
+    const hadExited = back.every(({ loss }) => loss?.hasEnded === true)
+    const servers = back.flatMap((suspect) => suspect.servers)
+    if (servers.length === 0) return ''
+    return hadExited ? `${serversWere(servers)} running again` : `${serversText(servers)} responded again`
+  }
+
+  if (isNear(record.uncleanAt))
+    return {
+      kind: 'unclean_election',
+      at: period.until,
+      text: 'an unclean election made an out-of-sync replica the leader',
+    }
+  const cleared = roots.filter(({ loss, until }) => loss === undefined && isNear(until))
+  const setting = cleared.find(({ kind }) => kind === 'min_isr_raised')
+  if (setting !== undefined) return clearingOf(setting)
+
+  const isRoot = (suspect: Suspect): boolean => roots.some(({ loss }) => loss === suspect.loss)
+  const dropped = losses.flatMap((suspect): readonly Change[] => {
+    const { loss, servers, from, until } = suspect
+    if (loss?.kind !== 'broker' || until < period.until - togetherMs) return []
+    const at = [
+      loss.givenUpAt,
+      isPlanned(loss) ? from : undefined,
+      loss.leaderless === 0 && returned.length === 0 ? loss.electedAt : undefined,
+    ].find((time) => isNear(time))
+    if (at === undefined) return []
+    if (!isRoot(suspect) && loss.hasEnded)
+      return [
+        {
+          kind: 'server_stopped',
+          at,
+          text: `${isPlanned(loss) ? `${serversWere(servers)} stopped` : `${serversText(servers)} exited`} and other brokers took over`,
+        },
+      ]
+    const together = losses.filter((other) => other.loss?.kind === 'broker' && Math.abs(other.from - from) < togetherMs)
+    return [
+      {
+        kind: 'failover',
+        at,
+        text: `Kafka failed over from ${serversText(together.flatMap((other) => other.servers))} to the remaining brokers`,
+      },
+    ]
+  })
+  const byServer = closest([
+    ...dropped,
+    ...returned.map(({ until: at }): Change => ({ kind: 'server_back', at, text: returnText(at) })),
+  ])
+
+  const quorum = suspects.findLast(
+    (suspect) =>
+      suspect.kind === 'quorum_lost' &&
+      lengthOf(suspect) >= minOutageMs &&
+      suspect.from < period.until &&
+      isNear(suspect.until, maxFailoverMs),
+  )
+  if (quorum !== undefined) {
+    const back = returnText(byServer?.at ?? quorum.until)
+    return { kind: 'quorum_back', at: quorum.until, text: `${back && `${back} and `}the quorum was restored` }
+  }
+  if (byServer !== undefined && distanceOf(byServer) <= briefMs) return byServer
+  const faulty = roots.findLast(
+    ({ servers, from, until }) =>
+      servers[0]?.kind === 'broker' && from < period.until && until >= period.until - briefMs,
+  )
+  const demotedAt = record.demotions?.findLast(
+    (at) => isNear(at) && at <= period.until + togetherMs && at > period.from + togetherMs,
+  )
+  if (faulty !== undefined && demotedAt !== undefined) {
+    const text = ofLinks.has(faulty.kind)
+      ? 'Kafka removed the stuck replicas from the ISR'
+      : `the affected partitions continued without ${serversText(faulty.servers)}`
+    return { kind: 'failover', at: demotedAt, text }
+  }
+  // The symptoms of a broker also disappear when it goes down.
+  const healed = cleared.filter(
+    ({ servers, until }) =>
+      !losses.some(
+        (lost) =>
+          lost.from <= until &&
+          lost.until > until + briefMs &&
+          lost.servers.some((server) => servers.some((other) => isSameServer(server, other))),
+      ),
+  )
+  return closest(healed.flatMap((root) => clearingOf(root) ?? [])) ?? byServer
+}
+
+const clearingTexts: Partial<Record<CauseKind, (servers: string) => string>> = {
+  min_isr_raised: () => 'min.insync.replicas no longer exceeded the replication factor',
+  link_broken: (servers) => `replication between ${servers} resumed`,
+  session_expired: (servers) => `${servers} registered again`,
+  address_wrong: (servers) => `the address of ${servers} worked again`,
+  quorum_lost: () => 'the quorum was restored',
+  down: (servers) => `${servers} rejoined the quorum`,
+  controller_down: () => 'a controller was able to act again',
+  throttled: () => 'the throttle no longer held replicas back',
+}
+
+function clearingOf({ kind, servers, until }: Suspect): Change | undefined {
+  if (until === Infinity) return undefined
+  const text = clearingTexts[kind]?.(serversText(servers)) ?? `${serversText(servers)} worked normally again`
+  return { kind: kind === 'quorum_lost' ? 'quorum_back' : 'fault_cleared', at: until, text }
+}

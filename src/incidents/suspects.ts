@@ -1,0 +1,143 @@
+/** Puts all that may have caused an incident into one form: lost servers, degraded brokers and the other faults. */
+import type { CauseKind } from '../model/incident.ts'
+import { brokers, list } from '../model/text.ts'
+import { startupCauses } from '../verdicts/brokers/exit-causes.ts'
+import { serverKey } from '../verdicts/failovers/server-loss.ts'
+import type { OriginKind } from '../verdicts/faults/origins.ts'
+import { isConfirmed, isPlanned } from './episodes.ts'
+import { exitCauseText } from './exit-cause-text.ts'
+import { degradedLabels, lossVerbs, serverName, type NamedServer } from './loss-text.ts'
+import type { DegradedPeriod, FaultPeriod, Loss, RecordFacts } from './record.ts'
+
+export interface Suspect {
+  readonly kind: CauseKind
+  readonly servers: readonly NamedServer[]
+  readonly from: number
+  /** When the server answered again or the fault was gone. Infinity while it lasts. */
+  readonly until: number
+  /** The clause for these servers. Suspects whose clauses are equal for the same servers can be told as one. */
+  readonly textFor: (servers: readonly NamedServer[]) => string
+  /** Exactly one of these three is set. */
+  readonly loss?: Loss
+  readonly degraded?: DegradedPeriod
+  readonly fault?: FaultPeriod
+}
+
+/** The earliest first. */
+export function suspectsOf(record: RecordFacts): readonly Suspect[] {
+  return [
+    ...record.losses.map((loss) => ofLoss(loss, record)),
+    ...record.degraded.map(ofDegraded),
+    ...(record.faults ?? []).map(ofFault),
+  ].sort((a, b) => a.from - b.from)
+}
+
+export function distinct(servers: readonly NamedServer[]): readonly NamedServer[] {
+  return [...new Map(servers.map((server) => [serverKey(server), server])).values()]
+}
+
+/** `brokers 1 and 2`, or `broker 1 and ZooKeeper zk1:2181`. */
+export function serversText(servers: readonly NamedServer[]): string {
+  const all = distinct(servers)
+  const ids = all.flatMap(({ kind, id }) => (kind === 'broker' ? [Number(id)] : [])).sort((a, b) => a - b)
+  const others = (['zookeeper', 'controller'] as const).flatMap((kind) => {
+    const same = all.filter((server) => server.kind === kind)
+    const names = list(same.map(({ id, nodeId = id }) => nodeId).sort())
+    return same.length > 1
+      ? [`${kind === 'zookeeper' ? 'ZooKeeper servers' : 'controllers'} ${names}`]
+      : same.map(serverName)
+  })
+  return list([...(ids.length > 0 ? [brokers(ids)] : []), ...others])
+}
+
+/** `broker 1 was`, `brokers 1 and 2 were`. */
+export const serversWere = (servers: readonly NamedServer[]): string =>
+  `${serversText(servers)} ${distinct(servers).length > 1 ? 'were' : 'was'}`
+
+/** The servers of a quorum become unreachable a little before or after the brokers, as their probes time out. */
+const probeTimeoutMs = 10_000
+
+export function isUnconfirmed(loss: Loss, { unconfirmed }: RecordFacts): boolean {
+  if (loss.givenUpAt !== undefined) return false
+  if (loss.kind === 'broker')
+    return unconfirmed.some(({ from, until }) => loss.lostAt < until && (loss.backAt ?? until) > from)
+  return !loss.hasEnded && unconfirmed.some(({ from }) => Math.abs(loss.lostAt - from) <= probeTimeoutMs)
+}
+
+/** A process cannot exit while its disk hangs, so a kill looks like a hang. */
+export function mayHaveBeenKilled({ kind, id, cause, lostAt }: Loss, { degraded }: RecordFacts): boolean {
+  const wasDegraded = degraded.some(
+    ({ from, until = Infinity, ...period }) => period.id === id && from <= lostAt && until >= lostAt,
+  )
+  return kind === 'broker' && cause === 'hung' && wasDegraded
+}
+
+export function howLost(
+  loss: Loss,
+  record: RecordFacts,
+): { readonly cause: Loss['cause'] | 'unconfirmed'; readonly verb: string } {
+  if (isPlanned(loss)) return { cause: 'clean_stop', verb: lossVerbs.clean_stop }
+  if (isUnconfirmed(loss, record)) return { cause: 'unconfirmed', verb: 'did not respond to the exporter' }
+  const isOnlySilent = (!isConfirmed(loss) && !loss.isFoundLost) || mayHaveBeenKilled(loss, record)
+  return { cause: loss.cause, verb: isOnlySilent ? 'stopped responding' : lossVerbs[loss.cause] }
+}
+
+function ofLoss(loss: Loss, record: RecordFacts): Suspect {
+  const { reason, isFoundLost, lostAt, backAt, overAt } = loss
+  const { cause, verb } = howLost(loss, record)
+  const textFor: Suspect['textFor'] = (servers) => {
+    const how =
+      isFoundLost && cause === 'unknown' ? `${serversWere(servers)} found down` : `${serversText(servers)} ${verb}`
+    if (reason === undefined) return how
+    const what = startupCauses.includes(reason) ? `${how} and could not start` : `${serversText(servers)} exited`
+    return `${what} (${exitCauseText[reason]()})`
+  }
+  const kind = reason === 'disk_failed' || reason === 'disk_full' ? reason : cause === 'unknown' ? 'down' : cause
+  return { kind, servers: [loss], from: lostAt, until: backAt ?? overAt ?? Infinity, textFor, loss }
+}
+
+function ofDegraded(degraded: DegradedPeriod): Suspect {
+  const { id, reason, from, until = Infinity } = degraded
+  const textFor: Suspect['textFor'] = (servers) => `${serversWere(servers)} ${degradedLabels[reason]}`
+  return { kind: reason, servers: [{ kind: 'broker', id }], from, until, textFor, degraded }
+}
+
+const inBrackets = (text: string): string => (text === '' ? '' : ` (${text})`)
+
+const faultTexts: Readonly<Record<OriginKind, (servers: string, fault: FaultPeriod) => string>> = {
+  disk_failed: (servers) => `a log directory of ${servers} failed`,
+  disk_full: (servers) => `a log directory of ${servers} ran out of space`,
+  session_expired: (servers, { subject }) =>
+    `${servers} kept running but lost the session with ${subject === 'zookeeper' ? 'ZooKeeper' : 'the controller'}`,
+  link_broken: (_, { brokers: ids }) => `${brokers(ids.slice(0, 1))} could not replicate from ${brokers(ids.slice(1))}`,
+  address_wrong: (servers, { subject }) => `${servers} advertised a wrong or unreachable address${inBrackets(subject)}`,
+  quorum_lost: (_, { subject }) => `the ${subject === 'zookeeper' ? 'ZooKeeper' : 'KRaft'} quorum was lost`,
+  voter_missing: (servers) => `${servers} dropped out of the quorum`,
+  controller_down: () => 'no controller was able to act',
+  min_isr_raised: (_, { subject }) =>
+    `a change put min.insync.replicas of ${subject || 'several topics'} above the replication factor`,
+  throttled: () => 'a replication throttle held replicas back',
+}
+
+function ofFault(fault: FaultPeriod): Suspect {
+  const { kind, subject, from, until = Infinity } = fault
+  const common = {
+    from,
+    until,
+    fault,
+    textFor: (servers: readonly NamedServer[]) => faultTexts[kind](serversText(servers), fault),
+  }
+  if (kind === 'voter_missing') return { ...common, kind: 'down', servers: [{ kind: 'controller', id: subject }] }
+  const ids = kind === 'quorum_lost' ? [] : fault.brokers
+  return { ...common, kind, servers: ids.map((id) => ({ kind: 'broker', id: String(id) })) }
+}
+
+export const isOfDisk = ({ kind, fault }: Suspect): boolean =>
+  fault !== undefined && (kind === 'disk_failed' || kind === 'disk_full')
+
+/** The clause for the chronology, which has room for a directory's path. */
+export function eventTextOf(suspect: Suspect): string {
+  const { servers, fault, textFor } = suspect
+  if (!isOfDisk(suspect)) return textFor(servers)
+  return `${serversText(servers)} reported that a log directory is offline${inBrackets(fault?.subject ?? '')}`
+}
