@@ -156,7 +156,7 @@ export function readingsOf(
   return [
     ...sample.servers.map((server): LaneReading => {
       const nodeId = server.kind === 'controller' ? controllerIdAt(state, server.id) : undefined
-      const name = serverName({ kind: server.kind, id: String(nodeId ?? server.id) })
+      const name = serverName({ ...server, nodeId: nodeId?.toString() })
       return ['server', name, serverReading(server, open.get(serverKey(server)), state)]
     }),
     ['quorum', 'quorum', worstQuorum ?? unknown],

@@ -2,7 +2,7 @@
 import { markup, type HtmlValue } from '../model/html.ts'
 
 const amount = String.raw`\d[\d.,]{0,12} (?:ms|s|min|h|days|%|[KMGTP]iB)(?![\w-])`
-const unbreakable = new RegExp(String.raw`(--[\w.-]{0,60}\w|\b${amount}(?: ${amount})?)`)
+const unbreakable = new RegExp(String.raw`(--[\w.-]{0,60}\w|\+?\b${amount}(?: ${amount})?)`)
 
 /** An element and not a no-break space, so that copied text can be searched and used in a command. */
 export function sentence(text: string): HtmlValue {

@@ -2,6 +2,7 @@
  * What a report says about an incident: its summary, key figures and chronology. The HTML and the Markdown only lay
  * this out, so they always agree.
  */
+import { elapsedText } from '../model/elapsed.ts'
 import type {
   AlertEvent,
   Category,
@@ -15,7 +16,7 @@ import type {
 } from '../model/incident.ts'
 import { capitalize, count, records } from '../model/text.ts'
 import type { TimeZone } from '../model/time-zone.ts'
-import { clockText, dateText, elapsedText, momentText, preciseClockText, timeSince, zoneText } from './time.ts'
+import { clockText, dateText, momentText, preciseClockText, timeSince, zoneText } from './time.ts'
 
 export type Tone = Segment['state']
 
@@ -42,8 +43,6 @@ export const categories: Readonly<Record<Category, CategoryLook>> = {
   failover_test: { name: 'Failover test', tone: 'maintenance', symbol: 'T' },
   maintenance: { name: 'Maintenance', tone: 'maintenance', symbol: '◆' },
 }
-
-export const kinds = categories
 
 /** The opening paragraph of a postmortem. */
 export const openingOf = ({ summary }: Incident): readonly string[] => [summary.impact, summary.cause, summary.end]
@@ -220,7 +219,7 @@ export function figuresOf(incident: Incident, now: number): Figure[] {
     harm('without writes', byTopic(longestOf(incident, 'unwritableMs')), elapsedText),
     harm('without reads', byTopic(longestOf(incident, 'unreadableMs')), elapsedText),
     {
-      name: incident.until === undefined ? 'since it began' : 'until full recovery',
+      name: isOngoing(incident) ? 'incident so far' : 'whole incident',
       value: duration.isLowerBound && duration.ms === 0 ? 'not known' : elapsedText(duration.ms),
       isLowerBound: duration.isLowerBound && duration.ms > 0,
       tone: undefined,

@@ -2,13 +2,14 @@
  * Draws lanes as a timeline. Each row is an inline SVG whose bars stretch with the page while its text keeps its size,
  * so the same markup is readable on a phone. Each state has its own shape, and a fold-out repeats the chart as text.
  */
+import { elapsedText } from '../model/elapsed.ts'
 import { joinHtml, markup, type Html } from '../model/html.ts'
 import type { Lane } from '../model/incident.ts'
 import { count, truncate } from '../model/text.ts'
 import type { TimeZone } from '../model/time-zone.ts'
 import { trackWidths } from './style.ts'
 import { atLeast } from './summary.ts'
-import { clockText, dateText, dayMs, elapsedText, momentText, timeSince, utc, zoneText } from './time.ts'
+import { clockText, dateText, dayMs, momentText, timeSince, utc, zoneText } from './time.ts'
 import { columnCount, columnsOf, openAt, rowsOf, statesByRank } from './timeline-rows.ts'
 import type { LaneState, Period, Row, TimeWindow } from './timeline-rows.ts'
 

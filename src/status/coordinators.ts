@@ -29,7 +29,8 @@ function stalledGroups(cause: StalledGroup['cause'], groups: readonly StalledGro
       return { text: `${stalled}: ${their} coordinator${where} is still loading offsets.`, advice: keepRunning }
     }
     case 'not_loaded': {
-      const advice = "If this lasts, search that broker's log for a failed load, then move the partition's leadership."
+      const advice =
+        "If the stall lasts, search the coordinator's log for a failed load, then move the leadership of that partition."
       return { text: `${stalled}: the leader of ${partitions} does not act as coordinator.`, advice }
     }
   }

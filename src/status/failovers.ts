@@ -8,6 +8,8 @@ import type { Failover } from '../verdicts/failovers/failovers.ts'
 import { lossVerbs, memberEvents, serverName, type TimelineEvent } from '../incidents/loss-text.ts'
 import type { LossCause } from '../verdicts/failovers/server-loss.ts'
 import type { ExitCause } from '../verdicts/brokers/exit-causes.ts'
+import { controllerIdAt } from '../verdicts/servers/controllers.ts'
+import type { Situation } from '../verdicts/situation.ts'
 
 /**
  * One failover in the public JSON. Times are ISO 8601. A time is absent if the event has not happened or was not seen.
@@ -59,31 +61,41 @@ export interface FailoverMemberStatus {
 const iso = (wallMs: number): string => new Date(wallMs).toISOString()
 const isoOf = (wallMs: number | undefined): string | undefined => (wallMs === undefined ? undefined : iso(wallMs))
 
-/** Converts failover records to their public form, newest first. */
-export function failoversOf(failovers: readonly Failover[]): readonly FailoverStatus[] {
-  return failovers.toReversed().map((record) => ({
-    from: iso(record.from),
-    until: isoOf(record.until),
-    text: titleOf(record),
-    steps: stepsOf(record),
-    costText: costText(record),
-    cost: record.cost,
-    dataLoss: record.dataLoss && { ...record.dataLoss, at: iso(record.dataLoss.at) },
-    members: record.members.map(
-      ({ kind, id, cause, reason, losses, lostAt, givenUpAt, electedAt, backAt, overAt }) => ({
-        kind,
-        id,
-        cause,
-        reason,
-        losses,
-        lostAt: iso(lostAt),
-        givenUpAt: isoOf(givenUpAt),
-        electedAt: isoOf(electedAt),
-        backAt: isoOf(backAt),
-        overAt: isoOf(overAt),
-      }),
-    ),
-  }))
+/** Converts failover records to their public form, newest first. `situation` gives controllers their node ids. */
+export function failoversOf(failovers: readonly Failover[], situation?: Situation): readonly FailoverStatus[] {
+  const withNodeIds = (record: Failover): Failover => ({
+    ...record,
+    members: record.members.map((member) => {
+      const nodeId = situation && member.kind === 'controller' ? controllerIdAt(situation, member.id) : undefined
+      return { ...member, nodeId: nodeId?.toString() }
+    }),
+  })
+  return failovers
+    .toReversed()
+    .map(withNodeIds)
+    .map((record) => ({
+      from: iso(record.from),
+      until: isoOf(record.until),
+      text: titleOf(record),
+      steps: stepsOf(record),
+      costText: costText(record),
+      cost: record.cost,
+      dataLoss: record.dataLoss && { ...record.dataLoss, at: iso(record.dataLoss.at) },
+      members: record.members.map(
+        ({ kind, id, cause, reason, losses, lostAt, givenUpAt, electedAt, backAt, overAt }) => ({
+          kind,
+          id,
+          cause,
+          reason,
+          losses,
+          lostAt: iso(lostAt),
+          givenUpAt: isoOf(givenUpAt),
+          electedAt: isoOf(electedAt),
+          backAt: isoOf(backAt),
+          overAt: isoOf(overAt),
+        }),
+      ),
+    }))
 }
 
 /** The title of a failover, such as `Broker 1 and broker 2 crashed`. Servers with the same cause share a clause. */

@@ -25,9 +25,8 @@ export interface TypedFinding extends Finding {
   /** Besides the faults there are remarks on a healthy cluster, the exporter's state file, and the doubts of `check`. */
   readonly kind: FaultKind | 'remark' | 'state_file' | 'doubt'
   readonly problem?: Problem
-  /** Set if `advice` consists of the sentences for these steps, followed by `caution`. */
+  /** Set if `advice` consists of the sentences for these steps, followed by their caution. */
   readonly steps?: readonly Step[]
-  readonly caution?: string
 }
 
 /** The sentences for faults of one kind. The table of faults has their severity and runbook. */

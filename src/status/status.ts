@@ -82,7 +82,7 @@ export function statusOf(state: State, about: About, findings = statusFindings(s
         .map(({ id, since }) => ({ id: truncate(id), since: new Date(since).toISOString() })),
     },
     groupsBehind: lagging && consumerLagStatus(lagging, at.mono),
-    failovers: failoversOf(state.failovers.records.slice(-maxFailovers)),
+    failovers: failoversOf(state.failovers.records.slice(-maxFailovers), state),
     turns: turnsOf(state),
     changes: lastChanges(changes, logs?.events ?? []),
     margin: margins && { leader: margins.leader.all, acksAll: margins.acksAll.all },

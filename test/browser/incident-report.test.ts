@@ -9,12 +9,30 @@ import { openBrowser } from '../../testbed/pictures/browser.ts'
 import * as sample from '../support/sample-incidents.ts'
 
 const now = sample.after(180)
+const amounts = { ratio: 0.9998, unwritableMs: 1_411_000, observedMs: 1.7e9, unobservedMs: 0.9e9 }
+const topics = [{ topic: sample.hostileName, isInternal: false, isDeleted: true, isNeverWritable: false, ...amounts }]
+const availability = {
+  from: now - 2.6e9,
+  until: now,
+  countedSince: undefined,
+  observedMs: 1.7e9,
+  topics,
+  moreTopics: 3,
+}
 const views: readonly (readonly [string, Html])[] = [
   ['a total outage', incidentView(sample.totalOutage(), now)],
   ['an open incident with a gap', incidentView(sample.ongoingOutage(), now)],
   ['a rolling restart', incidentView(sample.rollingRestart(12), now)],
   ['hostile names', incidentView(sample.hostileIncident(), now)],
-  ['the list', incidentListView([sample.ongoingOutage(), ...sample.sampleHistory().slice(1)], now, sample.after(-1e6))],
+  [
+    'the list',
+    incidentListView(
+      [sample.ongoingOutage(), ...sample.sampleHistory().slice(1)],
+      now,
+      sample.after(-1e6),
+      availability,
+    ),
+  ],
 ]
 
 let browser: Browser

@@ -48,7 +48,9 @@ it('the pages have the same elements and attributes with any text, and show it',
   const property = fc.property(texts, (text) => {
     const html = pagesOf(text)
     // The chart leaves out a label that is too long for its bar, and a topic that begins with __ is internal.
-    expect(tagsOf(html)).toEqual(tagsOf(pagesOf(text.replaceAll(/[^_]/g, 'x'))))
+    // A word that looks like a flag gets an element that keeps it on one line.
+    const plain = html.replaceAll(/<span class="nowrap">(--[\w.-]+)<\/span>/g, '$1')
+    expect(tagsOf(plain)).toEqual(tagsOf(pagesOf(text.replaceAll(/[^_]/g, 'x'))))
     expect(html).not.toMatch(controlCharacter)
     const title = /<h1 class="ir-title">([^<]*)/.exec(html)?.[1] ?? ''
     const shown = title.replaceAll(/&[#\w]+;/g, (entity) => entities[entity] ?? entity)

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { Incident } from '../../src/model/incident.ts'
 import { outcomeOf } from '../../src/report/history.ts'
-import { chronologyOf, figuresOf, lengthText, statementsOf } from '../../src/report/summary.ts'
+import { chronologyOf, figuresOf, impactText, lengthText } from '../../src/report/summary.ts'
 import { utc } from '../../src/report/time.ts'
 import * as sample from '../support/sample-incidents.ts'
 
@@ -12,7 +12,7 @@ const uncounted = totalOutage({ dataLoss: { state: 'lost', basis: '', records: u
 const foundBroken = sampleIncident({ until: after(90), isLowerBound: true })
 
 it.each<[string, Incident, string, string]>([
-  ['the start was not seen', foundBroken, 'duration', 'at least 90 s'],
+  ['the start was not seen', foundBroken, 'whole incident', 'at least 90 s'],
   ['user topics decide', totalOutage(), 'without writes', '3 min 17 s'],
   ['an internal topic counts if it is the only one', onlyInternal, 'without writes', '9 s'],
   ['a gap makes it a lower bound', ongoingOutage(), 'without writes', 'at least 2 min 40 s'],
@@ -23,8 +23,8 @@ it.each<[string, Incident, string, string]>([
   ['unknown groups are not zero', ongoingOutage(), 'groups stalled', 'not known'],
   ['unknown loss is not zero', incidentFromLogs(), 'records lost', 'not known'],
   ['a loss without a number is a loss', uncounted, 'records lost', 'some'],
-  ['an open incident', ongoingOutage(), 'duration so far', '3 min'],
-  ['logs that end early', { ...incidentFromLogs(), until: undefined }, 'duration', 'at least 3 min'],
+  ['an open incident', ongoingOutage(), 'incident so far', '3 min'],
+  ['logs that end early', { ...incidentFromLogs(), until: undefined }, 'whole incident', 'at least 3 min'],
 ])('a figure: %s', (_, incident, name, text) => {
   const figure = figuresOf(incident, now).find((candidate) => candidate.name === name)
   expect(`${figure?.isLowerBound === true ? 'at least ' : ''}${figure?.value}`).toBe(text)
@@ -46,6 +46,7 @@ it.each<[string, Incident, from: number, until: number, string]>([
   ['it lasted when the gap began', interrupted, 20, 60, 'at least 40 s'],
   ['it ended at some time in the gap', interrupted, 20, 3_601, 'at least 40 s'],
   ['it began at some time in the gap', interrupted, 3_601, 3_631, 'at least 30 s'],
+  ['none of it was seen', interrupted, 3_601, 3_601, 'not known'],
   ['both ends were seen', interrupted, 20, 3_620, '1 h'],
   ['it had begun before the exporter started', foundBroken, 0, 90, 'at least 90 s'],
 ])('a finished span: %s', (_, incident, from, until, text) => {
@@ -54,10 +55,7 @@ it.each<[string, Incident, from: number, until: number, string]>([
 
 it('does not call clients unaffected by an outage whose impact was not recorded', () => {
   const incident = sampleIncident({ kind: 'outage' })
-  expect(statementsOf(incident, now, utc)).toContainEqual({
-    name: 'Clients',
-    text: 'Whether they were affected is not known.',
-  })
+  expect(impactText(incident)).toBe('not known')
   expect(outcomeOf(incident)).toBe('Whether clients were affected is not known.')
 })
 

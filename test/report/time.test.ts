@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
-import { elapsedText, momentText, timeSince, utc } from '../../src/report/time.ts'
+import { elapsedText } from '../../src/model/elapsed.ts'
+import { momentText, timeSince, utc } from '../../src/report/time.ts'
 import { after, sampleStart } from '../support/sample-incidents.ts'
 
 it.each([

@@ -11,6 +11,14 @@ it('the terminal names a followed log that is not read, and why', () => {
   expect(statusText({ ...status, logs })).toContain('Unread or lagging log files\n  nginx.log: no line is recognised\n')
 })
 
+it('the terminal lists five changes, and an older one that names a cause', () => {
+  const status = statusOf(new TestStore().state, { version: 'test', name: undefined, changes: [] })
+  const change = { at: undefined, text: 'routine', count: 1 }
+  const cause = { ...change, text: 'disk full', severity: 'critical' } as const
+  const text = statusText({ ...status, changes: [...Array.from({ length: 25 }, () => change), cause] })
+  expect(text).toContain(`(UTC)\n${'  routine\n'.repeat(5)}  disk full\n  and 20 more on the status page`)
+})
+
 describe('a high risk', () => {
   const single = { leader: 1, replicas: [1] }
   const sentence = 'High risk: one broker failure would take partitions offline.'

@@ -3,6 +3,7 @@ import type { Lane, Segment } from '../../src/model/incident.ts'
 import { dayMs } from '../../src/report/time.ts'
 import { statesByRank } from '../../src/report/timeline-rows.ts'
 import { lastDay } from '../../src/web/fleet/last-day.ts'
+import { sampleIncident } from '../support/sample-incidents.ts'
 
 const hourMs = 3_600_000
 
@@ -39,4 +40,13 @@ it.each<[string, readonly Lane[], string]>([
   const runs = [...columns].filter((rank, index) => rank !== columns[index - 1]).map((rank) => statesByRank[rank])
   expect(runs.join(' ')).toBe(expected)
   expect(Object.values(durationsMs).reduce((sum, ms) => sum + ms)).toBeCloseTo(dayMs)
+})
+
+it.each([
+  ['outage', 'outage', 'critical'],
+  ['failover', 'outage', 'warning'],
+  ['failover_test', 'maintenance', 'maintenance'],
+] as const)('a pause in an incident of category %s (%s) is drawn as %s', (category, kind, state) => {
+  const incident = sampleIncident({ category, kind, from: 3 * hourMs, until: 5 * hourMs })
+  expect(lastDay([healthy, lane('writes', 'critical', 3, 4)], dayMs, [incident]).durationsMs[state]).toBe(hourMs)
 })

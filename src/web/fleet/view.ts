@@ -1,10 +1,10 @@
 /** The fleet page: a row for each cluster, the worst first, with what is wrong and the first step. */
+import { elapsedText } from '../../model/elapsed.ts'
 import { markup, type Html, type HtmlValue } from '../../model/html.ts'
 import type { Incident } from '../../model/incident.ts'
 import { durationText } from '../../model/text.ts'
 import { sentence } from '../../report/sentence.ts'
 import { categories } from '../../report/summary.ts'
-import { elapsedText } from '../../report/time.ts'
 import { legendOf, stateNames, stripSvg } from '../../report/timeline.ts'
 import { statesByRank } from '../../report/timeline-rows.ts'
 import type { ClusterSummary, FleetStatus } from '../../status/fleet.ts'

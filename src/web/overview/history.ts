@@ -1,10 +1,11 @@
 /** The overview's look back: the timeline, and the last incident with a strip of 30 days. */
+import { elapsedText } from '../../model/elapsed.ts'
 import { joinHtml, markup, type Html } from '../../model/html.ts'
 import type { Incident } from '../../model/incident.ts'
 import { incidentStrip, outcomeOf, stripDays } from '../../report/history.ts'
 import { badgesOf } from '../../report/html.ts'
 import { sentence } from '../../report/sentence.ts'
-import { dayMs, elapsedText, momentText, utc } from '../../report/time.ts'
+import { dayMs, momentText, utc } from '../../report/time.ts'
 import { timelineSvg } from '../../report/timeline.ts'
 import type { WebDeps } from '../contract.ts'
 import { incidentHref } from '../incidents.ts'

@@ -1,11 +1,12 @@
 /** The overview's first card: the verdict, every next step with its reason, and the other problems. */
+import { elapsedText } from '../../model/elapsed.ts'
 import { groupBy } from '../../model/group-by.ts'
 import { markup, type Html, type HtmlValue } from '../../model/html.ts'
 import type { Incident } from '../../model/incident.ts'
 import { count, fullList } from '../../model/text.ts'
 import { sentence } from '../../report/sentence.ts'
 import { categories } from '../../report/summary.ts'
-import { elapsedText, timeSince, utc } from '../../report/time.ts'
+import { timeSince, utc } from '../../report/time.ts'
 import { advisesStart, type Finding } from '../../status/finding.ts'
 import { cautionOfStep, type Status, type StepStatus } from '../../status/status-json.ts'
 import { incidentHref } from '../incidents.ts'

@@ -51,6 +51,10 @@ describe('stalled groups', () => {
     expect(judgeStalledGroups({ knownIds: known }, healthOf(states))?.map(({ id }) => id)).toEqual(expected)
   })
 
+  it('are none on a cluster that has never had a group', () => {
+    expect(judgeStalledGroups({ knownIds: [] }, healthOf([health.fine], 'other'))).toEqual([])
+  })
+
   it('are unknown if the topic or the groups are hidden', () => {
     expect(judgeStalledGroups({ knownIds: known }, healthOf([health.fine], 'other'))).toBeUndefined()
     expect(judgeStalledGroups({ knownIds: [] }, healthOf([health.fine]), false)).toBeUndefined()
