@@ -84,12 +84,15 @@ receivers:
     pagerduty_configs:
       - routing_key: FILL-IN
         # PagerDuty shows 1,024 characters. The problem is cut if necessary, so that the steps and their cautions fit.
+        # A direct alert has no generator URL, and its description does not name the cluster.
         description: |-
           {{ with .Alerts.Firing }}{{ $lead := index . 0 }}{{ range . -}}
           {{ if and (match " To do: " .Annotations.description) (not .Labels.consumergroup) -}}
           {{ if or (not (match " To do: " $lead.Annotations.description)) (.StartsAt.After $lead.StartsAt) }}{{ $lead = . }}{{ end -}}
           {{ end }}{{ end -}}
-          {{ $text := $lead.Annotations.description }}{{ if gt (len $text) 980 }}{{ $text = reReplaceAll "(?s)^(.{360}).* To do: " "$1... To do: " $text }}{{ end -}}
+          {{ $text := $lead.Annotations.description -}}
+          {{ if not $lead.GeneratorURL }}{{ $text = printf "%s: %s" (or $.GroupLabels.kafka_cluster $.GroupLabels.cluster $.GroupLabels.job "Kafka") $text }}{{ end -}}
+          {{ if gt (len $text) 980 }}{{ $text = reReplaceAll "(?s)^(.{360}).* To do: " "$1... To do: " $text }}{{ end -}}
           {{ $more := false }}{{ range . }}{{ if ne .Annotations.description $lead.Annotations.description -}}
           {{ $longer := printf "%s Also: %s" $text (reReplaceAll "(?s) (Affected|To do): .*" "" .Annotations.description) -}}
           {{ if le (len $longer) 980 }}{{ $text = $longer }}{{ else }}{{ $more = true }}{{ end }}{{ end }}{{ end -}}

@@ -216,7 +216,7 @@ groups:
           description: >-
             {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster -}}
             No broker of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} responds
-            {{- range printf "sort_desc(count by (reason) (max by (broker, reason) (kafka_ha_broker_down_reason{%s})))" $at | query }} ({{ .Labels.reason | reReplaceAll "_" " " | reReplaceAll "^(refused|closed|timeout)$" "connection $1" | reReplaceAll "^(tls|auth|protocol|dns)$" "$1 error" }} on {{ .Value }}){{ end }}.
+            {{- range printf "sort_desc(count by (reason) (max by (broker, reason) (kafka_ha_broker_down_reason{%s})))" $at | query }} ({{ .Labels.reason | reReplaceAll "_" " " | reReplaceAll "^(refused|closed|timeout)$" "connection $1" | reReplaceAll "^(tls|auth|protocol|dns)$" "$1 error" }} on {{ .Value }} broker{{ if gt .Value 1.0 }}s{{ end }}){{ end }}.
             Affected: all clients, unless only the exporters are cut off.
             {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
             {{- range printf "kafka_ha:next_step:info{%s}" $at | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
@@ -258,8 +258,8 @@ groups:
             {{- if eq .Value 0.0 }} no partition is unavailable.{{ else }} clients of the partitions that take no writes
             {{- with printf "topk(3, count by (topic) (kafka_ha_partition_unhealthy_since_timestamp_seconds{topic!~\"__.+\",%s}))" $at | query | sortByLabel "topic" }}, such as those of {{ range $i, $one := . }}{{ if $i }}, {{ end }}{{ .Labels.topic }}{{ end }}{{ end }}.{{ end }}{{ end }}
             {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
-            {{- range printf "kafka_ha:next_step:info{%s} unless kafka_ha:next_step:info{kind=\"broker\",target!=%q}" $at $labels.broker | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
-            {{- range printf "topk(1, min by (broker) (kafka_ha_broker_loss_leaderless_partitions{%s}) > 0) unless on () kafka_ha:next_step:info{action=~\"restart|stop|kill\",%s}" $at $at | query }} Do not restart broker {{ .Labels.broker }}: that would take {{ .Value }} partition{{ if gt .Value 1.0 }}s{{ end }} offline.{{ end }}
+            {{- range printf "kafka_ha:next_step:info{%s} unless kafka_ha:next_step:info{kind=\"broker\",target!=%q} unless on (broker) kafka_ha_broker_up{broker=%q}" $at $labels.broker $labels.broker | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
+            {{- range printf "topk(1, min by (broker) (kafka_ha_broker_loss_leaderless_partitions{%s}) > 0) unless on () kafka_ha:next_step:info{action=~\"restart|stop|kill\",%s} unless on () kafka_ha:trouble:overdue{trouble=\"quorum_lost\",%s}" $at $at $at | query }} Do not restart broker {{ .Labels.broker }}: that would take {{ .Value }} partition{{ if gt .Value 1.0 }}s{{ end }} offline.{{ end }}
           incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkabrokerdown'
 

@@ -106,7 +106,7 @@ tests:
               problem: advertised_unreachable
             exp_annotations:
               summary: &wrong An address does not lead to the expected broker.
-              description: 'b1:9092, an address of kafka, does not lead to the expected broker: advertised_unreachable. The broker itself may be healthy. The runbook has the fix for each problem.'
+              description: 'b1:9092, an address of kafka, does not lead to the expected broker: the exporter cannot reach the broker there. Check advertised.listeners. The broker itself may be healthy.'
               runbook_url: &read https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaaddresswrong
           - exp_labels:
               severity: warning
@@ -116,7 +116,7 @@ tests:
               problem: controller_port
             exp_annotations:
               summary: *wrong
-              description: 'c1:9093, an address of kafka, does not lead to the expected broker: controller_port. The broker itself may be healthy. The runbook has the fix for each problem.'
+              description: "c1:9093, an address of kafka, does not lead to the expected broker: it belongs to a KRaft controller. Give the exporter a broker's port. The broker itself may be healthy."
               runbook_url: *read
       - { eval_time: 14m, alertname: KafkaAddressWrong }
 

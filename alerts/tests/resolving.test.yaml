@@ -47,7 +47,7 @@ tests:
           - exp_labels: { severity: critical, component: kafka, job: k }
             exp_annotations:
               summary: No exporter can reach any broker.
-              description: 'No broker of k responds, 3 refused.'
+              description: 'No broker of k responds (connection refused on 3 brokers). Affected: all clients, unless only the exporters are cut off.'
               incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaclusterunreachable
 

@@ -59,7 +59,7 @@ export interface StatusSummary {
   readonly summary: string
   /** The headline's advice, for a problem without steps. */
   readonly advice: string
-  /** The headline's problem if it is critical or unknown, in the form of `AlertTexts.texts`. Otherwise empty. */
+  /** The headline's problem and a lost quorum, in the form of `AlertTexts.texts`. Empty while Kafka is serving. */
   readonly outage: string
   readonly affected: string
   readonly isUnreachable: boolean
@@ -96,12 +96,13 @@ export const calmSummary: StatusSummary = {
 const clusterTextsOf = memoize((state: State): Omit<StatusSummary, 'downBrokers'> => {
   const findings = findingsOf(state)
   const { level, summary, advice } = headlineOf(state, findings)
-  const outage = findings.find(({ severity }) => severity === 'critical' || severity === 'unknown')
+  const outages = findings.filter(({ kind }, i) => i === 0 || kind === 'quorum_lost')
+  const isServing = level === 'ok' || level === 'warning'
   return {
     level,
     summary: chatSafe(summary),
     advice: chatSafe(advice),
-    outage: outage === undefined ? '' : chatSafe(sharedTextOf(outage, state)),
+    outage: isServing ? '' : chatSafe(outages.map((outage) => sharedTextOf(outage, state)).join(' ')),
     affected: chatSafe(affectedText(state, findings)),
     isUnreachable: state.judgement.reachable === false,
     todo: chatSafe(briefAdviceOf(state)),

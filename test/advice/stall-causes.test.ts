@@ -4,6 +4,7 @@ import type { State } from '../../src/state/store.ts'
 import { headlineOf } from '../../src/status/findings.ts'
 import { withSymptoms } from '../support/degraded.ts'
 import { offlineDir, rf3, running } from '../support/outages.ts'
+import { quorumLost } from '../support/scenes.ts'
 
 const actionsOf = (state: State): readonly string[] => nextSteps(state).map(({ action }) => action)
 
@@ -18,6 +19,10 @@ describe('stalled writes', () => {
     const state = withFailedDir([1, 2, 3], 6_000)
     expect(headlineOf(state).summary).toContain('Log directory /second on broker 3 is offline')
     expect(actionsOf(state)).toEqual(['replace_disk'])
+  })
+
+  it('without a quorum have a known cause, and no ISR shrink to wait for', () => {
+    expect(actionsOf(withSymptoms(quorumLost(), { stalled: [0] }))).toEqual(['start'])
   })
 
   it('do not defer the restart for that directory forever', () => {

@@ -131,7 +131,7 @@ describe.skipIf(isMissing)('amtool', () => {
       down(3, 'Broker 3 is down. Affected: all. To do: Start broker 3 first. Keep its disk.'),
     ])
     expect(page).toBe(
-      'Broker 3 is down. Affected: all. To do: Start broker 3 first. Keep its disk. Also: Broker 2 is down.',
+      'pay: Broker 3 is down. Affected: all. To do: Start broker 3 first. Keep its disk. Also: Broker 2 is down.',
     )
     expect(heading).toBe('pay: 2 firing\npay: A broker is down.\nwarning')
     expect(text.split('\n')).toEqual([

@@ -11,6 +11,7 @@ import { nextAlerts, type Alert } from '../../src/incidents/alerts.ts'
 import type { State } from '../../src/state/store.ts'
 import { findingsOf } from '../../src/status/findings.ts'
 import { alertNames, alertRules, type AlertName } from '../../src/verdicts/faults/alerts.ts'
+import { withSymptoms } from '../support/degraded.ts'
 import { exposition, series } from '../support/exposition.ts'
 import { offlineDir, onlyAnswering, rf3, running } from '../support/outages.ts'
 import { healthy, scenes } from '../support/scenes.ts'
@@ -121,6 +122,18 @@ it('each wrong address is named once, with its remedy', () => {
   const addresses = ['a:1', 'b:1'].map((address) => ({ address, problem: 'not_kafka', brokers: [] }) as const)
   const text = messageText(contentOf({ ...state, judgement: { ...state.judgement, addresses } }))
   expect(text.match(/[ab]:1|Correct the port/g)).toEqual(['a:1', 'b:1', 'Correct the port'])
+})
+
+it('a command is shown whole, or left to the status page', () => {
+  const throttle = {
+    brokers: new Map([[3, 1_024]]),
+    topics: ['t'],
+    isLeftOver: false,
+    inSyncRows: new Map([[3, new Set([0])]]),
+  }
+  const state = withSymptoms(running([rf3(1)]), { stalled: [0], throttle })
+  expect(briefAdviceOf(state)).toMatch(/Run `kafka-reassign-partitions\.sh [^`]+`\./)
+  expect(briefAdviceOf(state, 250)).toContain('Run the command on the status page.')
 })
 
 it('Discord gets names as they are, and commands and links unescaped', () => {

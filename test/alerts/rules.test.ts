@@ -61,6 +61,12 @@ describe('the rules', () => {
     expect(headings).toContain(alert)
   })
 
+  it.each(perRule)('%s shows steps only with their cautions and their incident', (_, { annotations }) => {
+    const { description = '' } = annotations
+    const hasSteps = description.includes('kafka_ha:next_step:info')
+    expect([description.includes('kafka_ha:advice:info'), 'incident_url' in annotations]).toEqual([hasSteps, hasSteps])
+  })
+
   it.each(perRule)('%s uses only metrics and labels that exist', (_, { expr, annotations }) => {
     const queries = [expr, ...Object.values(annotations).flatMap(queriesIn)]
     expect(queries.flatMap(unknownNames)).toEqual([])
