@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto'
 import type { IncidentRecorder } from '../incidents/recorder.ts'
 import { abandonedAfterMs, defaultTestDeadline, maxTestMs, type FailoverTestStatus } from '../model/failover-test.ts'
 import type { Incident } from '../model/incident.ts'
-import { parseDuration } from '../model/instant.ts'
+import { parseDuration, wallOf } from '../model/instant.ts'
 import { brokers, capitalize } from '../model/text.ts'
 import { serversIn, serversText, type Stop } from '../model/turns.ts'
 import type { State, Store } from '../state/store.ts'
@@ -45,8 +45,8 @@ interface Test {
   readonly id: string
   readonly measurement: Measurement
   readonly maxUnavailableMs: number | undefined
-  readonly startedAtWall: number
-  /** In `mono` ms, like `askedAt`. */
+  /** In `mono` ms, like the next two. */
+  readonly startedAt: number
   readonly deadline: number
   askedAt: number
   /** Set when the test is over. */
@@ -88,12 +88,12 @@ export class FailoverTests implements FailoverTestRequests {
       id: randomUUID(),
       measurement: new Measurement(serversIn(stop), state),
       maxUnavailableMs,
-      startedAtWall: state.at.wall,
+      startedAt: state.at.mono,
       deadline: state.at.mono + durationMs,
       askedAt: state.at.mono,
     }
     this.#test = test
-    this.#deps.recorder.beginTest(serversText(serversIn(stop)), state.at.wall)
+    this.#deps.recorder.beginTest(serversIn(stop), state.at.wall)
     return { ...answer, test: this.progress(test.id) }
   }
 
@@ -142,7 +142,8 @@ export class FailoverTests implements FailoverTestRequests {
   }
 
   #statusOf(test: Test, isOver: boolean): FailoverTestStatus {
-    const incidents = this.#deps.incidents().filter(({ until }) => until === undefined || until > test.startedAtWall)
+    const startedAt = wallOf(test.startedAt, this.#store.state.at)
+    const incidents = this.#deps.incidents().filter(({ until }) => until === undefined || until > startedAt)
     return { ...this.#verdictOf(test), isOver, incident: incidents[0]?.id }
   }
 }

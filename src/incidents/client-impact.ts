@@ -75,8 +75,6 @@ export interface Dating {
   readonly lastGap: Period | undefined
   /** A server was lost or came back after `lastGap` began, so the fault after the gap may be another one. */
   readonly haveServersChanged: boolean
-  /** The time of the previous sample, if the system clock has been set back since. Nothing was missed in between. */
-  readonly steppedAt: number | undefined
   /** When a broker stopped responding, if this sample is the first to show it as down. */
   readonly lostAt?: number | undefined
   /** The ends of the periods that this sample no longer shows. Any other period ends with the sample. */
@@ -85,8 +83,7 @@ export interface Dating {
 
 /** From when a fault counts. `since` is its start in the ledger, and `countedUntil` the end of its previous period. */
 function startOf(since: number, countedUntil: number | undefined, dating: Dating): number {
-  const { from, lastGap, haveServersChanged, steppedAt } = dating
-  if (steppedAt !== undefined && countedUntil === steppedAt) return steppedAt
+  const { from, lastGap, haveServersChanged } = dating
   if (lastGap !== undefined && countedUntil === lastGap.from) {
     const maxGapMs = haveServersChanged ? maxEventfulGapMs : maxBridgedGapMs
     const isBridged = lengthOf(lastGap) <= maxGapMs && since <= lastGap.until + firstPollMs

@@ -64,11 +64,8 @@ export class Draft {
   #doubt: SavedDraft['doubt']
   #confirmation: Confirmation | undefined
   #last: Sample | undefined
-  #steppedAt: number | undefined
 
-  /** `steppedAt`: see `Dating`. */
-  constructor({ facts, impact, doubt }: Pick<SavedDraft, 'facts'> & Partial<SavedDraft>, steppedAt?: number) {
-    this.#steppedAt = steppedAt
+  constructor({ facts, impact, doubt }: Pick<SavedDraft, 'facts'> & Partial<SavedDraft>) {
     this.#facts = facts
     this.#impact = new ClientImpact(impact)
     this.#doubt = doubt
@@ -115,7 +112,6 @@ export class Draft {
     const earlier = this.#facts.gaps.filter(({ from }) => from !== gap.from)
     this.change({ gaps: keepEnds([...earlier, gap], maxItems.gaps) })
     this.#impact.interrupt()
-    this.#steppedAt = undefined
   }
 
   addNote(note: string): void {
@@ -187,12 +183,10 @@ export class Draft {
         from: earliest,
         lastGap,
         haveServersChanged,
-        steppedAt: this.#steppedAt,
         lostAt,
         closed,
       })
       if (lateIsr?.hasUnderMinIsr === true) this.addNote(lateIsrNote)
-      this.#steppedAt = undefined
       this.#last = sample
     }
     this.observeAftermath(state, before)

@@ -5,6 +5,7 @@
 import type { AlertEvent, Incident, Lane } from '../model/incident.ts'
 import type { Instant } from '../model/instant.ts'
 import { memoize } from '../model/memoize.ts'
+import type { ServerName } from '../model/turns.ts'
 import { ClockFollower, time, type ClockStep, type WithClockSteps } from '../model/time-shift.ts'
 import { AvailabilityRecorder } from './availability.ts'
 import { maxBridgedGapMs } from './client-impact.ts'
@@ -14,7 +15,7 @@ import { isDown } from './episodes.ts'
 import { dataLossBetween } from './events.ts'
 import { chronicMs, maxBackdatingMs, maxJudgementGapMs } from '../verdicts/ledger/ledger.ts'
 import { lengthOf, maxItems, newId, type IncidentRecord, type Period } from './record.ts'
-import { continuesRollingRestart, joined } from './rolling-restart.ts'
+import { awaitsNextRestart, continuesRollingRestart, joined } from './rolling-restart.ts'
 import { sampleOf, type Observed, type Sample } from './sample.ts'
 import { shiftPeriod, shiftProgress } from './time-shift.ts'
 import { readingsOf, Timeline, timelineMs, type StoredLane } from './timeline.ts'
@@ -56,7 +57,9 @@ export interface SavedProgress {
   readonly lanes: readonly StoredLane[]
 }
 
-const describeFinished = memoize((record: IncidentRecord) => describeIncident(record, record.until ?? record.from))
+const describeFinished = memoize((record: IncidentRecord, isProvisional: boolean) =>
+  describeIncident(record, record.until ?? record.from, isProvisional),
+)
 const sizeOf = memoize((record: IncidentRecord) => ({ bytes: JSON.stringify(record).length }))
 
 export class IncidentRecorder {
@@ -78,7 +81,7 @@ export class IncidentRecorder {
   readonly #clock = new ClockFollower()
   /** Since when (`mono` ms) this process has seen the system clock run without a step. */
   #steadySince: number | undefined
-  #test: { readonly servers: string; readonly startedAt: number } | undefined
+  #test: { readonly servers: readonly ServerName[]; readonly startedAt: number } | undefined
   #recordedSince: number | undefined
   /** The last long gap, and the start of the list before it. A wrong clock at boot looks like such a gap. */
   #unrecorded: (Period & { readonly recordedSince: number | undefined }) | undefined
@@ -131,7 +134,7 @@ export class IncidentRecorder {
   }
 
   /** The fault of a failover test begins an incident of its own, which says that it was a test. */
-  beginTest(servers: string, startedAt: number): void {
+  beginTest(servers: readonly ServerName[], startedAt: number): void {
     this.#test = { servers, startedAt }
   }
 
@@ -139,9 +142,9 @@ export class IncidentRecorder {
     this.#test = undefined
   }
 
-  /** Adds advice to the open incident. */
+  /** Adds advice to the open incident. An empty text ends the previous advice. */
   advise(at: number, text: string): void {
-    if (this.isOpen && this.#draft?.facts.advice.at(-1)?.text !== text) this.#draft?.addAdvice({ at, text })
+    if (this.isOpen) this.#draft?.addAdvice({ at, text })
   }
 
   /**
@@ -288,7 +291,7 @@ export class IncidentRecorder {
       draft.observeAftermath(state, before)
       return
     }
-    if (this.#test !== undefined) draft.addNote(`A failover test of ${this.#test.servers} was running.`)
+    if (this.#test !== undefined) draft.addTest(this.#test.servers, { from: this.#test.startedAt, until: at })
     // A hang takes longer to detect than a crash, so a fault can be older than the one that opened the incident.
     if (state.ledger.booked !== before.ledger.booked) {
       draft.change({ from: Math.min(draft.facts.from, this.#startOf(sample, state).from) })
@@ -375,9 +378,10 @@ export class IncidentRecorder {
   }
 
   #describe(record: IncidentRecord): Incident {
-    return record.until === undefined
-      ? describeIncident(record, this.#sampledAt ?? record.from)
-      : describeFinished(record)
+    const now = this.#sampledAt ?? record.from
+    if (record.until === undefined) return describeIncident(record, now)
+    const isDraft = !this.#finished.includes(record)
+    return describeFinished(record, isDraft || (record === this.#finished.at(-1) && awaitsNextRestart(record, now)))
   }
 
   #lanesOf(period: Period): readonly Lane[] {

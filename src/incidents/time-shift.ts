@@ -4,7 +4,7 @@ import { eachOf, fieldsOf, fixed, time } from '../model/time-shift.ts'
 import { lostMemberShifts } from '../verdicts/failovers/server-loss.ts'
 import type { SavedDurations, SavedImpact, Total } from './client-impact.ts'
 import type { DraftFacts, SavedDraft } from './draft.ts'
-import type { DegradedPeriod, Loss, Period, Run } from './record.ts'
+import type { Advice, DegradedPeriod, FaultPeriod, Loss, Period, Run, TestPeriod } from './record.ts'
 import type { SavedProgress } from './recorder.ts'
 import type { StoredLane } from './timeline.ts'
 
@@ -21,6 +21,9 @@ const durations = fieldsOf<SavedDurations>({
 
 export const shiftImpact = fieldsOf<SavedImpact>({
   span: shiftPeriod,
+  periods: eachOf(shiftPeriod),
+  unlistedMs: fixed,
+  stretches: runs,
   unwritable: durations,
   unreadable: durations,
   groups: durations,
@@ -35,7 +38,11 @@ const facts = fieldsOf<DraftFacts>({
   changedAt: time,
   losses: eachOf(fieldsOf<Loss>(lostMemberShifts)),
   degraded: eachOf(fieldsOf<DegradedPeriod>(period)),
-  advice: events,
+  faults: eachOf(fieldsOf<FaultPeriod>({ ...period, brokers: fixed })),
+  test: fieldsOf<TestPeriod>({ ...period, servers: fixed }),
+  demotions: eachOf(time),
+  uncleanAt: time,
+  advice: eachOf(fieldsOf<Advice>({ at: time, until: time, evidence: fixed })),
   alerts: eachOf(fieldsOf<AlertEvent>({ at: time })),
   gaps: eachOf(shiftPeriod),
   unconfirmed: eachOf(shiftPeriod),

@@ -1,9 +1,10 @@
 /** Connects the incident recorder to the store, and gives it the advice and the alerts of each moment. */
 import { nextSteps } from '../advice/next-steps.ts'
-import { adviceOf } from '../advice/step-text.ts'
+import { briefAdviceOf } from '../advice/full-advice.ts'
+import { shiftAlerts } from '../incidents/alert-times.ts'
 import { alertEventOf, nextAlerts, type Alert } from '../incidents/alerts.ts'
 import { IncidentRecorder } from '../incidents/recorder.ts'
-import { truncate } from '../model/text.ts'
+import { ClockFollower } from '../model/time-shift.ts'
 import type { State, Store } from './store.ts'
 
 /** Working out the advice visits every partition. Advice that holds for a shorter time is not followed anyway. */
@@ -15,6 +16,7 @@ const alertIntervalMs = 5_000
 export class IncidentLog {
   readonly recorder = new IncidentRecorder()
   readonly #store: Store
+  readonly #clock: ClockFollower
   #advisedAt = -Infinity
   #steps = ''
   #dueAlerts: readonly Alert[] = []
@@ -22,6 +24,7 @@ export class IncidentLog {
 
   constructor(store: Store) {
     this.#store = store
+    this.#clock = new ClockFollower(store.state)
     store.subscribe((after, before) => this.recorder.observe(after, before))
   }
 
@@ -29,6 +32,7 @@ export class IncidentLog {
   tick(sendsAlerts: boolean): void {
     if (this.#isWatchingAlerts) this.#store.catchUp()
     const { state } = this.#store
+    for (const step of this.#clock.newSteps(state)) this.#dueAlerts = shiftAlerts(this.#dueAlerts, step)
     this.#noteAdvice(state)
     if (!sendsAlerts) this.#noteDueAlerts(state)
   }
@@ -54,7 +58,7 @@ export class IncidentLog {
     )
     if (key === this.#steps) return
     this.#steps = key
-    this.recorder.advise(state.at.wall, steps.length === 0 ? '' : truncate(adviceOf(steps, state), maxAdviceLength))
+    this.recorder.advise(state.at.wall, steps.length === 0 ? '' : briefAdviceOf(state, maxAdviceLength, steps))
   }
 
   get #isWatchingAlerts(): boolean {

@@ -13,7 +13,7 @@ import { lossCauses } from '../verdicts/failovers/server-loss.ts'
 import { originKinds } from '../verdicts/faults/origins.ts'
 import type { FailureReason } from '../model/result.ts'
 import type { Section } from './file.ts'
-import { arrayOf } from './schemas.ts'
+import { arrayOf, savedTime as time } from './schemas.ts'
 import type { Store } from './store.ts'
 
 /** The running totals are saved this often, which bounds the gap that a crash of the exporter leaves in an incident. */
@@ -22,8 +22,6 @@ const openWriteIntervalMs = 30_000
 
 const keyOf = <Key extends string>(table: Readonly<Record<Key, unknown>>) => z.enum(Object.keys(table) as Key[])
 
-/** Within the range in which a date has a four-digit year. */
-const time = z.number().min(0).max(Date.UTC(9999, 0))
 const amount = z.number().min(0)
 const id = z.string().regex(/^[\d-]{1,32}$/)
 const period = z.object({ from: time, until: time })

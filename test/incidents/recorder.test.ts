@@ -182,7 +182,7 @@ describe('what is one incident', () => {
 
   it('is a new one, and says why, if a failover test follows a recovery', () => {
     const cluster = crash(watchedCluster(), 1)
-    cluster.log.recorder.beginTest('broker 2', cluster.store.now.wall)
+    cluster.log.recorder.beginTest([{ kind: 'broker', id: '2' }], cluster.store.now.wall)
     crash(crash(cluster, 2), 2).log.recorder.endTest()
     expect(
       crash(cluster.pass(60), 3).incidents.map(({ title, notes }) => [
