@@ -7,7 +7,7 @@
  */
 import { newEvents } from '../../model/data-loss.ts'
 import { emptyHistogram, observe, type Histogram } from '../../model/histogram.ts'
-import type { IntLists } from '../../model/int-lists.ts'
+import { listOf, type IntLists } from '../../model/int-lists.ts'
 import { memoize } from '../../model/memoize.ts'
 import { wallOf } from '../../model/instant.ts'
 import type { FactName } from '../../model/sources.ts'
@@ -61,8 +61,8 @@ export interface FailoverDataLoss {
 }
 
 /**
- * The impact of a failover on clients: the ledger's periods that overlap the failover. Their parts before and after it
- * count if it may have caused them. If failovers overlap, the impact is attributed to the newest.
+ * The impact of a failover on clients: the ledger's periods that overlap the failover, if it may have caused them. If
+ * several failovers may have, the impact is attributed to the newest.
  */
 export interface FailoverCost {
   /**
@@ -360,7 +360,14 @@ function withCost(history: FailoverHistory, previous: Moment, current: Moment): 
     isRecent && distanceMs(until, current.at.wall) < now - from
   const causedMs = (record: Failover): number =>
     now - Math.min(now, causedFrom(record, current), causedFrom(record, previous))
-  const owner = records.findLast(isOpen) ?? records.findLast((record) => overlaps(record) && causedMs(record) > 0)
+  const open = records.filter(isOpen)
+  const affectedBy = (causes: readonly Failover[]): number =>
+    Math.max(affectedPartitions(causes, previous), affectedPartitions(causes, current))
+  const cause =
+    open.findLast((record) => affectedBy([record]) > 0) ??
+    records.findLast((record) => overlaps(record) && causedMs(record) > 0)
+  // Groups also stall while their coordinator loads, with every partition writable.
+  const owner = cause ?? open.at(-1)
   // A stall can begin long before the broker that causes it is lost, so its time is kept for that failover.
   const keepsRest = isRecent && unwritable.count > 0
   if (owner === undefined) return keepsRest ? history : { ...history, attributedMs: totalMs }
@@ -368,10 +375,11 @@ function withCost(history: FailoverHistory, previous: Moment, current: Moment): 
   const hasNewGroup = owner.cost.groups.length < maxGroups && stalled.some((id) => !owner.cost.groups.includes(id))
   const newMs = totalMs - clusterMsOf(previous.ledger.unwritable, previous.ledger.now)
   const dueMs = totalMs - attributedMs
-  const chargedMs = Math.min(dueMs, Math.max(newMs, causedMs(owner) - owner.cost.unwritableMs))
+  const chargedMs =
+    cause === undefined ? 0 : Math.min(dueMs, Math.max(newMs, causedMs(owner) - owner.cost.unwritableMs))
   const cost = {
     ...owner.cost,
-    unwritable: Math.max(owner.cost.unwritable, previous.ledger.unwritable.count, unwritable.count),
+    unwritable: Math.max(owner.cost.unwritable, affectedBy([owner, ...open])),
     unwritableMs: Math.max(0, owner.cost.unwritableMs + chargedMs),
     groups: hasNewGroup ? [...new Set([...owner.cost.groups, ...stalled])].slice(0, maxGroups) : owner.cost.groups,
   }
@@ -390,6 +398,32 @@ function causedFrom({ members, quorumLostMs }: Failover, { ledger, judgement: { 
     return Infinity
   const starts = oldestStarts(from, partitions.replicas)
   return Math.min(...members.flatMap(({ kind, id }) => (kind === 'broker' ? (starts.get(Number(id)) ?? []) : [])))
+}
+
+/** How many of the partitions without writes these failovers may have caused. All of them, if that is not known. */
+function affectedPartitions(records: readonly Failover[], { ledger, judgement: { partitions } }: Moment): number {
+  const { from, count } = ledger.unwritable
+  if (from === undefined || partitions === undefined || partitions.layout !== ledger.booked?.health.layout) return count
+  if (records.some(({ quorumLostMs }) => quorumLostMs > 0)) return count
+  const members = records.flatMap((record) => record.members)
+  const brokers = new Set(members.flatMap(({ kind, id }) => (kind === 'broker' ? [Number(id)] : [])))
+  const counts = countsByBrokers(from, partitions.replicas)
+  const key = [...brokers].join()
+  const affected = counts.get(key) ?? countWithReplicaOn(brokers, from, partitions.replicas)
+  counts.set(key, affected)
+  return affected
+}
+
+/** A cache for one booking, so that a judgement without a change visits no partition. */
+const countsByBrokers: (from: Float64Array, replicas: IntLists) => Map<string, number> = memoize(
+  () => new Map<string, number>(),
+)
+
+function countWithReplicaOn(brokers: ReadonlySet<number>, from: Float64Array, replicas: IntLists): number {
+  return from.reduce(
+    (sum, start, row) => sum + Number(!Number.isNaN(start) && listOf(replicas, row).some((id) => brokers.has(id))),
+    0,
+  )
 }
 
 /** Broker id -> the start of the oldest open period among the partitions of which it has a replica. */
