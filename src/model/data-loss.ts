@@ -86,9 +86,12 @@ export function eventsWithin<Event extends { readonly at: number }>(
   return events.filter(({ at }) => nowWall - at < ms)
 }
 
-/** The events in `after` that are not in `before`. */
-export function newEvents<Event>(before: readonly Event[], after: readonly Event[]): readonly Event[] {
+/** The events in `after` that are not in `before`. An event that has moved with the system clock keeps its list. */
+export function newEvents<Event extends TopicEvent<unknown>>(
+  before: readonly Event[],
+  after: readonly Event[],
+): readonly Event[] {
   if (before === after) return []
-  const known = new Set(before)
-  return after.filter((event) => !known.has(event))
+  const known = new Set(before.map(({ partitions }) => partitions))
+  return after.filter(({ partitions }) => !known.has(partitions))
 }

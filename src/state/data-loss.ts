@@ -1,10 +1,10 @@
 /**
- * The state file's section for data loss. It holds the last day's truncations and unclean elections. It also holds each
+ * The state file's section for data loss. It holds the latest truncations and unclean elections. It also holds each
  * partition's high watermark and each replica's leader epoch. With these, the exporter can detect records that were
  * lost while it was not running.
  */
 import * as z from 'zod'
-import { dataLossNoteMs, eventsWithin, maxListedPartitions, noDataLoss, type DataLoss } from '../model/data-loss.ts'
+import { maxListedPartitions, noDataLoss, type DataLoss } from '../model/data-loss.ts'
 import type { Clock, Instant } from '../model/instant.ts'
 import { intLists, listOf } from '../model/int-lists.ts'
 import { noLeader, type Layout, type Topic } from '../model/topology.ts'
@@ -49,8 +49,7 @@ export function dataLossSection(store: Store, clock: Clock, maxCost = maxWaterma
     write() {
       const { state } = store
       const { epochHistory, dataLoss } = state.history
-      const truncations = eventsWithin(dataLoss.truncations, dataLossNoteMs, state.at.wall)
-      const uncleanElections = eventsWithin(dataLoss.uncleanElections, dataLossNoteMs, state.at.wall)
+      const { truncations, uncleanElections } = dataLoss
       return {
         parts: {
           truncations,

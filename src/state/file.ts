@@ -12,6 +12,7 @@ import { truncate } from '../model/text.ts'
 import { deadline } from '../net/deadline.ts'
 import { DiskSlots } from '../net/disk-slots.ts'
 import { readState, stateVersion as version, TooLargeForHeap, type RowReader } from './file-reader.ts'
+import { JsonText, KeptParts } from './kept-parts.ts'
 import { removeStaleTemporaryFiles, temporaryPath } from './temp-files.ts'
 
 /**
@@ -45,6 +46,8 @@ export interface StateFileDeps {
   readonly warn: (message: string, fields: Readonly<Record<string, string>>) => void
   /** How much heap the file's content may take. Default: half of what is free. */
   readonly maxHeapBytes?: number | undefined
+  /** How much heap the unknown parts of all state files may take. Default: an eighth. */
+  readonly maxKeptBytes?: number | undefined
   /** Shared by the state files of a fleet, so that a hung disk cannot take all threads of the process. */
   readonly disk?: DiskSlots | undefined
 }
@@ -83,6 +86,9 @@ export class StateFile {
   /** The cluster id that was read from the file. It is replaced once a broker reports the cluster id. */
   #clusterId: string | undefined
   #isConfirmed = false
+  readonly #kept = new KeptParts()
+  /** False once a write would lose what a later release has saved. */
+  #mayWrite = true
   #problem: StateFileProblem | undefined
   #writtenChanges: readonly unknown[] = []
   #writtenAt = -Infinity
@@ -129,11 +135,26 @@ export class StateFile {
           throw new Error(otherCluster(clusterId, knownClusterId))
         this.#clusterId = clusterId
         for (const section of this.#sections) section.read(parts, writtenAt)
+        this.#keepUnknown(parts, writtenAt)
       }
     } catch (error) {
       this.#leaveAlone(problemOf(error), error instanceof TooLargeForHeap ? fixes.tooLarge : fixes.unusable)
     }
     await cleanUp
+  }
+
+  #keepUnknown(found: Parts, writtenAt: number): void {
+    const understood = Object.fromEntries(
+      this.#sections.flatMap((section) => Object.entries(section.write()?.parts ?? {})),
+    )
+    this.#mayWrite = this.#kept.take(found, understood, writtenAt, this.#deps.maxKeptBytes)
+    const parts = truncate(this.#kept.names.join(','), maxCauseLength)
+    if (!this.#mayWrite) this.#report('the parts that this release does not know are too large to keep', fixes.tooLarge)
+    else if (parts !== '')
+      this.#deps.warn('the state file has data that this release does not know: it is kept, but not used', {
+        file: this.#path,
+        parts,
+      })
   }
 
   /** Called once a second. Writes the file if something has changed and the last write was long enough ago. */
@@ -154,6 +175,8 @@ export class StateFile {
 
   async close(): Promise<void> {
     await deadline(this.#saveAfterWrite(true), diskTimeoutMs)
+    if (this.#kept.names.length > 0) this.#mayWrite = false
+    this.#kept.release()
   }
 
   /** Waits for the write in progress before saving, because that write may lack the newest change. */
@@ -168,6 +191,7 @@ export class StateFile {
     if (this.#isLeftAlone) return
     const problem = truncate(cause, maxCauseLength)
     this.#problem = { kind: 'left_alone', file: this.#path, cause: problem, fix: todo }
+    this.#kept.release()
     for (const section of this.#sections) section.read({}, 0)
     this.#deps.warn('the state file is left alone, and nothing is remembered', { file: this.#path, problem, todo })
   }
@@ -186,6 +210,7 @@ export class StateFile {
 
   async #save(isForced: boolean): Promise<void> {
     this.#checkCluster()
+    if (!this.#mayWrite) return
     const ready = this.#sections.flatMap((section) => section.write() ?? [])
     if (this.#isLeftAlone || this.#writing !== undefined || ready.length < this.#sections.length) return
     const changes = ready.flatMap((section) => section.changes)
@@ -194,7 +219,7 @@ export class StateFile {
     this.#writtenAt = mono
     this.#writtenChanges = changes
     const header = { version, clusterId: this.#clusterId, writtenAt: wall }
-    const parts = Object.assign(header, ...ready.map((section) => section.parts)) as Parts
+    const parts = this.#kept.addTo(Object.assign(header, ...ready.map((section) => section.parts)) as Parts)
     this.#writing = this.#disk
       .run(() => this.#write(parts))
       .then((problem) => {
@@ -217,7 +242,7 @@ export class StateFile {
     }
   }
 
-  #report(problem: string | undefined): void {
+  #report(problem: string | undefined, fix = fixes.notWritable): void {
     if (this.#isLeftAlone) return
     if (problem === undefined) {
       this.#problem = undefined
@@ -226,7 +251,7 @@ export class StateFile {
     if (this.#problem === undefined)
       this.#deps.warn('the state file cannot be written: nothing new is remembered', { file: this.#path, problem })
     this.#writtenChanges = []
-    this.#problem = { kind: 'not_writable', file: this.#path, cause: problem, fix: fixes.notWritable }
+    this.#problem = { kind: 'not_writable', file: this.#path, cause: problem, fix }
   }
 
   /**
@@ -269,7 +294,7 @@ function* textOf(parts: Parts): Generator<string> {
     yield `${separator}\n${JSON.stringify(name)}: `
     separator = ','
     if (typeof part !== 'object' || part === null || !(Symbol.iterator in part)) {
-      yield JSON.stringify(part)
+      yield part instanceof JsonText ? part.text : JSON.stringify(part)
       continue
     }
     let row = '['

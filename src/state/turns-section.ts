@@ -33,8 +33,9 @@ function listOf<Item>(item: z.ZodType<Item>, maxLength: number): z.ZodType<Item[
 const savedServer = z.object({
   kind: z.enum(['broker', 'controller', 'zookeeper']),
   id: text,
-  phase: z.enum(['running', 'down', 'catching_up', 'back']),
-  exit: z.enum(['clean', 'unclean']).optional(),
+  // A turn must go on blocking in a phase that only a later release knows.
+  phase: z.enum(['running', 'down', 'catching_up', 'back']).catch('running'),
+  exit: z.enum(['clean', 'unclean']).optional().catch(undefined),
   hasStopped: z.boolean(),
   led: listOf(z.object({ topic: z.string(), partition: z.int().min(0), leaderEpoch: z.int() }), 100).optional(),
 })

@@ -1,0 +1,129 @@
+/**
+ * Carries what a later release has written, and this one does not understand, from each state file into the next. It is
+ * held as JSON text, whose size is known.
+ */
+import { getHeapStatistics } from 'node:v8'
+import { identityOf, isObject, unknownFields, withUnknownFields, type UnknownFields } from './unknown-fields.ts'
+
+type Parts = Readonly<Record<string, unknown>>
+
+/**
+ * The parts of this release, and what is kept of each. Any other part is kept whole.
+ * - `nothing`: the part describes the present, so an old field would pass for a current one.
+ * - `fields`: the unknown fields of each record, for as long as the record exists.
+ * - `records`: also the records that cannot be read, for example because of a new cause.
+ * - `unread`: the whole part if it cannot be read, under the name `unread:PART`.
+ */
+const keptOf = new Map<string, 'nothing' | 'fields' | 'records' | 'unread'>([
+  ['version', 'nothing'],
+  ['keptSince', 'nothing'],
+  ['outage', 'nothing'],
+  ['topics', 'nothing'],
+  ['watermarksOf', 'nothing'],
+  ['watermarks', 'nothing'],
+  ['alerts', 'nothing'],
+  ['failovers', 'fields'],
+  ['truncations', 'fields'],
+  ['uncleanElections', 'fields'],
+  ['turns', 'fields'],
+  ['incidents', 'records'],
+  ['incidentProgress', 'unread'],
+  ['availability', 'unread'],
+])
+
+/** A part that is already serialized. */
+export class JsonText {
+  readonly text: string
+
+  constructor(value: unknown) {
+    this.text = JSON.stringify(value)
+  }
+}
+
+interface Remainder {
+  readonly fields?: UnknownFields | undefined
+  readonly records: readonly unknown[]
+}
+
+/** All state files of a fleet share one limit, as they share the heap. */
+const heapShare = 1 / 8
+let heldBytes = 0
+
+const rowsOf = (part: unknown): readonly unknown[] =>
+  isObject(part) && Symbol.iterator in part ? [...(part as Iterable<unknown>)] : []
+
+const startOf = (record: unknown): number =>
+  isObject(record) && typeof record['from'] === 'number' ? record['from'] : 0
+
+export class KeptParts {
+  readonly #whole = new Map<string, JsonText>()
+  readonly #remainders = new Map<string, JsonText>()
+  /** Part -> when a release that knew it last wrote it (Unix ms). The file's `writtenAt` no longer tells. */
+  readonly #since = new Map<string, number>()
+  #bytes = 0
+
+  /** The parts of which something is kept. */
+  get names(): readonly string[] {
+    return [...this.#whole.keys(), ...this.#remainders.keys()]
+  }
+
+  /** `understood`: what the sections would write just after they have read `found`. Returns false if it is too much. */
+  take(
+    found: Parts,
+    understood: Parts,
+    writtenAt: number,
+    maxBytes = getHeapStatistics().heap_size_limit * heapShare,
+  ): boolean {
+    const { keptSince } = found
+    for (const [name, part] of Object.entries(found)) {
+      const kept = keptOf.get(name)
+      if (kept === undefined) {
+        const since = isObject(keptSince) ? keptSince[name] : undefined
+        this.#keepWhole(name, part, typeof since === 'number' ? since : writtenAt)
+      } else if (kept === 'unread') {
+        const isEmpty = Array.isArray(part) && part.length === 0
+        if (!isEmpty && rowsOf(understood[name]).length === 0) this.#keepWhole(`unread:${name}`, part, writtenAt)
+      } else if (kept !== 'nothing') {
+        this.#keepRemainder(name, part, understood[name], kept === 'records')
+      }
+    }
+    for (const [name, { text }] of [...this.#whole, ...this.#remainders]) this.#bytes += 2 * (name.length + text.length)
+    heldBytes += this.#bytes
+    if (heldBytes <= maxBytes || this.#bytes === 0) return true
+    this.release()
+    return false
+  }
+
+  addTo(parts: Parts): Parts {
+    const completed = [...this.#remainders].map(([name, { text }]) => {
+      const { fields, records } = JSON.parse(text) as Remainder
+      const part = withUnknownFields(parts[name], fields)
+      const all = records.length === 0 ? part : [...records, ...rowsOf(part)].sort((a, b) => startOf(a) - startOf(b))
+      return [name, all] as const
+    })
+    const whole = [...this.#whole].filter(([name]) => !Object.hasOwn(parts, name))
+    const keptSince = whole.length === 0 ? undefined : Object.fromEntries(this.#since)
+    return { ...parts, ...Object.fromEntries(completed), keptSince, ...Object.fromEntries(whole) }
+  }
+
+  /** Call when the file will not be written again. */
+  release(): void {
+    heldBytes -= this.#bytes
+    this.#bytes = 0
+    for (const map of [this.#whole, this.#remainders, this.#since]) map.clear()
+  }
+
+  #keepWhole(name: string, part: unknown, since: number): void {
+    if (since < (this.#since.get(name) ?? -Infinity)) return
+    this.#whole.set(name, new JsonText(part))
+    this.#since.set(name, since)
+  }
+
+  #keepRemainder(name: string, found: unknown, understood: unknown, keepsRecords: boolean): void {
+    const read = new Set(rowsOf(understood).map(identityOf))
+    const records = keepsRecords ? rowsOf(found).filter((row) => !read.has(identityOf(row))) : []
+    const fields = unknownFields(found, understood)
+    if (fields !== undefined || records.length > 0)
+      this.#remainders.set(name, new JsonText({ fields, records } satisfies Remainder))
+  }
+}
