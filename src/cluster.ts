@@ -393,7 +393,7 @@ export function viewOf(
     },
     atOneInstant,
     status: () => statusAt(trustedState()),
-    failovers: () => failoversOf(currentState().failovers.records),
+    failovers: () => failoversOf(currentState().failovers.records, store.state),
     incidents: () => currentRecorder().incidents(),
     incident: (id) => currentRecorder().incident(id),
     recordedSince: () => recorder.recordedSince ?? store.state.at.wall,

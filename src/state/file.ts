@@ -175,7 +175,7 @@ export class StateFile {
 
   async close(): Promise<void> {
     await deadline(this.#saveAfterWrite(true), diskTimeoutMs)
-    if (this.#kept.names.length > 0) this.#mayWrite = false
+    if (!this.#kept.isEmpty) this.#mayWrite = false
     this.#kept.release()
   }
 

@@ -60,11 +60,16 @@ export class KeptParts {
   readonly #remainders = new Map<string, JsonText>()
   /** Part -> when a release that knew it last wrote it (Unix ms). The file's `writtenAt` no longer tells. */
   readonly #since = new Map<string, number>()
+  readonly #withRecords = new Set<string>()
   #bytes = 0
 
-  /** The parts of which something is kept. */
+  get isEmpty(): boolean {
+    return this.#bytes === 0
+  }
+
+  /** The parts of which more than fields is kept. This release also writes some fields that it does not read. */
   get names(): readonly string[] {
-    return [...this.#whole.keys(), ...this.#remainders.keys()]
+    return [...this.#whole.keys(), ...this.#withRecords]
   }
 
   /** `understood`: what the sections would write just after they have read `found`. Returns false if it is too much. */
@@ -89,7 +94,7 @@ export class KeptParts {
     }
     for (const [name, { text }] of [...this.#whole, ...this.#remainders]) this.#bytes += 2 * (name.length + text.length)
     heldBytes += this.#bytes
-    if (heldBytes <= maxBytes || this.#bytes === 0) return true
+    if (heldBytes <= maxBytes || this.isEmpty) return true
     this.release()
     return false
   }
@@ -110,7 +115,7 @@ export class KeptParts {
   release(): void {
     heldBytes -= this.#bytes
     this.#bytes = 0
-    for (const map of [this.#whole, this.#remainders, this.#since]) map.clear()
+    for (const map of [this.#whole, this.#remainders, this.#since, this.#withRecords]) map.clear()
   }
 
   #keepWhole(name: string, part: unknown, since: number): void {
@@ -122,6 +127,7 @@ export class KeptParts {
   #keepRemainder(name: string, found: unknown, understood: unknown, keepsRecords: boolean): void {
     const read = new Set(rowsOf(understood).map(identityOf))
     const records = keepsRecords ? rowsOf(found).filter((row) => !read.has(identityOf(row))) : []
+    if (records.length > 0) this.#withRecords.add(name)
     const fields = unknownFields(found, understood)
     if (fields !== undefined || records.length > 0)
       this.#remainders.set(name, new JsonText({ fields, records } satisfies Remainder))

@@ -74,7 +74,7 @@ it.each(readdirSync(released))('opens the file %s whole', async (name) => {
   expect((await rewrite()).topics).toHaveLength(saved.topics.length)
 })
 
-it('finds nothing unknown in a file of its own', async () => {
+it('warns of nothing in a file of its own', async () => {
   expect((await opened(await rewritten(base))).warnings).toEqual([])
 })
 
