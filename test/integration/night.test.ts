@@ -29,7 +29,16 @@ async function expectToPass(plan: NightPlan, minStops: number, statements: State
 // The sessions are longer than in other nights, so that a slow machine loses none.
 test('no statement of the exporter is violated in a random night', { timeout: 600_000 }, async () => {
   const plan = drawNight(14, { kafka: '3.9.1', sessionMs: 6_000, episodes: 3 })
-  await expectToPass(plan, 3, ['yes', 'next steps', 'incident', 'unwritable time'])
+  await expectToPass(plan, 3, [
+    'yes',
+    'next steps',
+    'incident',
+    'unwritable time',
+    'first cause',
+    'worst moment',
+    'impact sum',
+    'link',
+  ])
 })
 
 test('no statement is violated while a cluster starts, grows, shrinks and fails', { timeout: 600_000 }, async () => {
@@ -39,5 +48,5 @@ test('no statement is violated while a cluster starts, grows, shrinks and fails'
   const episodes = plan.episodes
     .filter(({ name }) => ['first start', 'growing', 'shrinking', 'mistake'].includes(name))
     .map(({ name, moves }) => ({ name, moves: moves.map(shorten) }))
-  await expectToPass({ ...plan, episodes }, 1, ['yes', 'alert is true', 'canary topic', 'leftover'])
+  await expectToPass({ ...plan, episodes }, 1, ['yes', 'alert is true', 'canary topic', 'leftover', 'first cause'])
 })

@@ -30,6 +30,8 @@ export const bounds = {
   calmPollMs: 5_000,
   /** The default waits in src/verdicts/faults/kinds.ts, by the way in which writes fail. Of two waits, the longer one. */
   alertWaitMs: { offline: 120_000, leader_down: 30_000, leader_hung: 45_000, stalled: 45_000, rejected: 60_000 },
+  /** docs/drills.md, "The story of an incident": faults this close may be told in either order. */
+  togetherMs: 2_000,
   /** Reports print whole seconds, so two figures for the same time may differ by that much. */
   roundingMs: 1_000,
 } as const

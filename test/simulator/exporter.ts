@@ -2,17 +2,20 @@
  * The exporter as the simulator sees it: facts go in, and what users read comes out. This is the only file of the
  * simulator that imports from src/ outside src/model/, so it is the only one that has to follow a change of the layout.
  */
+import { AlertSender } from '../../src/alerts/sender.ts'
 import { resultOf } from '../../src/check/result.ts'
 import { familiesOf, viewOf } from '../../src/cluster.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { isFiring, nextAlerts, type Alert } from '../../src/incidents/alerts.ts'
-import { IncidentRecorder } from '../../src/incidents/recorder.ts'
 import { createLogger } from '../../src/journal/logger.ts'
 import { render } from '../../src/metrics/render.ts'
 import type { Clock, Instant } from '../../src/model/instant.ts'
 import { sources, type FactName, type Facts } from '../../src/model/sources.ts'
+import { IncidentLog } from '../../src/state/incident-log.ts'
 import { Store } from '../../src/state/store.ts'
 import { riskReportOf } from '../../src/risks/report.ts'
+import { readMessage } from '../../testbed/nights/oracle/receiver.ts'
+import type { EventOf } from '../../testbed/nights/oracle/record.ts'
 
 type View = ReturnType<typeof viewOf>
 export type Status = ReturnType<View['status']>
@@ -31,8 +34,15 @@ const familyNames = new Set(
 
 const build = { version: 'simulated', revision: '', node: '' }
 const logger = createLogger({ level: 'error', format: 'logfmt' })
-// No source runs, so nothing connects to this address.
-const loaded = loadConfig(['--kafka.server=simulated.invalid:9092'], {})
+// No source runs and the webhook's `send` is replaced, so nothing connects to these addresses.
+const loaded = loadConfig(
+  [
+    '--kafka.server=simulated.invalid:9092',
+    '--alert.webhook=http://webhook.invalid/',
+    '--web.external-url=http://exporter.invalid',
+  ],
+  {},
+)
 if (!loaded.ok) throw new Error(loaded.message)
 const { config } = loaded
 const families = familiesOf(config, build).filter(({ name }) => familyNames.has(name))
@@ -56,6 +66,9 @@ export interface ExporterSetup {
 }
 
 export class Exporter {
+  /** What the webhook has received. */
+  readonly messages: EventOf<'message'>[] = []
+  readonly #sender: AlertSender
   readonly #store: OnceJudgingStore
   readonly #view: View
   readonly #setup: ExporterSetup
@@ -64,15 +77,27 @@ export class Exporter {
   constructor(setup: ExporterSetup) {
     this.#setup = setup
     this.#store = new OnceJudgingStore({ clock: setup.clock, ...this.#settings(setup.canaryTopic) })
-    const recorder = new IncidentRecorder()
-    this.#store.subscribe((after, before) => recorder.observe(after, before))
+    const incidents = new IncidentLog(this.#store)
+    this.#sender = this.#senderOf(incidents)
     const effects = {
       refresh: () => Promise.resolve().then(setup.refresh),
       save: () => Promise.resolve(),
       record: () => undefined,
       shortenCanaryInterval: () => undefined,
     }
-    this.#view = viewOf(config, this.#store, logger, build, undefined, undefined, effects, recorder)
+    this.#view = viewOf(config, this.#store, logger, build, undefined, undefined, effects, incidents.recorder)
+  }
+
+  #senderOf(incidents: IncidentLog): AlertSender {
+    if (config.alerts === undefined) throw new Error('the flags name no receiver')
+    const sender = new AlertSender(config, config.alerts, () => undefined, { incidents })
+    for (const { endpoint } of sender.receivers) {
+      endpoint.send = ({ body }) => {
+        this.messages.push({ ...readMessage(body), at: this.#setup.clock().wall })
+        return Promise.resolve({ ok: true, json: undefined, aheadMs: 0 })
+      }
+    }
+    return sender
   }
 
   #settings(canaryTopic: string | undefined) {
@@ -97,8 +122,10 @@ export class Exporter {
     this.#store.accept(name, { startedAt, tookMs, fact, failure: undefined })
   }
 
-  tick(): void {
+  async tick(): Promise<void> {
     this.#store.tickIfDue()
+    if (this.#sender.isDue(this.#setup.clock())) this.#store.catchUp()
+    await this.#sender.tick(this.#store.state)
   }
 
   reload(canaryTopic: string | undefined): void {

@@ -4,6 +4,36 @@ import type { Story } from './story.ts'
 const orders = (replicas: string, minIsr: number) => [{ name: 'orders', replicas, minIsr }]
 
 export const fixedStories: Readonly<Record<string, Story>> = {
+  /** The worst moment was a few seconds without a leader, and not the minute without any write. */
+  'second-crash-stops-all-writes': {
+    setup: { mode: 'kraft', brokers: 3, topics: orders('123 231 312', 2) },
+    acts: [
+      { after: 4, do: 'kill', broker: 1 },
+      { after: 30, do: 'kill', broker: 2 },
+      { after: 55, do: 'wait' },
+    ],
+  },
+  /** The title named the restart that repaired the disk. */
+  'restart-repairs-failed-disk': {
+    setup: { mode: 'kraft', brokers: 3, topics: orders('123 312', 3) },
+    acts: [
+      { after: 8, do: 'fail-disk', broker: 3 },
+      { after: 17, do: 'stop', broker: 3 },
+      { after: 5, do: 'start', broker: 3 },
+      { after: 15, do: 'wait' },
+    ],
+  },
+  /** The message about the second outage linked to the first one, or to none. */
+  'two-outages-with-alerts': {
+    setup: { mode: 'kraft', brokers: 3, topics: orders('123', 3), shortTimeouts: true },
+    acts: [
+      { after: 4, do: 'kill', broker: 1 },
+      { after: 75, do: 'heal' },
+      { after: 30, do: 'kill-voter', voter: 1 },
+      { after: 0, do: 'kill-voter', voter: 2 },
+      { after: 75, do: 'wait' },
+    ],
+  },
   /** The steps recommended the restart for a failed disk, and may-stop allowed it, although writes needed that broker. */
   'restart-beside-degraded-broker': {
     setup: { mode: 'kraft', brokers: 3, topics: orders('132 213 312', 2) },

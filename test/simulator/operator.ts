@@ -103,6 +103,7 @@ export class Operator {
     this.haveTurnsDiverged ||= (answer?.answer === 'yes') !== (other?.answer === 'yes')
     if (answer?.answer !== 'yes') return
     beforeStop(next.id, answer)
+    this.#truth.chronicle.noteTurn(next.id)
     this.#waiting.shift()
     if (next.replacesDisk) this.#newDisks.add(next.id)
     this.#restart(next.id, next.downMs)

@@ -90,7 +90,7 @@ export async function play(story: Story, options: PlayOptions = {}): Promise<rea
       trace?.(traceLine(cluster, acts, checker.status))
       if (operator.isBusy) await operator.continueRoll((id, answer) => checker.checkTurn(exporter, id, answer))
       pollers.pollUntil(cluster.now + stepMs - 1)
-      for (const each of pollers.exporters) each.tick()
+      for (const each of pollers.exporters) await each.tick()
     }
   } catch (error) {
     checker.record('error', [String(error), error instanceof Error ? (error.stack ?? '') : ''])

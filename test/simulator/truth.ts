@@ -1,5 +1,6 @@
 /** What a producer with acks=all has seen on every partition, and which faults an outside observer can know of by now. */
 import { bounds } from './bounds.ts'
+import { Chronicle } from './chronicle.ts'
 import { canFailOver, leaderState, stepMs, type Cluster, type Partition } from './kafka/cluster.ts'
 import type { Write } from './kafka/partition.ts'
 import { startMs } from './kafka/step.ts'
@@ -29,6 +30,7 @@ const noticeMs: Readonly<Partial<Record<Act['do'], number>>> = {
 
 export class Truth {
   readonly cluster: Cluster
+  readonly chronicle = new Chronicle()
   /** By row: the outcome of the writes, and since when it has been the same. */
   writes: readonly { readonly partition: Partition; outcome: Write; since: number; highWatermark: number }[] = []
   /** Every act so far was planned work. */
@@ -68,6 +70,7 @@ export class Truth {
     const { cluster } = this
     const { now, brokers } = cluster
     const until = now + stepMs
+    this.chronicle.observe(cluster)
     this.hasStaleConfigs = hasStaleConfigs
     if (hasStaleConfigs) this.staleConfigsUntil = until
     if (!canFailOver(cluster)) this.noFailoverUntil = until

@@ -20,6 +20,7 @@ import {
 import { reloadEqualsFreshStart } from './reload.ts'
 import { yesIsSafe } from './safe-yes.ts'
 import { stepsCanBeCarriedOut, stepsDoNotContradict, stepsStopNoNeededBroker } from './steps.ts'
+import { incidentsTellWhatHappened, messagesLinkToTheirIncident } from './story.ts'
 
 export const invariants: readonly Invariant[] = [
   { number: 1, check: yesIsSafe, graceMs: bounds.exitMs },
@@ -44,4 +45,6 @@ export const invariants: readonly Invariant[] = [
   { number: 7, check: reloadEqualsFreshStart },
   { number: 8, check: plannedWorkRaisesNoAlert },
   { number: 8, check: alertComesWhenWritesFail },
+  { number: 9, check: incidentsTellWhatHappened, graceMs: bounds.stallMs },
+  { number: 9, check: messagesLinkToTheirIncident },
 ]

@@ -118,6 +118,10 @@ export class Exporter {
     return response.status === 404 ? undefined : response.text()
   }
 
+  report(id: string): Promise<string> {
+    return this.#request('GET', `/incidents/${id}.md`)
+  }
+
   /** The status' JSON and the page of risks, with all their commands. */
   async advice(): Promise<string> {
     return `${await this.#request('GET', '/api/v1/status')}\n${await this.#request('GET', '/risks')}`

@@ -22,6 +22,11 @@ const incidents = z.array(
       .object(span)
       .nullish()
       .transform((impact) => impact ?? undefined),
+    impactSeconds: z.number().optional(),
+    worst: z
+      .object({ ...span, text: z.string() })
+      .nullish()
+      .transform((worst) => worst ?? undefined),
     topics: z.array(z.object({ topic: z.string(), unwritableSeconds: z.number() })),
     gaps: z.array(z.object(span)),
   }),
@@ -30,8 +35,9 @@ const incidents = z.array(
 /** Oldest first. The exporter lists them under `incidents`, and `analyze` under `incidentReports`. */
 export function readIncidents(json: string, key: 'incidents' | 'incidentReports'): StatedIncident[] {
   const listed = incidents.parse(z.record(z.string(), z.unknown()).parse(JSON.parse(json))[key])
-  return listed.reverse().map(({ topics, ...incident }) => ({
+  return listed.reverse().map(({ topics, impactSeconds, ...incident }) => ({
     ...incident,
+    impactMs: impactSeconds === undefined ? undefined : impactSeconds * 1_000,
     unwritableMs: Object.fromEntries(topics.map(({ topic, unwritableSeconds }) => [topic, unwritableSeconds * 1_000])),
   }))
 }

@@ -27,3 +27,11 @@ export function coveredMs(periods: readonly Period[], window: Period): number {
     0,
   )
 }
+
+/** The parts of `period` that none of `holes` covers. */
+export function without(period: Period, holes: readonly Period[]): Period[] {
+  const inside = union(holes).filter((hole) => overlaps(hole, period))
+  return [period.from, ...inside.map(({ until }) => until)]
+    .map((from, index) => ({ from, until: inside[index]?.from ?? period.until }))
+    .filter(({ from, until }) => from < until)
+}

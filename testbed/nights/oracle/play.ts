@@ -11,6 +11,7 @@ import { END_DEADLINE_MS } from './judges/incidents.ts'
 import { playMove } from './moves.ts'
 import { startObservers } from './observers.ts'
 import { brokerProcess, hasOperations, type Episode, type NightPlan } from './plan.ts'
+import { describeMessages, describeTruth } from './reading.ts'
 import { Recorder, type Event, type NightRecord } from './record.ts'
 import { recover } from './recovery.ts'
 import { createTopics, openSite, type Place, type Prepared, type Site } from './site.ts'
@@ -32,7 +33,8 @@ export async function playOracleNight(plan: NightPlan, options: PlayOptions): Pr
   const undos: (() => void | Promise<void>)[] = []
   mkdirSync(directory, { recursive: true })
   // Remove the files of an earlier run of this seed.
-  for (const name of ['state.json', 'exporter.log', 'incidents.json']) rmSync(join(directory, name), { force: true })
+  for (const name of ['state.json', 'exporter.log', 'incidents.json', 'reports'])
+    rmSync(join(directory, name), { force: true, recursive: true })
   try {
     const site = await openSite(record, prepared, options, (undo) => undos.push(undo))
     undos.push(() => keepLogs(site.cluster, directory), startObservers(site))
@@ -48,6 +50,8 @@ export async function playOracleNight(plan: NightPlan, options: PlayOptions): Pr
   const kept: NightRecord = structuredClone({ plan, events, attempts, consumed, failure })
   writeFileSync(join(directory, 'record.json'), `${JSON.stringify(kept)}\n`)
   for (const undo of undos.reverse()) await undo()
+  writeFileSync(join(directory, 'messages.md'), describeMessages(kept))
+  writeFileSync(join(directory, 'truth.md'), describeTruth(kept))
   return kept
 }
 
@@ -97,7 +101,7 @@ async function playEpisode(site: Site, { name, moves }: Episode): Promise<void> 
   requireProcesses(site)
 }
 
-/** Waits for the last incident to end. The whole response is saved for people, and the record gets what is checked. */
+/** Waits for the last incident to end. The whole response and the reports are saved for people, and the record gets what is checked. */
 async function keepIncidents({ record, exporter }: Site, directory: string): Promise<void> {
   const haveEnded = async (): Promise<boolean> => {
     const json = await exporter.incidentsJson()
@@ -110,7 +114,10 @@ async function keepIncidents({ record, exporter }: Site, directory: string): Pro
     return
   }
   writeFileSync(join(directory, 'incidents.json'), json)
-  record.add({ kind: 'incidents', incidents: readIncidents(json, 'incidents') })
+  const incidents = readIncidents(json, 'incidents')
+  record.add({ kind: 'incidents', incidents })
+  mkdirSync(join(directory, 'reports'))
+  for (const { id } of incidents) writeFileSync(join(directory, 'reports', `${id}.md`), await exporter.report(id))
 }
 
 function requireProcesses({ client, exporter }: Site): void {

@@ -4,12 +4,27 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { z } from 'zod'
-import type { Notification, Recorder } from './record.ts'
+import type { Message, Notification, Recorder } from './record.ts'
 import { messageOf } from './waiting.ts'
 
 const labels = z.record(z.string(), z.string())
 const toWebhook = z.object({ alerts: z.array(z.object({ labels, status: z.enum(['firing', 'resolved']) })) })
 const toAlertmanager = z.array(z.object({ labels, endsAt: z.string() }))
+
+const message = z.object({
+  text: z.string(),
+  alerts: z.array(toWebhook.shape.alerts.element.extend({ startsAt: z.string() })),
+})
+
+export function readMessage(body: unknown): Message {
+  const parsed = message.parse(body)
+  const alerts = parsed.alerts.map((alert) => ({
+    name: alert.labels['alertname'] ?? '',
+    status: alert.status,
+    startsAt: Date.parse(alert.startsAt),
+  }))
+  return { kind: 'message', text: parsed.text, alerts }
+}
 
 export function notificationsOf(path: string, body: unknown, now: number): Notification[] {
   if (path === '/webhook')
@@ -44,6 +59,7 @@ export async function startReceiver(record: Pick<Recorder, 'add' | 'note'>): Pro
     text(request)
       .then((body) => {
         notificationsOf(request.url ?? '', JSON.parse(body), Date.now()).forEach(take)
+        if (request.url === '/webhook') record.add(readMessage(JSON.parse(body)))
         response.end()
       })
       .catch((error: unknown) => {

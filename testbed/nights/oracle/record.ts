@@ -145,6 +145,18 @@ export interface Notification {
   readonly labels: Readonly<Record<string, string>>
 }
 
+/** One request to the webhook. */
+export interface Message {
+  readonly kind: 'message'
+  /** What a chat shows. */
+  readonly text: string
+  readonly alerts: readonly {
+    readonly name: string
+    readonly status: Notification['status']
+    readonly startsAt: number
+  }[]
+}
+
 export interface StatedIncident {
   readonly id: string
   readonly kind: string
@@ -155,6 +167,9 @@ export interface StatedIncident {
   readonly isLowerBound: boolean
   /** From the first to the last stated effect on clients. */
   readonly impact?: { readonly from: number; readonly until?: number | undefined } | undefined
+  /** Absent in an older build, whose reports give the length of `impact`. */
+  readonly impactMs?: number | undefined
+  readonly worst?: { readonly from: number; readonly until?: number | undefined; readonly text: string } | undefined
   /** By topic. A topic that is not listed is stated to have taken writes throughout. */
   readonly unwritableMs: Readonly<Record<string, number>>
   readonly gaps: readonly { readonly from: number; readonly until?: number | undefined }[]
@@ -170,6 +185,7 @@ export type Happening =
   | AllowedStop
   | Recovery
   | Notification
+  | Message
   /** One response of the exporter that states that Kafka is serving. Unlike a status, it is recorded at every poll. */
   | { readonly kind: 'serving'; readonly askedAt: number }
   /** The same for a response with the level `critical`. */

@@ -1,5 +1,5 @@
 /** Formats a night's events, its violations with the surrounding timeline, and the totals of all nights. */
-import { INCIDENT_STATEMENTS, STATEMENTS, type Finding, type Statement } from './judges/finding.ts'
+import { INCIDENT_STATEMENTS, STATEMENTS, STORY_STATEMENTS, type Finding, type Statement } from './judges/finding.ts'
 import type { Judgement } from './judges/judge.ts'
 import { describeImpairment, type Setup } from './plan.ts'
 import type { Attempt, Event, EventOf, NightRecord } from './record.ts'
@@ -26,7 +26,7 @@ export function describeSetup(setup: Setup): string {
   ].join('; ')
 }
 
-/** Undefined for events that are too frequent to print. */
+/** Undefined for events that are too frequent or too long to print. */
 export function describeEvent(event: Event): string | undefined {
   switch (event.kind) {
     case 'episode':
@@ -67,6 +67,7 @@ export function describeEvent(event: Event): string | undefined {
       return describeStatus(event)
     case 'view':
       return describeView(event)
+    case 'message':
     case 'scrape':
     case 'serving':
     case 'critical':
@@ -118,7 +119,7 @@ export function timeline(record: NightRecord, zero: number, from: number, until:
     .map(({ at, text }) => `${((at - zero) / 1_000).toFixed(1).padStart(7)} s  ${text}`)
 }
 
-const clock = (at: number): string => new Date(at).toISOString().slice(11, 21)
+export const clock = (at: number): string => new Date(at).toISOString().slice(11, 21)
 
 export function reportNight(record: NightRecord, judgement: Judgement, isQuiet = false): string[] {
   const { seed, setup } = record.plan
@@ -155,7 +156,7 @@ export function reportStatements(statements: readonly Statement[], findings: rea
 /** One line for each finding about incidents, including those that held, because they carry the figures. */
 export function reportIncidents(findings: readonly Finding[]): string[] {
   return findings
-    .filter(({ statement }) => INCIDENT_STATEMENTS.some((other) => other === statement))
+    .filter(({ statement }) => [...INCIDENT_STATEMENTS, ...STORY_STATEMENTS].some((other) => other === statement))
     .map(({ outcome, statement, at, text }) => `  ${outcome}, ${clock(at)}, ${statement}: ${text}`)
 }
 

@@ -3,6 +3,8 @@
 /** `analyze` makes these statements too. */
 export const INCIDENT_STATEMENTS = ['incident', 'unwritable time'] as const
 
+export const STORY_STATEMENTS = ['first cause', 'maintenance', 'worst moment', 'impact sum', 'link'] as const
+
 export const STATEMENTS = [
   'yes',
   'no',
@@ -19,6 +21,7 @@ export const STATEMENTS = [
   'canary topic',
   'leftover',
   ...INCIDENT_STATEMENTS,
+  ...STORY_STATEMENTS,
 ] as const
 
 export type Statement = (typeof STATEMENTS)[number]

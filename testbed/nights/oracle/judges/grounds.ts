@@ -19,7 +19,7 @@ import type { NightRecord } from '../record.ts'
 import { handoverMs } from './yes.ts'
 
 /** docs/drills.md, "False alarms": a write that takes a second has stalled. */
-const STALLED_MS = 1_000
+export const STALLED_MS = 1_000
 /** docs/bench.md, "Failover and detection times": the longest bound for seeing a recovery. */
 const RECOVERY_MS = 6_000
 /** The same table: the bound for seeing a stopped broker or a new leader. */
@@ -93,7 +93,7 @@ export function doubtAbout(record: NightRecord, news: Period, text: string): str
 }
 
 /** True in a new cluster and on a new broker, where the oracle has no write that could confirm or refute the canary's. */
-function isCanaryOnlyClient(record: NightRecord, at: number): boolean {
+export function isCanaryOnlyClient(record: NightRecord, at: number): boolean {
   const { partitions = {}, canary = {} } = latest(record, 'view', at) ?? {}
   const written = Object.entries(partitions).flatMap(([name, { isr }]) =>
     lastAttempt(record, name, at) === undefined ? [] : isr,
@@ -108,7 +108,7 @@ function isUnderMinIsr(record: NightRecord, at: number): boolean {
 }
 
 /** No client of the oracle keeps writing to the canary's topic or the transaction log. A fault can hit only those. */
-function mayFailUnseen(record: NightRecord, at: number): boolean {
+export function mayFailUnseen(record: NightRecord, at: number): boolean {
   const view = latest(record, 'view', at)
   const unwritten = [...Object.values(view?.canary ?? {}), view?.partitions['__transaction_state-0'] ?? []].flat()
   const hasFailed = (id: number): boolean => {

@@ -27,7 +27,7 @@ const SEPARATE_AFTER_MS = 25_000
 /** The product counts a gap of up to this length as time without writes, if the topic took none before and after. */
 const MAX_BRIDGED_MS = 60_000
 /** After its start, the exporter needs this long to see a fault, and before a kill to save it. */
-const FIRST_LOOK_MS = 2_000
+export const FIRST_LOOK_MS = 2_000
 
 /** An incident with an end. One that has none lasts until the next incident, or until the end of the night. */
 type Incident = StatedIncident & Period & { readonly isOpen: boolean }

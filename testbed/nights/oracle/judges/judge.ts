@@ -12,6 +12,7 @@ import { judgeNextSteps } from './next-steps.ts'
 import { countAnswers, judgeNoes, type GateCounts } from './no.ts'
 import { judgeCanaryTopic, judgeLeftovers } from './planned-work.ts'
 import { judgeServing } from './serving.ts'
+import { judgeLinks, judgeStories } from './story.ts'
 import { judgeYeses } from './yes.ts'
 
 const judges = [
@@ -30,6 +31,8 @@ const judges = [
   judgeCanaryTopic,
   judgeLeftovers,
   judgeIncidents,
+  judgeStories,
+  judgeLinks,
 ]
 
 export interface Judgement extends GateCounts {

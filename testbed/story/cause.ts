@@ -1,0 +1,77 @@
+/** Checks what an incident is called. It reads the title and not the typed cause, because people read the title. */
+import { overlaps, widened } from '../nights/oracle/periods.ts'
+import { verdictOf, type Injection, type StoryTruth, type Told, type Verdict } from './truth.ts'
+
+/** A server that is back may take this long to be seen as healthy. */
+const RECOVERY_MS = 6_000
+
+const LOST =
+  /went down|(?:was|were) (?:found |already )?down|stopped responding|did not respond|dropped out of the quorum/
+const STOPPED = /stopped cleanly|(?:was|were) (?:stopped|removed)|restart|maintenance|removal/
+const SILENT = /hung|unreachable/
+const NOT_COPYING = /replicat|serving followers|cut off|flapping/
+
+/** The words that are true of each fault. A title may say less than what happened, but nothing else. */
+const WORDS: Readonly<Record<Injection['type'], readonly RegExp[]>> = {
+  kill: [LOST, /crashed/],
+  stop: [LOST, STOPPED],
+  'unclean stop': [LOST, STOPPED, /crashed/],
+  pause: [LOST, SILENT],
+  'failed disk': [/disk|log director/],
+  'hung disk': [LOST, SILENT, NOT_COPYING, /writing/],
+  network: [NOT_COPYING],
+  slow: [LOST, SILENT, NOT_COPYING, /slow|writing/],
+  hidden: [/respond|unreachable/],
+  'min ISR': [/min isr|min\.insync/],
+}
+
+/** A voter's address or id ends with the number of its node: `127.0.0.12:2181`, `zk2:2181`, `102`. */
+function serversIn(clause: string): string[] {
+  const lists = clause.matchAll(
+    /(broker|controller|zookeeper)s? (?:servers? |on )?((?:[\w.-]*\d[\w.:-]*(?:, | and )?)+)/g,
+  )
+  return [...lists].flatMap(([, kind, names = '']) =>
+    names.split(/, | and /).flatMap((name) => {
+      const node = /(\d)\D*$/.exec(name.replace(/:.*/, ''))?.[1]
+      return node === undefined ? [] : [`${kind === 'broker' ? 'broker' : 'voter'} ${node}`]
+    }),
+  )
+}
+
+function isNamedBy(clause: string, { type, servers }: Injection): boolean {
+  const isOfServer = servers.length === 0 || serversIn(clause).some((server) => servers.includes(server))
+  return isOfServer && WORDS[type].some((words) => words.test(clause))
+}
+
+const injectedIn = (told: Told, { injections }: StoryTruth): Injection[] =>
+  injections.filter((each) => each.from <= told.until && overlaps(widened(each, RECOVERY_MS), told))
+
+const mustShowIn = (told: Told, { shownBy, until }: Injection): boolean =>
+  shownBy < Math.min(until, told.until) && shownBy >= told.from
+
+const describe = (injections: readonly Injection[]): string =>
+  injections.map(({ type, servers }) => `${type} ${servers.join('/')}`.trim()).join(', ')
+
+/** Faults that came before the first one had to show cannot be put in order, so each of them may be named. */
+export function checkCause(told: Told, truth: StoryTruth): Verdict | undefined {
+  const injected = injectedIn(told, truth)
+  if (injected.length === 0) return undefined
+  const shownBy = Math.min(...injected.filter((each) => mustShowIn(told, each)).map((each) => each.shownBy))
+  const first = injected.filter(({ from }) => from <= shownBy)
+  const [clause = ''] = told.title.toLowerCase().split(';')
+  const text = `"${told.title}" after ${describe(injected)}`
+  if (first.some((each) => isNamedBy(clause, each))) return { outcome: 'held', text }
+  const blamesNobody = /not known|quorum/.test(clause) && serversIn(clause).length === 0
+  const mayBeUnseen = first.some((each) => !mustShowIn(told, each))
+  return { outcome: blamesNobody && mayBeUnseen ? 'undecided' : 'violated', text }
+}
+
+/** Stops with turns are maintenance, and a failure is not. A clean stop without a turn may be either. */
+export function checkMaintenance(told: Told, truth: StoryTruth): Verdict | undefined {
+  const injected = injectedIn(told, truth)
+  const text = `${told.kind}, "${told.title}", after ${describe(injected)}`
+  if (injected.length > 0 && injected.every(({ hasTurn }) => hasTurn))
+    return verdictOf(told.kind === 'maintenance', `${text}, each with a turn`)
+  const hasFailure = injected.some((each) => !each.hasTurn && !each.type.endsWith('stop') && mustShowIn(told, each))
+  return hasFailure && told.kind === 'maintenance' ? { outcome: 'violated', text } : undefined
+}

@@ -1,0 +1,52 @@
+/** Checks an incident's worst moment and the duration of its impact against what the client suffered. */
+import { coveredMs, overlaps, union, widened, type Period } from '../nights/oracle/periods.ts'
+import { verdictOf, type StoryTruth, type Told, type Verdict } from './truth.ts'
+
+/** As for a topic's time without writes, for each period. */
+const TOLERANCE_MS = 3_000
+/** Two stretches of similar cost may be ranked either way, for example if one of them also stopped reads. */
+const WORST_SHARE = 0.5
+
+const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`
+
+/** The stretch with the greatest product of its length and the partitions that failed throughout it. */
+function costliest(failures: readonly Period[]): { partitions: number; ms: number } {
+  let worst = { partitions: 0, ms: 0 }
+  for (const { from } of failures) {
+    const lengths = failures.filter((each) => each.from <= from).map(({ until }) => until - from)
+    for (const [index, ms] of lengths.sort((a, b) => b - a).entries())
+      if ((index + 1) * ms > worst.partitions * worst.ms) worst = { partitions: index + 1, ms }
+  }
+  return worst
+}
+
+export function checkWorstMoment(told: Told, { certain, possible }: StoryTruth): Verdict | undefined {
+  const own = certain
+    .map(({ from, until }) => ({ from: Math.max(from, told.from), until: Math.min(until, told.until) }))
+    .filter(({ from, until }) => until - from > TOLERANCE_MS)
+  if (own.length === 0) return undefined
+  const { partitions, ms } = costliest(own)
+  const real = `the client's worst was ${partitions} partitions for ${seconds(ms)}`
+  const { worst } = told
+  if (worst === undefined) return { outcome: 'violated', text: `no worst moment; ${real}` }
+  const cost = possible.reduce((sum, failure) => sum + coveredMs([failure], widened(worst, TOLERANCE_MS / 2)), 0)
+  const suffered = union(possible.map((failure) => widened(failure, TOLERANCE_MS)))
+  const liesWithin = suffered.some(({ from, until }) => from <= worst.from && worst.until <= until)
+  return verdictOf(
+    liesWithin && cost >= WORST_SHARE * partitions * ms,
+    `"${worst.text}" ${liesWithin ? `cost ${seconds(cost)} over all partitions` : 'includes time without failures'}; ${real}`,
+  )
+}
+
+export function checkImpactSum(told: Told, { certain, possible }: StoryTruth): Verdict | undefined {
+  const totalOf = (failures: readonly Period[], toleranceMs: number): number =>
+    union(failures)
+      .filter((period) => overlaps(period, told))
+      .reduce((sum, period) => sum + Math.max(0, coveredMs([period], told) + toleranceMs), 0)
+  const [leastMs, mostMs] = [totalOf(certain, -TOLERANCE_MS), Math.max(TOLERANCE_MS, totalOf(possible, TOLERANCE_MS))]
+  if (told.impactMs === 0 && leastMs === 0) return undefined
+  return verdictOf(
+    leastMs <= told.impactMs && told.impactMs <= mostMs,
+    `${seconds(told.impactMs)} stated, ${seconds(totalOf(certain, 0))} to ${seconds(totalOf(possible, 0))} at the client`,
+  )
+}
