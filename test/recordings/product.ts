@@ -3,6 +3,7 @@
  * the recording's clock, and without sources and sockets. It imports nothing else at run time, so that
  * `npm run replay -- --against` can take it from another commit.
  */
+import { openIncidentUrl } from '../../src/alerts/links.ts'
 import { AlertSender } from '../../src/alerts/sender.ts'
 import { viewOf, type ClusterView } from '../../src/cluster.ts'
 import type { Config } from '../../src/config/config.ts'
@@ -100,7 +101,11 @@ export const startExporter: StartExporter = (setup) => {
     shortenCanaryInterval: () => undefined,
   }
   const logger = createLogger({ level: 'error', format: 'logfmt' })
-  const outputs = () => ({ isStateKept: stateFile.isKept, stateFileProblem: stateFile.problem })
+  const outputs = () => ({
+    isStateKept: stateFile.isKept,
+    stateFileProblem: stateFile.problem,
+    incidentUrl: openIncidentUrl(config, incidents),
+  })
   const view = viewOf(() => config, store, logger, build, changes, outputs, effects, incidents.recorder, lagHistory)
   const routes = routesOf(view, alerts)
 
