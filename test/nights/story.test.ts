@@ -46,6 +46,7 @@ const nights = {
 
 test.each<[keyof typeof nights, string, string]>([
   ['two kills', 'Broker 1 crashed; then broker 2 crashed', 'held'],
+  ['two kills', 'Broker 1 crashed; then broker 3 crashed', 'violated'],
   ['two kills', 'Broker 1 went down', 'held'],
   ['two kills', 'Broker 2 crashed; then broker 1 crashed', 'violated'],
   ['two kills', 'Broker 1 stopped cleanly', 'violated'],

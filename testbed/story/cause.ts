@@ -6,7 +6,7 @@ import { verdictOf, type Injection, type StoryTruth, type Told, type Verdict } f
 const RECOVERY_MS = 6_000
 
 const LOST =
-  /went down|(?:was|were) (?:found |already )?down|stopped responding|did not respond|dropped out of the quorum/
+  /went down|(?:was|were) (?:found |already )?down|stopped responding|did not respond|(?:out of|from) the quorum/
 const STOPPED = /stopped cleanly|(?:was|were) (?:stopped|removed)|restart|maintenance|removal/
 const SILENT = /hung|unreachable/
 const NOT_COPYING = /replicat|serving followers|cut off|flapping/
@@ -52,14 +52,24 @@ const mustShowIn = (told: Told, { shownBy, until }: Injection): boolean =>
 const describe = (injections: readonly Injection[]): string =>
   injections.map(({ type, servers }) => `${type} ${servers.join('/')}`.trim()).join(', ')
 
+/** A restart that cost nothing, and was over before anything failed, is no cause of that failure. */
+function isHarmlessRestart(stop: Injection, all: readonly Injection[], { certain }: StoryTruth): boolean {
+  const isAlone = all.every((other) => other === stop || !overlaps(other, stop))
+  return stop.type === 'stop' && isAlone && !certain.some((failure) => overlaps(failure, stop))
+}
+
 /** Faults that came before the first one had to show cannot be put in order, so each of them may be named. */
 export function checkCause(told: Told, truth: StoryTruth): Verdict | undefined {
   const injected = injectedIn(told, truth)
   if (injected.length === 0) return undefined
-  const shownBy = Math.min(...injected.filter((each) => mustShowIn(told, each)).map((each) => each.shownBy))
+  const evident = injected.filter((each) => mustShowIn(told, each) && !isHarmlessRestart(each, injected, truth))
+  const shownBy = Math.min(...evident.map((each) => each.shownBy))
   const first = injected.filter(({ from }) => from <= shownBy)
-  const [clause = ''] = told.title.toLowerCase().split(';')
+  const [clause = '', ...later] = told.title.toLowerCase().split(';')
   const text = `"${told.title}" after ${describe(injected)}`
+  const isInvented = (other: string): boolean =>
+    other.includes('crashed') && !injected.some((each) => isNamedBy(other, each))
+  if (later.some(isInvented)) return { outcome: 'violated', text }
   if (first.some((each) => isNamedBy(clause, each))) return { outcome: 'held', text }
   const blamesNobody = /not known|quorum/.test(clause) && serversIn(clause).length === 0
   const mayBeUnseen = first.some((each) => !mustShowIn(told, each))

@@ -1,6 +1,6 @@
 /** Invariant 6: the counters, the failovers and the incidents give one duration, and it is the client's. */
 import { bounds } from '../bounds.ts'
-import { stepMs, type Partition } from '../kafka/cluster.ts'
+import type { Partition } from '../kafka/cluster.ts'
 import type { Outputs } from '../outputs.ts'
 import { storyTimeOf } from '../sources/world.ts'
 import type { Truth } from '../truth.ts'
@@ -50,10 +50,10 @@ export function* failoversAgreeWithIncidents({ truth, outputs }: Moment): Iterab
   const from = storyTimeOf(Date.parse(failover.from))
   const until = failover.until === undefined ? Infinity : storyTimeOf(Date.parse(failover.until))
   if (![...truth.outages.values()].flat().every((outage) => outage.from <= until && outage.until >= from)) return
-  // docs/status.md, "Failovers": time outside the record counts only if its server has a replica of the partition.
+  // docs/status.md, "Failovers": time counts only if the record's server has a replica of the partition.
   const isUnrelated = ({ topic, replicas }: Partition): boolean =>
     !failover.members.some(({ kind, id }) => kind === 'broker' && replicas.includes(Number(id))) &&
-    (truth.outages.get(topic) ?? []).some((outage) => outage.from < from - stepMs || outage.until > until)
+    truth.outages.has(topic)
   if (truth.cluster.partitions.some(isUnrelated)) return
   const byTopic = incident.topics.map(({ unwritableMs }) => unwritableMs)
   const [worst, { unwritableMs }] = [
