@@ -9,7 +9,7 @@ const LOST =
   /went down|(?:was|were) (?:found |already )?down|stopped responding|did not respond|(?:out of|from) the quorum/
 const STOPPED = /stopped cleanly|(?:was|were) (?:stopped|removed)|restart|maintenance|removal/
 const SILENT = /hung|unreachable/
-const NOT_COPYING = /replicat|serving followers|cut off|flapping/
+const NOT_COPYING = /replicat|fetch|serving followers|cut off|flapping/
 
 /** The words that are true of each fault. A title may say less than what happened, but nothing else. */
 const WORDS: Readonly<Record<Injection['type'], readonly RegExp[]>> = {
