@@ -4,7 +4,7 @@ import { fullList, truncate } from '../model/text.ts'
 import type { State } from '../state/store.ts'
 import type { TypedFinding } from '../status/finding.ts'
 import { marginSuffix } from '../status/margin-text.ts'
-import { affectedRows } from '../verdicts/faults/faults.ts'
+import { affectedRows, shownFaults } from '../verdicts/faults/faults.ts'
 import type { FaultKind } from '../verdicts/faults/kinds.ts'
 import { canaryRows } from '../verdicts/partitions/table.ts'
 
@@ -14,6 +14,13 @@ const withoutWrites: readonly FaultKind[] = ['under_min_isr', 'unreachable_isr',
 
 /** What follows "Affected:". Empty if only a finding's own text can say who is affected. */
 export function affectedText(state: State, findings: readonly TypedFinding[]): string {
+  const truncated = new Set(shownFaults(state, ['records_truncated']).map(({ detail }) => detail.topic))
+  const lost = named('consumers of', [...truncated]).map((consumers) => `${consumers} (lost records)`)
+  const unavailable = unavailableText(state, findings)
+  return unavailable === '' ? lost.map((text) => `${text}.`).join('') : [...lost, unavailable].join('; ')
+}
+
+function unavailableText(state: State, findings: readonly TypedFinding[]): string {
   const { reachable, health, stalledGroups = [], minIsrRaised } = state.judgement
   const severityOf = (kind: FaultKind) => findings.find((finding) => finding.kind === kind)?.severity
   if (severityOf('cluster_unreachable') === 'critical') return 'all clients, unless only the exporter is cut off.'

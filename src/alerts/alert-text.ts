@@ -100,7 +100,9 @@ export function alertTextOf(alert: Alert, state: State): AlertText {
   }
 }
 
-export function sharedTextOf({ problem, text }: TypedFinding, state: State): string {
+export function sharedTextOf({ kind, problem, text, advice }: TypedFinding, state: State): string {
+  // Without advice of its own, the stall is an effect of another problem. The message names the groups as affected.
+  if (kind === 'stalled_groups' && advice === '') return 'Offset commits fail.'
   if (problem === undefined) return text
   return problem.kind === 'broker_down' ? '' : textBesideDownBrokers(state, problem)
 }

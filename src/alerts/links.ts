@@ -27,10 +27,13 @@ function openIncidentId({ recorder }: IncidentLog): string | undefined {
   return recorder.isOpen && recorder.current?.isListed === true ? recorder.current.id : undefined
 }
 
-/** A problem that lasts never links to an incident that is over. A data loss belongs to the incident that caused it. */
+/**
+ * A problem that holds links to the open incident, even if its alert has kept firing since an earlier one. A data loss
+ * belongs to the incident that caused it.
+ */
 export function incidentOfAlert(incidents: IncidentLog, alert: Alert): string | undefined {
   const id = incidents.idOf(alert)
   if (alertRules[alert.name].isAboutDataLoss === true) return id
   if (!isFixedByNextSteps(alert.name)) return undefined
-  return alert.holds !== true || id === openIncidentId(incidents) ? id : undefined
+  return alert.holds === true && id !== undefined ? openIncidentId(incidents) : id
 }

@@ -35,7 +35,7 @@ export function isCritical({ labels }: OutgoingAlert): boolean {
 
 function linesOf(content: Content, budget: number): readonly string[] {
   const { page } = content
-  const [open, resolved] = [worstFirst(content.open), worstFirst(content.resolved)]
+  const [open, resolved] = [worstFirst(withoutImplied(content.open)), worstFirst(content.resolved)]
   const [worst] = open
   const { kafka_cluster: name, cluster, job } = (worst ?? resolved[0])?.labels ?? {}
   const where = truncate(name ?? cluster ?? job ?? 'Kafka', 80)
@@ -52,11 +52,15 @@ function linesOf(content: Content, budget: number): readonly string[] {
       ...line('Incident of the resolved alerts', url),
     ]
   }
-  const url = newestIncident(open)
+  const url =
+    newestIncident(open.filter(({ holds, rule }) => holds === true && rule.isAboutDataLoss !== true)) ??
+    newestIncident(open)
   const isEarlier = (alert: OutgoingAlert): boolean => url !== undefined && (incidentOf(alert) ?? url) !== url
   const listed = (label: string, alerts: readonly OutgoingAlert[]): readonly string[] =>
     alerts.length === 0 ? [] : [`${label}: ${titlesOf(alerts, budget)}.`]
-  const isAboutServers = page.level === 'critical' || open.some(({ words }) => words().isFixedByNextSteps)
+  const isAboutServers =
+    page.level === 'critical' ||
+    open.some(({ words, rule }) => words().isFixedByNextSteps || rule.isAboutDataLoss === true)
   return [
     `${where}: ${isCritical(worst) || page.level === 'critical' ? 'CRITICAL' : 'WARNING'}: ${problemText({ ...content, open }, budget)}`,
     ...(isAboutServers ? affected : []),
@@ -69,6 +73,16 @@ function linesOf(content: Content, budget: number): readonly string[] {
     ...line('This incident', url),
     ...line('Runbook', worst.words().annotations.runbook_url),
   ]
+}
+
+/** "Records may be lost" adds nothing where they are known to be lost. */
+function withoutImplied(open: readonly OutgoingAlert[]): readonly OutgoingAlert[] {
+  const truncated = new Set(
+    open.flatMap(({ labels }) => (labels['alertname'] === 'KafkaRecordsTruncated' ? [labels['topic']] : [])),
+  )
+  return open.filter(
+    ({ labels }) => labels['alertname'] !== 'KafkaUncleanLeaderElection' || !truncated.has(labels['topic']),
+  )
 }
 
 function line(label: string, text = ''): readonly string[] {
@@ -87,8 +101,8 @@ function problemText({ open, page, repeatedAt }: Content, budget: number): strin
   const silent =
     down.length === 0 ? [] : [`${capitalize(brokers(down))} ${down.length === 1 ? 'does' : 'do'} not answer.`]
   const sentences = [
-    // A fact comes before a doubt.
-    ...(page.level === 'unknown' ? [...silent, ...shown] : [...shown, ...silent]),
+    ...silent,
+    ...shown,
     ...(unknown.length === 0 || page.isUnreachable
       ? []
       : [`Seen earlier, and cannot be checked now: ${titlesOf(unknown, budget)}.`]),

@@ -46,7 +46,7 @@ export interface OutgoingAlert {
   readonly name: string
   /** The time at which `holds` last changed (monotonic ms). */
   readonly since: number
-  readonly rule: Pick<AlertRule, 'forMs' | 'isUrgent'>
+  readonly rule: Pick<AlertRule, 'forMs' | 'isUrgent' | 'isAboutDataLoss'>
   readonly isPlanned: boolean
   readonly isInherited: boolean
   /** Computed only when a message needs the texts, because that scans every partition. */

@@ -150,7 +150,7 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
         ? ` Once ${ids.length === 1 ? 'it leaves' : 'they leave'} the ISR, ${subjectOf(partitions, (row) => refusing.has(row)).text} will be under min ISR.`
         : ''
     const which = isInMessage === true ? '' : `, which ${doOrDoes(ids)} not answer`
-    const text = `Writes with acks=all wait for ${brokers(ids)}${which}.${unreadable(situation)}${soon}`
+    const text = `Writes with acks=all wait for ${brokers(ids)}${which}.${soon}${unreadable(situation)}`
     return { text }
   },
   writes_stalled: (situation) => {
