@@ -2,10 +2,11 @@
  * Reads from the ledger for how long the users' topics took no writes during a failover test. The canary cannot tell,
  * because its topic may have more or fewer replicas to spare than theirs.
  */
+import { ClockFollower, time } from '../model/time-shift.ts'
 import type { State } from '../state/store.ts'
 import type { AffectedByName } from '../verdicts/ledger/account.ts'
 
-type Moment = Pick<State, 'at' | 'ledger'>
+type Moment = Pick<State, 'at' | 'ledger' | 'clockSteps'>
 
 export class ClientOutages {
   /** Topic -> the start of its current period, in Unix ms. */
@@ -14,10 +15,12 @@ export class ClientOutages {
   readonly #closedMs = new Map<string, number>()
   readonly #atStart: AffectedByName
   readonly #canaryTopic: string | undefined
+  readonly #clock: ClockFollower
   #last: Moment
 
   constructor(start: Moment, canaryTopic: string | undefined) {
     this.#last = start
+    this.#clock = new ClockFollower(start)
     this.#atStart = start.ledger.unwritable.open
     this.#canaryTopic = canaryTopic
   }
@@ -31,6 +34,8 @@ export class ClientOutages {
   }
 
   observe(now: Moment): void {
+    for (const step of this.#clock.newSteps(now))
+      for (const [topic, since] of this.open) this.open.set(topic, time(since, step))
     const { open, closed } = now.ledger.unwritable
     const hasChanged = open !== this.#last.ledger.unwritable.open
     this.#last = now

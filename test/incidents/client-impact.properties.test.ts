@@ -70,7 +70,6 @@ const dating: Dating = {
   from: start,
   lastGap: undefined,
   haveServersChanged: false,
-  steppedAt: undefined,
 }
 
 /** Samples the beginning of each phase, and the calm after the last. */

@@ -1,0 +1,324 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { describe, expect, it } from 'vitest'
+import { describeIncident } from '../../src/incidents/describe.ts'
+import {
+  bounded,
+  maxItems,
+  noDataLossRecord,
+  noImpactRecord,
+  totalOf,
+  type DegradedPeriod,
+  type FaultPeriod,
+  type IncidentRecord,
+  type Loss,
+  type Run,
+} from '../../src/incidents/record.ts'
+import { unionOf } from '../../src/incidents/story.ts'
+import type { Category, CauseKind, Ending, Incident } from '../../src/model/incident.ts'
+import { withoutDiskDeadlines } from '../support/slow-disk.ts'
+import { watchedCluster } from './watched-cluster.ts'
+
+withoutDiskDeadlines()
+
+// The builders take seconds.
+const span = (from: number, until: number) => ({ from: from * 1_000, until: until * 1_000 })
+
+function crash(id: number, at: number, backAt: number, changes: Partial<Loss> = {}): Loss {
+  const { from, until } = span(at, backAt)
+  const times = { lostAt: from, givenUpAt: from + 9_000, backAt: until, overAt: until + 2_000 }
+  const how = { cause: 'crash', losses: 1, isFoundLost: false, hasEnded: true, lastReason: 'refused' } as const
+  return { kind: 'broker', id: String(id), host: '', ...how, ...times, ...changes }
+}
+
+const stop = (id: number, at: number, backAt: number, changes: Partial<Loss> = {}): Loss =>
+  crash(id, at, backAt, { cause: 'clean_stop', givenUpAt: at * 1_000, ...changes })
+const fault = (kind: FaultPeriod['kind'], brokers: number[], from: number, until: number): FaultPeriod => ({
+  kind,
+  brokers,
+  subject: '',
+  ...span(from, until),
+})
+const notWriting = (id: number, from: number, until: number): DegradedPeriod => ({
+  id: String(id),
+  reason: 'not_writing',
+  ...span(from, until),
+})
+const noWrites = (from: number, until: number, count = 6): Run => ({
+  severity: 'unwritable',
+  ...span(from, until),
+  min: count,
+  max: count,
+})
+
+function told(runs: readonly Run[], changes: Partial<IncidentRecord> = {}): Incident {
+  const stretches = runs.filter(({ severity }) => severity === 'unwritable')
+  const impact = { ...noImpactRecord, runs, stretches, periods: unionOf(runs) }
+  const lists = {
+    aliases: [],
+    losses: [],
+    degraded: [],
+    advice: [],
+    alerts: [],
+    gaps: [],
+    unconfirmed: [],
+    lanes: [],
+    notes: [],
+  }
+  const flags = { isStartSeen: true, isDisruptive: runs.length > 0 }
+  return describeIncident(
+    { id: '1', ...span(0, 300), ...lists, ...flags, impact, dataLoss: noDataLossRecord, ...changes },
+    300_000,
+  )
+}
+
+const test = { ...span(0, 200), servers: ['broker 2'] }
+const paused = crash(2, 0, 23, { cause: 'hung', hasEnded: false })
+
+describe('the story', () => {
+  it.each<[why: string, incident: Incident, category: Category, causes: CauseKind[], ending: Ending['kind']]>([
+    ['a crash', told([noWrites(0, 9)], { losses: [crash(2, 0, 60)] }), 'failover', ['crash'], 'failover'],
+    ['a pause', told([noWrites(0, 9)], { losses: [paused] }), 'failover', ['hung'], 'failover'],
+    [
+      'all brokers at once',
+      told([noWrites(0, 31)], { losses: [1, 2, 3].map((id) => crash(id, 0, 30)) }),
+      'outage',
+      ['crash'],
+      'server_back',
+    ],
+    [
+      'the restart after a disk failure is the repair',
+      told([noWrites(0, 30)], {
+        faults: [fault('disk_failed', [3], 20, 47)],
+        degraded: [notWriting(3, 1, 30)],
+        losses: [stop(3, 47, 70)],
+        demotions: [30_000],
+      }),
+      'outage',
+      ['disk_failed'],
+      'failover',
+    ],
+    [
+      'a full disk ends the process',
+      told([noWrites(0, 9)], { losses: [crash(3, 0, 60, { reason: 'disk_full' })] }),
+      'outage',
+      ['disk_full'],
+      'failover',
+    ],
+    [
+      'the kill after a hung disk is the repair',
+      told([noWrites(0, 49)], { degraded: [notWriting(3, 0, 40)], losses: [crash(3, 40, 90)] }),
+      'outage',
+      ['not_writing'],
+      'server_stopped',
+    ],
+    [
+      'a cut link',
+      told([noWrites(0, 20)], { faults: [fault('link_broken', [1, 2], 0, 21)] }),
+      'outage',
+      ['link_broken'],
+      'fault_cleared',
+    ],
+    [
+      'a lost quorum and what waits for it are consequences',
+      told([noWrites(0, 9), noWrites(30, 95)], {
+        losses: [crash(2, 0, 90), crash(3, 30, 90)],
+        faults: [fault('quorum_lost', [1, 2, 3], 30, 88), fault('controller_down', [], 30, 88)],
+        degraded: [notWriting(1, 31, 95)],
+      }),
+      'outage',
+      ['crash', 'crash'],
+      'quorum_back',
+    ],
+    [
+      'a controller that does not act',
+      told([noWrites(0, 60)], { faults: [fault('controller_down', [], 0, 59)] }),
+      'outage',
+      ['controller_down'],
+      'fault_cleared',
+    ],
+    [
+      'a raised min ISR, and a restart in vain',
+      told([noWrites(0, 90)], { faults: [fault('min_isr_raised', [], 0, 90)], losses: [stop(1, 30, 50)] }),
+      'outage',
+      ['min_isr_raised'],
+      'fault_cleared',
+    ],
+    [
+      'an expired session',
+      told([], {
+        faults: [fault('session_expired', [2], 0, 40)],
+        losses: [crash(2, 3, 40, { cause: 'unreachable', hasEnded: false })],
+      }),
+      'reduced_redundancy',
+      ['session_expired'],
+      'server_back',
+    ],
+    [
+      'a restart with a wrong address',
+      told([], { losses: [stop(3, 0, 90)], faults: [fault('address_wrong', [3], 20, 80)] }),
+      'reduced_redundancy',
+      ['clean_stop', 'address_wrong'],
+      'server_back',
+    ],
+    [
+      'an address that was wrong all along',
+      told([noWrites(0, 9)], {
+        losses: [crash(2, 0, 60)],
+        faults: [{ ...fault('address_wrong', [3], 0, 300), isOlder: true }],
+      }),
+      'failover',
+      ['crash'],
+      'failover',
+    ],
+    [
+      'two unrelated faults',
+      told([noWrites(0, 9), noWrites(40, 70)], { losses: [crash(2, 0, 200)], degraded: [notWriting(1, 40, 70)] }),
+      'outage',
+      ['crash', 'not_writing'],
+      'fault_cleared',
+    ],
+    ['no fault', told([noWrites(0, 30)]), 'outage', [], 'unknown'],
+    [
+      'a restart does not explain the stall before it',
+      told([noWrites(0, 30)], { losses: [stop(1, 30, 50)] }),
+      'outage',
+      [],
+      'server_stopped',
+    ],
+    [
+      'nor does a crash',
+      told([noWrites(0, 39)], { losses: [crash(1, 30, 90)] }),
+      'outage',
+      ['unknown', 'crash'],
+      'failover',
+    ],
+    [
+      'a removed broker',
+      told([noWrites(10, 19)], { losses: [stop(4, 0, 99, { isSpare: true }), crash(1, 10, 90)] }),
+      'failover',
+      ['crash'],
+      'failover',
+    ],
+    [
+      'a restart in a turn, for which another broker waits',
+      told([noWrites(0, 7)], {
+        degraded: [notWriting(2, 0, 7)],
+        losses: [stop(3, 7, 70, { isInTurn: true })],
+        isDisruptive: false,
+      }),
+      'maintenance',
+      ['clean_stop'],
+      'server_back',
+    ],
+    [
+      'a hung disk in a turn',
+      told([noWrites(20, 45)], {
+        degraded: [notWriting(2, 20, 45)],
+        losses: [stop(3, 0, 70, { isInTurn: true })],
+        isDisruptive: false,
+      }),
+      'outage',
+      ['clean_stop', 'not_writing'],
+      'fault_cleared',
+    ],
+    ['a test', told([noWrites(0, 9)], { test, losses: [crash(2, 0, 60)] }), 'failover_test', ['crash'], 'failover'],
+    [
+      'a test without a failover',
+      told([noWrites(0, 61)], { test, losses: [crash(2, 0, 60)] }),
+      'outage',
+      ['crash'],
+      'server_back',
+    ],
+    [
+      'another crash in a test',
+      told([noWrites(0, 9), noWrites(20, 29)], { test, losses: [crash(2, 0, 60), crash(1, 20, 60)] }),
+      'outage',
+      ['crash', 'crash'],
+      'failover',
+    ],
+  ])('%s', (_, incident, category, causes, ending) => {
+    expect([incident.category, incident.causes.map(({ kind }) => kind), incident.ending.kind]).toEqual([
+      category,
+      causes,
+      ending,
+    ])
+  })
+
+  it('says what is not known', () => {
+    expect(told([noWrites(0, 30)]).title).toContain('cause not known')
+    const { summary } = told([noWrites(0, 30)], {
+      isStartSeen: false,
+      losses: [crash(1, 0, 30, { cause: 'unknown', isFoundLost: true })],
+    })
+    expect(summary.impact).toContain('at least 30 s')
+    expect(summary.cause).toContain('not known')
+  })
+
+  it('names request.timeout.ms only if connections stayed open', () => {
+    const sentences = [paused, crash(2, 0, 23)].map((loss) => told([noWrites(0, 9)], { losses: [loss] }).summary.impact)
+    expect(sentences.map((text) => text.includes('request.timeout.ms'))).toEqual([true, false])
+  })
+
+  it.each<[why: string, runs: Run[], worst: ReturnType<typeof span>]>([
+    [
+      'minutes without writes, not seconds offline',
+      [{ ...noWrites(0, 10, 26), severity: 'unreadable' }, noWrites(0, 10, 56), noWrites(30, 217, 56)],
+      span(30, 217),
+    ],
+    [
+      'a total outage within a small one',
+      [noWrites(0, 100, 1), noWrites(100, 160, 56), noWrites(160, 250, 1)],
+      span(100, 160),
+    ],
+    ['minutes of one partition, not the failover before', [noWrites(0, 9, 56), noWrites(20, 280, 1)], span(20, 280)],
+  ])('the worst moment is %s', (_, runs, worst) => {
+    expect(told(runs).worst).toMatchObject(worst)
+  })
+
+  it('folds brief symptoms and advice away', () => {
+    const advice = [
+      { at: 0, text: 'Start.' },
+      { at: 20_000, text: 'Check.' },
+      { at: 25_000, text: 'Start.' },
+      { at: 60_000, until: 62_000, text: 'Wait.' },
+    ]
+    const incident = told([], { advice, losses: [crash(2, 0, 60)], degraded: [notWriting(1, 20, 25)] })
+    expect(incident.advice.map(({ isBrief }) => isBrief)).toEqual([undefined, true, true, true])
+    expect(incident.servers.map(({ isBrief }) => isBrief)).toEqual([undefined, true])
+  })
+
+  it('keeps the sum of more periods than it lists', () => {
+    const { periods = [], unlistedMs = 0 } = bounded({
+      periods: Array.from({ length: 150 }, (_, i) => span(2 * i, 2 * i + 1)),
+    })
+    expect([periods.length, totalOf(periods) + unlistedMs]).toEqual([maxItems.periods, 150_000])
+  })
+
+  it('is provisional until nothing can be added', () => {
+    const cluster = watchedCluster().kill(2).pass(25).start(2).pass(10)
+    expect(cluster.incidents).toMatchObject([{ isProvisional: true, category: 'failover' }])
+    expect(cluster.pass(120).incidents).toMatchObject([{ isProvisional: false }])
+  })
+
+  it.each([
+    ['this release', []],
+    [
+      'a release that saved no periods, faults or tests',
+      ['periods', 'stretches', 'unlistedMs', 'faults', 'test', 'demotions'],
+    ],
+  ])('is the same from a state file of %s', async (_, missing: string[]) => {
+    const cluster = watchedCluster()
+    cluster.log.recorder.beginTest([{ kind: 'broker', id: '2' }], cluster.store.now.wall)
+    cluster.kill(2).pass(25).start(2).pass(10).log.recorder.endTest()
+    cluster.pass(20).kill(1).pass(40).kill(2).pass(60).start(1, 2).pass(130)
+    const stories = () =>
+      cluster.incidents.map(({ category, title, summary, impactMs }) => ({ category, title, summary, impactMs }))
+    const before = stories()
+    expect(before).toMatchObject([{ category: 'outage', impactMs: 82_000 }, { category: 'failover_test' }])
+    await cluster.restartExporter((path) => {
+      const keys = new RegExp(`"(${missing.join('|')})":`, 'g')
+      writeFileSync(path, readFileSync(path, 'utf8').replace(keys, '"unknown_$1":'))
+    })
+    expect(stories()).toEqual(before)
+  })
+})
