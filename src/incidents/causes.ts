@@ -29,9 +29,11 @@ export const diagnose = memoize(diagnosisOf)
 
 function diagnosisOf(record: RecordFacts): Diagnosis {
   const suspects = suspectsOf(record)
-  const relevant = preferring(suspects, (suspect) => !isBystander(suspect, suspects, record))
-  const dated = relevant.map((suspect) => backdated(suspect, relevant, record)).sort((a, b) => a.from - b.from)
-  const unexplained = preferring(dated, (b) => !dated.some((a) => a !== b && explains(a, b, record)))
+  const dated = suspects.map((suspect) => backdated(suspect, suspects, record)).sort((a, b) => a.from - b.from)
+  const unexplained = preferring(
+    preferring(dated, (b) => !dated.some((a) => a !== b && explains(a, b, record))),
+    (suspect) => !isBystander(suspect, suspects, record),
+  )
   const periods = record.impact.periods ?? []
   const roots = withoutFinishedWork(
     unexplained.filter((root) => !isRepairAttempt(root, dated, periods)),
@@ -75,22 +77,27 @@ function isBystander(suspect: Suspect, all: readonly Suspect[], record: RecordFa
 function backdated(suspect: Suspect, all: readonly Suspect[], record: RecordFacts): Suspect {
   if (suspect.loss !== undefined || !isObserved(suspect)) return suspect
   const isOwn = (other: Suspect): boolean => !isObserved(other) && shareServer(suspect, other)
-  const isStartTaken = all.some(
-    (other) =>
-      other !== suspect &&
-      !isOwn(other) &&
-      other.from - record.from < minOutageMs &&
-      (isObserved(other) || other.until < suspect.from - briefMs),
-  )
+  const isStartTaken = all.some((other) => {
+    const isAtStart = other.from - record.from < (isStop(other) ? briefMs : minOutageMs)
+    return (
+      other !== suspect && !isOwn(other) && isAtStart && (isObserved(other) || other.until < suspect.from - briefMs)
+    )
+  })
   const signs = [...all.filter(isOwn).map(({ from }) => from), ...(isStartTaken ? [] : [record.from])]
-  return { ...suspect, from: Math.min(suspect.from, ...signs.filter((at) => suspect.from - at <= slowPollMs)) }
+  // What a broker showed until it had restarted belongs to that restart.
+  const restart = all.findLast(
+    (other) => other.loss !== undefined && shareServer(suspect, other) && other.from < suspect.from,
+  )
+  const earliest = Math.max(suspect.from - slowPollMs, (restart?.until ?? -Infinity) + togetherMs)
+  return { ...suspect, from: Math.min(suspect.from, ...signs.filter((at) => at >= earliest)) }
 }
 
 function explains(a: Suspect, b: Suspect, record: RecordFacts): boolean {
   if (b.loss !== undefined) return explainsLoss(a, b, record)
   if (isObserved(b) || (a.loss !== undefined && explainsLoss(b, a, record))) return false
-  if (b.kind === 'quorum_lost' || b.fault?.kind === 'voter_missing') return explainsQuorumFault(a, b)
-  return explainsSymptom(a, { ...b, until: Math.min(b.until, record.until ?? record.seenUntil ?? Infinity) })
+  const soFar = { ...b, until: Math.min(b.until, record.until ?? record.seenUntil ?? Infinity) }
+  const isOfQuorum = b.kind === 'quorum_lost' || b.fault?.kind === 'voter_missing'
+  return isOfQuorum ? explainsQuorumFault(a, soFar) : explainsSymptom(a, soFar)
 }
 
 /** A broker with these faults keeps running, so its crash is another failure. */
@@ -115,6 +122,7 @@ function explainsLoss(a: Suspect, b: Suspect, { impact }: RecordFacts): boolean 
 
 function explainsQuorumFault(a: Suspect, b: Suspect): boolean {
   if (a.from > b.from + briefMs || a.until < b.from - briefMs) return false
+  if (a.kind === 'unconfirmed' && b.until <= a.until + briefMs) return true
   if (b.kind === 'quorum_lost') {
     const isVoter = a.servers.some(
       ({ kind, id }) => kind !== 'broker' || b.fault?.brokers.includes(Number(id)) === true,

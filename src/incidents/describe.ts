@@ -78,6 +78,7 @@ export function describeIncident(
     impactMs: Math.max(totalOf(periods) + unlistedMs, ...topics.map(({ unwritableMs }) => unwritableMs)),
     ending: endingOf(record, now, kind === 'maintenance' && !isTest),
     hasLostQuorum: impact.runs.some((run) => run.severity === 'quorum_lost' && lengthOf(run) >= minOutageMs),
+    wasUnderMinIsr: record.wasUnderMinIsr,
     symptom: symptomOf(record),
   })
   return {

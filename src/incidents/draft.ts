@@ -15,6 +15,7 @@ import {
   keepEnds,
   lengthOf,
   maxItems,
+  minImpactMs,
   noDataLossRecord,
   ofClients,
   sumOfDataLoss,
@@ -56,6 +57,13 @@ const lateIsrNote = `Before Kafka 2.7, Metadata shows a grown ISR late. A time u
 /** Whether clients were affected for at least `minMs` at a stretch. */
 export function hasImpact(runs: readonly Run[], minMs: number): boolean {
   return runs.some((run) => ofClients.has(run.severity) && lengthOf(run) >= minMs)
+}
+
+function isRejectingWrites({ conditions, at }: Observed): boolean {
+  return conditions.some(
+    ({ condition, holds, since = at.mono }) =>
+      condition === 'under_min_isr' && holds === true && at.mono - since > minImpactMs,
+  )
 }
 
 export class Draft {
@@ -158,6 +166,7 @@ export class Draft {
       losses,
       degraded: nextDegraded(this.#facts.degraded, state, from),
       faults: nextFaults(faults ?? [], state, from, faults === undefined ? before : undefined),
+      wasUnderMinIsr: this.#facts.wasUnderMinIsr === true || isRejectingWrites(state),
       wasOverdue: this.#facts.wasOverdue || state.conditions.some(({ isOverdue }) => isOverdue === true),
       changedAt: isChanged ? sample.at : this.#facts.changedAt,
     })
@@ -211,7 +220,8 @@ export class Draft {
   /** The record as of `now`, without lanes. */
   record(now: number): Omit<IncidentRecord, 'lanes'> {
     const { id, from, until, losses, degraded, advice, alerts, gaps, isStartSeen, notes } = this.#facts
-    const { dataLoss, lossCheck, wasOverdue, unconfirmed, faults, test, demotions, uncleanAt } = this.#facts
+    const { dataLoss, lossCheck, wasOverdue, unconfirmed, faults, test, demotions, uncleanAt, wasUnderMinIsr } =
+      this.#facts
     const doubt = this.#doubt?.isProbable === false ? this.#doubt : undefined
     const impact = (doubt ? new ClientImpact(doubt.impactBefore) : this.#impact).record()
     const isAccepted = losses.length > 0 && losses.every(({ isInTurn }) => isInTurn === true) && !wasOverdue
@@ -226,6 +236,7 @@ export class Draft {
       test,
       demotions,
       uncleanAt,
+      wasUnderMinIsr,
       seenUntil: until === undefined ? now : undefined,
       impact,
       dataLoss: { ...dataLoss, check: worseCheck(dataLoss.check, lossCheck) },
@@ -234,7 +245,7 @@ export class Draft {
       gaps,
       unconfirmed: doubt ? [...unconfirmed, { from: Math.max(from, doubt.from), until: until ?? now }] : unconfirmed,
       isStartSeen,
-      isDisruptive: hasImpact(impact.runs, minOutageMs) && !isAccepted,
+      isDisruptive: hasImpact(impact.runs, wasUnderMinIsr === true ? minImpactMs : minOutageMs) && !isAccepted,
       notes,
     }
   }

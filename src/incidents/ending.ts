@@ -1,4 +1,5 @@
 /** Finds what ended an incident's impact on clients: the recorded change that lies closest to its end. */
+import { elapsedText } from '../model/elapsed.ts'
 import type { CauseKind, Ending } from '../model/incident.ts'
 import { isSameServer } from '../model/turns.ts'
 import { minOutageMs } from '../verdicts/failovers/server-loss.ts'
@@ -32,7 +33,17 @@ export function endingOf(record: RecordFacts, now: number, isRestart: boolean): 
   if (until !== undefined && at >= until && record.losses.some(({ overAt }) => overAt === undefined))
     return { kind: 'unknown', at: undefined, text: 'it continues in the next incident' }
   const change = period === undefined ? recoveryOf(record, at) : reliefOf(record, period)
-  return { kind: 'unknown', text: '', ...change, at }
+  return change === undefined
+    ? { kind: 'unknown', at, text: period ? circumstancesOf(record, at) : '' }
+    : { ...change, at }
+}
+
+/** Keeps a reader from taking the later repair for what ended the impact. */
+function circumstancesOf({ losses }: RecordFacts, at: number): string {
+  const stop = losses.find((loss) => isPlanned(loss) && loss.lostAt > at)
+  return stop === undefined
+    ? ''
+    : `clients were served again ${elapsedText(stop.lostAt - at)} before ${serversWere([stop])} stopped`
 }
 
 function recoveryOf(record: RecordFacts, at: number): Change | undefined {
@@ -160,7 +171,7 @@ const clearingTexts: Partial<Record<CauseKind, (servers: string) => string>> = {
   session_expired: (servers) => `${servers} registered again`,
   address_wrong: (servers) => `the address of ${servers} worked again`,
   quorum_lost: () => 'the quorum was restored',
-  down: (servers) => `${servers} rejoined the quorum`,
+  down: (servers) => `${servers} joined the quorum`,
   controller_down: () => 'a controller was able to act again',
   throttled: () => 'the throttle no longer held replicas back',
 }

@@ -127,6 +127,8 @@ export interface IncidentRecord {
   readonly demotions?: readonly number[] | undefined
   /** The time of the last unclean leader election. */
   readonly uncleanAt?: number | undefined
+  /** Partitions rejected writes for lack of in-sync replicas. */
+  readonly wasUnderMinIsr?: boolean | undefined
   /** For an open record: the time of the last observation. */
   readonly seenUntil?: number | undefined
   readonly impact: ImpactRecord

@@ -271,7 +271,9 @@ export class IncidentRecorder {
     const endedAt = this.#draft?.facts.until
     if (endedAt !== undefined) {
       const isNewTest = this.#test !== undefined && this.#test.startedAt >= endedAt
-      if (sample.hasSign && at - endedAt <= relapseMs && !isNewTest) this.#reopen(endedAt)
+      const losses = this.#draft?.facts.losses ?? []
+      const wasRemoval = losses.length > 0 && losses.every(({ isRemoved }) => isRemoved === true)
+      if (sample.hasSign && at - endedAt <= relapseMs && !isNewTest && !wasRemoval) this.#reopen(endedAt)
       else if (sample.hasSign || at - endedAt > aftermathMs) this.#finish()
     }
     if (

@@ -18,7 +18,7 @@ import {
   type Loss,
 } from './record.ts'
 import { maxFailoverMs, togetherMs } from './story.ts'
-import { serverKey } from '../verdicts/failovers/server-loss.ts'
+import { minOutageMs, serverKey } from '../verdicts/failovers/server-loss.ts'
 
 type Record = Omit<IncidentRecord, 'lanes'>
 
@@ -29,16 +29,25 @@ const maxRestartMs = 900_000
 /** A quorum server does not show whether it stopped cleanly. It counts as restarted if it is back within this time. */
 const maxQuorumRestartMs = 120_000
 
-function isRestart(loss: Loss, now: number): boolean {
+function isRestart(loss: Loss, all: readonly Loss[], now: number): boolean {
   const downMs = (loss.backAt ?? loss.overAt ?? now) - loss.lostAt
   if (isPlanned(loss)) return loss.isInTurn === true || downMs <= maxRestartMs
-  return loss.kind !== 'broker' && loss.hasEnded && loss.cause === 'unknown' && downMs <= maxQuorumRestartMs
+  if (loss.kind === 'broker' || !loss.hasEnded || loss.cause !== 'unknown' || downMs > maxQuorumRestartMs) return false
+  // An operator waits for a server before stopping the next, and takes turns for all nodes or for none.
+  const isLeftDown = all.some(({ lostAt }) => lostAt > loss.lostAt + minOutageMs && lostAt < loss.lostAt + downMs)
+  const inTurns = all.filter(({ isInTurn }) => isInTurn === true)
+  const isOnStoppedNode = inTurns.some(
+    ({ host, lostAt, backAt = now }) =>
+      host === loss.host && lostAt <= loss.lostAt + minOutageMs && backAt > loss.lostAt,
+  )
+  return !isLeftDown && (inTurns.length === 0 || isOnStoppedNode)
 }
 
 /** Whether nothing happened but restarts, and the symptoms that they bring about. */
 export function hasOnlyRestarts(record: Record, now: number): boolean {
   const { losses, dataLoss } = record
-  if (losses.length === 0 || !losses.every((loss) => isRestart(loss, now)) || isDataAtRisk(dataLoss)) return false
+  if (losses.length === 0 || !losses.every((loss) => isRestart(loss, losses, now)) || isDataAtRisk(dataLoss))
+    return false
   const { roots, unexplainedFrom } = diagnose(record)
   return unexplainedFrom === undefined && roots.length > 0 && roots.every(({ loss }) => loss !== undefined)
 }
@@ -86,7 +95,8 @@ export function continuesRollingRestart(earlier: Record, later: Record, now: num
   if (!awaitsNextRestart(earlier, later.from) || later.test !== undefined) return false
   const restarted = new Set(earlier.losses.map(serverKey))
   const isNextServer = later.losses.every((loss) => !restarted.has(serverKey(loss)))
-  return isNextServer && hasOnlyRestarts(later, now)
+  const all = [...earlier.losses, ...later.losses]
+  return isNextServer && hasOnlyRestarts(later, now) && all.every((loss) => isRestart(loss, all, now))
 }
 
 export function joined(earlier: Record, later: Record): Record {
@@ -99,6 +109,7 @@ export function joined(earlier: Record, later: Record): Record {
     degraded: keepEnds([...earlier.degraded, ...later.degraded], maxItems.servers),
     faults: keepEnds([...(earlier.faults ?? []), ...(later.faults ?? [])], maxItems.events),
     demotions: keepEnds([...(earlier.demotions ?? []), ...(later.demotions ?? [])], maxItems.events),
+    wasUnderMinIsr: earlier.wasUnderMinIsr === true || later.wasUnderMinIsr,
     seenUntil: later.seenUntil,
     impact: sumOfImpacts(earlier.impact, later.impact),
     dataLoss: sumOfDataLoss(

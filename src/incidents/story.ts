@@ -34,6 +34,7 @@ export interface StoryFacts extends Pick<
   /** All causes are faults of a failover test. */
   readonly isTest?: boolean | undefined
   readonly hasLostQuorum?: boolean | undefined
+  readonly wasUnderMinIsr?: boolean | undefined
 }
 
 type Told = StoryFacts & Pick<Story, 'impactPeriods' | 'impactMs'>
@@ -187,12 +188,12 @@ const maxCausesTold = 4
 
 /** Where to look, for the causes that name only what was seen from outside. */
 const hints: Partial<Record<CauseKind, string>> = {
-  hung: ' (typical of a paused or frozen process)',
+  hung: ' (typical of a paused process or a hung disk)',
   unreachable: ' (typical of a failed host or network)',
   not_writing: ' (typical of a hung disk)',
 }
 
-function causeSentence({ causes, kind, origin, isTest, hasLostQuorum }: Told): string {
+function causeSentence({ causes, kind, origin, isTest, hasLostQuorum, wasUnderMinIsr }: Told): string {
   if (causes.length === 0) {
     return `The cause is not known: ${origin === 'logs' ? 'these logs show' : 'the exporter saw'} no failure that explains it.`
   }
@@ -202,11 +203,15 @@ function causeSentence({ causes, kind, origin, isTest, hasLostQuorum }: Told): s
     return `${isTogether(previous, cause) ? 'at the same time' : `${elapsedText(cause.at - previous.at)} later`} ${cause.text}`
   })
   const more = causes.length - clauses.length
-  const isQuorumUntold = hasLostQuorum === true && !causes.some((cause) => cause.kind === 'quorum_lost')
+  const isTold = (what: CauseKind): boolean => causes.some((cause) => cause.kind === what)
+  const results = [
+    ...(hasLostQuorum === true && !isTold('quorum_lost') ? ['the quorum was lost'] : []),
+    ...(wasUnderMinIsr === true && !isTold('min_isr_raised') ? ['partitions fell under min.insync.replicas'] : []),
+  ]
   const text = [
     ...clauses,
     ...(more > 0 ? [`${more} more followed`] : []),
-    ...(isQuorumUntold ? ['as a result the quorum was lost'] : []),
+    ...(results.length > 0 ? [`as a result ${results.join(' and ')}`] : []),
   ].join('; ')
   if (kind === 'maintenance' || isTest === true)
     return `This was ${isTest === true ? 'a failover test' : 'maintenance'}: ${text}.`

@@ -72,12 +72,22 @@ export function mayHaveBeenKilled({ kind, id, cause, lostAt }: Loss, { degraded 
   return kind === 'broker' && cause === 'hung' && wasDegraded
 }
 
+/** A working controller would have dropped a dead broker, so a proxy or a firewall refused the probes. */
+function hasKeptSession(loss: Loss, { faults, gaps }: RecordFacts): boolean {
+  const { cause, lostAt, givenUpAt, backAt = lostAt, sessionMs = Infinity } = loss
+  if (cause !== 'crash' || givenUpAt !== undefined || backAt - lostAt <= 2 * sessionMs || faults === undefined)
+    return false
+  const blind = [...gaps, ...faults.filter(({ kind }) => kind === 'quorum_lost' || kind === 'controller_down')]
+  return !blind.some(({ from, until = Infinity }) => from < backAt && until > lostAt)
+}
+
 export function howLost(
   loss: Loss,
   record: RecordFacts,
 ): { readonly cause: Loss['cause'] | 'unconfirmed'; readonly verb: string } {
   if (isPlanned(loss)) return { cause: 'clean_stop', verb: lossVerbs.clean_stop }
-  if (isUnconfirmed(loss, record)) return { cause: 'unconfirmed', verb: 'did not respond to the exporter' }
+  if (isUnconfirmed(loss, record) || hasKeptSession(loss, record))
+    return { cause: 'unconfirmed', verb: 'did not respond to the exporter' }
   const isOnlySilent = (!isConfirmed(loss) && !loss.isFoundLost) || mayHaveBeenKilled(loss, record)
   return { cause: loss.cause, verb: isOnlySilent ? 'stopped responding' : lossVerbs[loss.cause] }
 }
@@ -88,7 +98,7 @@ function ofLoss(loss: Loss, record: RecordFacts): Suspect {
   const textFor: Suspect['textFor'] = (servers) => {
     const how =
       isFoundLost && cause === 'unknown' ? `${serversWere(servers)} found down` : `${serversText(servers)} ${verb}`
-    if (reason === undefined) return how
+    if (reason === undefined) return loss.isInTurn === true ? `${serversWere(servers)} stopped for maintenance` : how
     const what = startupCauses.includes(reason) ? `${how} and could not start` : `${serversText(servers)} exited`
     return `${what} (${exitCauseText[reason]()})`
   }
@@ -112,7 +122,7 @@ const faultTexts: Readonly<Record<OriginKind, (servers: string, fault: FaultPeri
   link_broken: (_, { brokers: ids }) => `${brokers(ids.slice(0, 1))} could not replicate from ${brokers(ids.slice(1))}`,
   address_wrong: (servers, { subject }) => `${servers} advertised a wrong or unreachable address${inBrackets(subject)}`,
   quorum_lost: (_, { subject }) => `the ${subject === 'zookeeper' ? 'ZooKeeper' : 'KRaft'} quorum was lost`,
-  voter_missing: (servers) => `${servers} dropped out of the quorum`,
+  voter_missing: (servers) => `${servers} took no part in the quorum`,
   controller_down: () => 'no controller was able to act',
   min_isr_raised: (_, { subject }) =>
     `a change put min.insync.replicas of ${subject || 'several topics'} above the replication factor`,

@@ -102,6 +102,7 @@ const common = z.object({
   faults: faults.optional(),
   test: period.extend({ servers: arrayOf(z.string()) }).optional(),
   demotions: arrayOf(time).optional(),
+  wasUnderMinIsr: z.boolean().optional(),
   uncleanAt: time.optional(),
   advice: arrayOf(event.extend({ until: time.optional() })),
   alerts: arrayOf(alert),

@@ -106,7 +106,7 @@ it('incidents are consistent, never overlap, keep their ids, survive a restart, 
   await fc.assert(property, runs(5))
 })
 
-it('the records stay within their number and age, and the list claims to be complete only where it is', () => {
+it('the records stay within their number and size, and the list claims to be complete only where it is', () => {
   const crashed = watchedCluster().kill(1).pass(8).start(1).pass(6)
   // After a few minutes nothing more is added to an incident.
   crashed.store.pass(200_000)
@@ -128,9 +128,9 @@ it('the records stay within their number and age, and the list claims to be comp
     const kept = new Set(recorder.finished)
     const bytesOfEach = JSON.stringify({ ...outage, notes }).length
     expect(kept.size * (bytesOfEach - 20)).toBeLessThanOrEqual(4 * 1024 * 1024)
-    const young = records.filter(({ until }) => now - until <= retentionMs)
-    expect([...kept].map(({ id }) => id)).toEqual(young.slice(young.length - kept.size).map(({ id }) => id))
-    expect(kept.size).toBeGreaterThanOrEqual(Math.min(young.length, Math.floor(4_000_000 / bytesOfEach)))
+    // A process that has just started cannot trust the clock, so no record expires.
+    expect([...kept].map(({ id }) => id)).toEqual(records.slice(records.length - kept.size).map(({ id }) => id))
+    expect(kept.size).toBeGreaterThanOrEqual(Math.min(records.length, Math.floor(4_000_000 / bytesOfEach)))
     const claimed = records.filter(({ until }) => until > (recorder.recordedSince ?? 0))
     expect(claimed.every((record) => kept.has(record))).toBe(true)
   })

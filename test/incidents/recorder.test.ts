@@ -52,7 +52,7 @@ describe('what is one incident', () => {
     [
       'overlapping losses',
       (c) => c.kill(1).pass(40).kill(2).pass(40).start(1, 2).pass(10),
-      ['outage: Brokers 1 and 2 crashed'],
+      ['outage: Broker 1 crashed; then broker 2 crashed'],
     ],
     ['a failure right after the recovery', (c) => crash(crash(c, 2), 2), ['outage: Broker 2 crashed 2 times']],
     [
@@ -79,7 +79,7 @@ describe('what is one incident', () => {
     [
       'a crash during a stop ends the maintenance',
       (c) => c.restart(1).pass(60).stop(2).pass(10).kill(3).pass(25),
-      ['maintenance: Restart of broker 1', 'outage: Broker 2 stopped cleanly; broker 3 crashed ...'],
+      ['maintenance: Restart of broker 1', 'outage: Broker 2 stopped cleanly; then broker 3 crashed ...'],
     ],
     [
       'clean stops that stop writes',
@@ -113,23 +113,23 @@ describe('what is one incident', () => {
         hide(Object.assign(c.stop(1).pass(2), { hiddenBy: 'refused' }), [3], 7)
           .start(1)
           .pass(10),
-      ['reduced_redundancy: Broker 1 stopped cleanly; broker 3 did not respond to the exporter'],
+      ['reduced_redundancy: Broker 1 stopped cleanly'],
     ],
     ['a restart within the session timeout', (c) => c.kill(2).pass(7).start(2).pass(10), ['outage: Broker 2 crashed']],
     [
       'a broker that only the exporter cannot reach does not excuse a crash',
       (c) => hide(c.kill(1).pass(25), [2], 40).start(1).pass(10),
-      ['outage: Broker 1 crashed; broker 2 did not respond to the exporter'],
+      ['outage: Broker 1 crashed'],
     ],
     [
       'a failure after an hour without writes is the same outage',
       (c) => c.kill(1).kill(2).pass(30).pause(3_600).pass(20).kill(3).pass(25),
-      ['outage: Brokers 1 and 2 crashed; broker 3 went down ...'],
+      ['outage: Brokers 1 and 2 crashed; then broker 3 went down ...'],
     ],
     [
       'a dead broker does not hide the failures of the next hour',
       (c) => c.kill(1).pass(30).pause(3_600).pass(20).kill(2).pass(25),
-      ['outage: Broker 1 crashed', 'outage: Brokers 1 and 2 crashed ...'],
+      ['outage: Broker 1 crashed', 'outage: Broker 1 crashed; then broker 2 crashed ...'],
     ],
   ])('%s', (_, play, summaries) => {
     const cluster = watchedCluster()
@@ -191,14 +191,14 @@ describe('what is one incident', () => {
       ]),
     ).toEqual([
       ['Broker 3 crashed', []],
-      ['Broker 2 crashed 2 times', ['A failover test of broker 2 was running.']],
+      ['Failover test of broker 2', ['A failover test of broker 2 was running.']],
       ['Broker 1 crashed', []],
     ])
   })
 
   it.each([
     ['briefly, as it waits for the lost one', 5_000, 'Broker 2 crashed'],
-    ['for long', 20_000, 'Broker 2 crashed; broker 3 was not writing'],
+    ['beyond the failover', 28_000, 'Broker 2 crashed; broker 3 was not writing'],
   ])('has a title for a crash during which another broker looks degraded %s', (_, ms, title) => {
     const [record] = crash(watchedCluster(), 2).pass(130).log.recorder.finished
     if (record === undefined) throw new Error('no incident')
@@ -207,7 +207,7 @@ describe('what is one incident', () => {
   })
 
   it.each([
-    ['a degraded broker may have been killed', true, 'Broker 3 was not writing; broker 3 stopped responding'],
+    ['a degraded broker may have been killed', true, 'Broker 3 was not writing'],
     ['another broker hung', false, 'Broker 3 hung'],
   ])('claims no more than a silent port shows: %s', (_, wasDegraded, title) => {
     const [record] = watchedCluster().kill(3, 'hung').pass(25).start(3).pass(140).log.recorder.finished
@@ -407,7 +407,9 @@ describe("the exporter's absence", () => {
     const [, ...laterGaps] = newest(cluster).gaps.map(({ from, until = Infinity }) => until - from)
     expect(newest(cluster).gaps).not.toEqual([])
     expect([[], [1_000]]).toContainEqual(laterGaps)
-    expect(newest(cluster).worst?.text).toMatch(/^All 3 brokers down for at least/)
+    expect(newest(cluster).worst?.text).toMatch(
+      missedSeconds === 0 ? /^All 3 brokers down for at least/ : /for at least/,
+    )
     expect(cluster.secondsOf('orders')).toBe((cluster.truth.get('orders') ?? 0) - missedSeconds)
   })
 

@@ -51,10 +51,6 @@ export function originsOf(situation: Situation): readonly Origin[] {
     ...[...brokers].flatMap(([id, { state, isListed, isHidden }]) =>
       state === 'up' && isListed === false && !isHidden ? [origin('session_expired', [id], coordinator)] : [],
     ),
-    ...(degradation?.links ?? []).map(({ follower, leader, since }) => ({
-      ...origin('link_broken', [follower, leader]),
-      since,
-    })),
     // An address that no broker advertises is a mistake in the exporter's own options.
     ...faultsOf(situation, ['address_wrong']).flatMap(({ detail }) =>
       detail.brokers.length > 0 ? [origin('address_wrong', detail.brokers, detail.address)] : [],
@@ -70,5 +66,10 @@ export function originsOf(situation: Situation): readonly Origin[] {
       origin('min_isr_raised', [], minIsrRaised.size > maxNamedTopics ? '' : [...minIsrRaised.keys()].join(', ')),
     ),
     ...faultsOf(situation, ['throttled']).map(() => origin('throttled')),
+    // Last, because there can be many.
+    ...[...(degradation?.links ?? []), ...(degradation?.replicas ?? [])].map(({ follower, leader, since }) => ({
+      ...origin('link_broken', [follower, leader]),
+      since,
+    })),
   ]
 }
