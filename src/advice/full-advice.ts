@@ -2,6 +2,7 @@
  * The next steps of the whole cluster with their cautions, as one text that is safe to follow with nothing else at hand.
  * A shorter form leaves out whole steps from the end. It never cuts a sentence or a command, and keeps the cautions.
  */
+import type { Watched } from '../verdicts/faults/fault.ts'
 import { shownFaults } from '../verdicts/faults/faults.ts'
 import type { Situation } from '../verdicts/situation.ts'
 import { cautionOf, obstaclesOf } from './cautions.ts'
@@ -38,7 +39,7 @@ export function fullAdviceOf(situation: Situation): string {
 
 /** Exceeds `maxLength` only if the first step and the cautions do. Empty if there is nothing to do. */
 export function briefAdviceOf(
-  situation: Situation,
+  situation: Watched,
   maxLength = maxNotificationAdvice,
   steps = nextSteps(situation),
 ): string {

@@ -9,7 +9,7 @@ export interface Content {
   readonly open: readonly OutgoingAlert[]
   readonly resolved: readonly OutgoingAlert[]
   readonly page: StatusSummary
-  /** The time of the message (Unix ms), if the receiver already knows all open alerts. */
+  /** The time of the message (Unix ms), if none of the open alerts is new. */
   readonly repeatedAt?: number | undefined
 }
 

@@ -44,7 +44,12 @@ export function webhookNotifier(
       if (!isNews && !isReminder && !isResolution) return undefined
 
       const shown = page()
-      const content = { open, resolved, page: shown, repeatedAt: unannounced.length === 0 ? now.wall : undefined }
+      const content = {
+        open,
+        resolved,
+        page: shown,
+        repeatedAt: unannounced.every((alert) => firedBefore(alert, now)) ? now.wall : undefined,
+      }
       return {
         body: isSlack(url)
           ? slackMessage(messageText(content, (text) => slackText(text, url)))
@@ -142,6 +147,12 @@ function isAllClearPremature(
 ): boolean {
   const isRecent = ({ endsAt = wall }: OutgoingAlert): boolean => wall - endsAt < maxHoldBackMs
   return open.length === 0 && page().level === 'critical' && resolved.some(isRecent)
+}
+
+/** Whether the alert fired before this process saw its condition, as it does across a restart of the exporter. */
+function firedBefore({ startsAt, since }: OutgoingAlert, { wall, mono }: Instant): boolean {
+  const clockJitterMs = 1_000
+  return wall - startsAt > mono - since + clockJitterMs
 }
 
 function keyOf({ labels }: OutgoingAlert): string {

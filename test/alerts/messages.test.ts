@@ -82,7 +82,7 @@ describe.each(outages)('%s', (_, state) => {
 
 const values: Readonly<Record<string, string>> = {
   kind: 'kraft',
-  broker: '2',
+  broker: '3',
   log_dir: '/data',
   topic: 'orders',
   consumergroup: 'billing',

@@ -250,6 +250,12 @@ it.each([
   expect(sentAt).toEqual(expected)
 })
 
+it('an alert that is sent again after a restart does not read as a new one', () => {
+  const alert = firing({ alertname: 'KafkaRecordsTruncated' }, 'Data loss.')
+  const message = webhookNotifier('http://chat/slack').next([alert], { mono: 0, wall: 600_000 }, () => calmSummary)
+  expect(JSON.stringify(message?.body)).toContain('Data loss. Still firing after 10 min.')
+})
+
 describe('test-alert', () => {
   it('sends a test alert to each receiver, and reports which accepted it', async () => {
     const { url, received } = await receiver()
