@@ -343,7 +343,7 @@ describe('a rolling restart, followed by a total outage', () => {
     expect((await report).incidentReports).toMatchObject([
       {
         kind: 'outage',
-        title: 'Broker 1 crashed; then broker 2 crashed (and 1 more)',
+        title: 'Broker 1 crashed; then broker 2 crashed; then broker 3 crashed',
         worst: { text: 'All 3 brokers down for 36 s' },
       },
       { kind: 'maintenance', title: 'Rolling restart of brokers 1, 2 and 3', topics: [] },

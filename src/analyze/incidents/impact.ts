@@ -4,16 +4,16 @@ import type { TopicImpact } from '../../model/incident.ts'
 import type { Unavailability } from '../timeline/types.ts'
 import type { Context } from './context.ts'
 
+type Step = Omit<Spell, 'steps'>
+
 /** A stretch of time in which at least one partition was unavailable. */
 export interface Spell {
   readonly from: number
   readonly until: number
   /** The highest number of partitions at one time. */
   readonly partitions: number
-  /** Whether that number was lower for more than a moment. */
-  readonly isVarying: boolean
-  /** The sum of the time of each partition. */
-  readonly cost: number
+  /** The parts of the spell in which the number of partitions did not change. */
+  readonly steps: readonly Step[]
 }
 
 /** Joins overlapping periods. A period without an end lasts until `logsEndAt`. */
@@ -33,20 +33,20 @@ export function spellsOf(
   // The exporter counts the same partitions without naming them, so the counts are not added.
   let perExporter = 0
   let withoutTopic = 0
-  let current: { readonly from: number; partitions: number; cost: number } | undefined
+  let current: { readonly from: number; partitions: number; steps: Step[] } | undefined
   for (const [index, { at, step, period }] of edges.entries()) {
     const { partition } = period
     if (partition === undefined && period.topic === undefined) withoutTopic += step * period.partitions
     else if (partition === undefined) perExporter += step * period.partitions
     else if (open.get(partition) === -step) open.delete(partition)
     else open.set(partition, (open.get(partition) ?? 0) + step)
-    current ??= { from: at, partitions: 0, cost: 0 }
+    current ??= { from: at, partitions: 0, steps: [] }
     if (edges[index + 1]?.at === at) continue
     const partitions = Math.max(open.size, perExporter, withoutTopic)
-    current.cost += partitions * ((edges[index + 1]?.at ?? at) - at)
+    if (partitions > 0) current.steps.push({ from: at, until: edges[index + 1]?.at ?? at, partitions })
     current.partitions = Math.max(current.partitions, partitions)
     if (partitions > 0) continue
-    spells.push({ ...current, until: at, isVarying: current.cost < current.partitions * (at - current.from - 1000) })
+    spells.push({ ...current, until: at })
     current = undefined
   }
   return spells

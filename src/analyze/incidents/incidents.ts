@@ -9,16 +9,17 @@ import { isRejection } from '../timeline/availability.ts'
 import { between } from '../timeline/by-time.ts'
 import { isOf } from '../timeline/exporter.ts'
 import { topicOf } from '../timeline/leadership.ts'
-import type { FetchStall, QuorumLoss, TotalOutage, Unavailability, ZookeeperLoss } from '../timeline/types.ts'
+import type { FetchStall, QuorumLoss, TotalOutage, ZookeeperLoss } from '../timeline/types.ts'
 import { named } from '../wording.ts'
 import { hasAllBrokerLogs, type Context } from './context.ts'
 import { dataLossEventsOf, dataLossOf, isAboutDataLoss } from './data-loss.ts'
 import { endingOf } from './ending.ts'
 import { causesOf, systemOf } from './first-cause.ts'
 import { isMaintenance, partsOfIncidents, type IncidentParts } from './grouping.ts'
-import { longestOf, spellsOf, topicImpactsOf, type Spell } from './impact.ts'
+import { longestOf, topicImpactsOf } from './impact.ts'
 import { lanesOf } from './lanes.ts'
 import { clusterEventsOf, episodesOf, directoryEpisodeOf, notesOf } from './servers.ts'
+import { worstRunOf } from './worst-run.ts'
 
 /** An incident, with what the terminal shows besides the shared form. */
 export interface LogIncident {
@@ -116,6 +117,7 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
     moreTopics: 0,
     ending: endingOf(impact, { parts, lines, brokers, isMinIsrUnknown }),
     periods: [...unavailable, ...parts.totalOutages],
+    hasLostQuorum: parts.quorumGaps.some(({ seenBy }) => seenBy === undefined),
     now: logsEndAt,
   })
   const events = [
@@ -208,32 +210,22 @@ function limitsOf(
   return limits.flatMap(([applies, text]) => (applies ? text : []))
 }
 
-/** What cost clients most, in partitions times duration. Without an impact, a lost quorum. */
+/** What cost clients most. Without an impact, a lost quorum. */
 function worstOf(parts: IncidentParts, isLowerBound: boolean, context: Context): Incident['worst'] {
   const { logsEndAt, isInternal } = context
   const moment = ({ from, until }: Span, text: string): Incident['worst'] => ({ from, until, text })
-  const costliest = (some: readonly Unavailability[]): Spell | undefined =>
-    spellsOf(some, logsEndAt).sort((a, b) => b.cost - a.cost)[0]
   const ofUsers = parts.unavailable.filter(({ topic }) => topic === undefined || !isInternal(topic))
   const periods = ofUsers.length > 0 ? ofUsers : parts.unavailable
-  const unwritable = costliest(periods)
-  const offline = costliest(periods.filter(({ isOffline }) => isOffline))
-  // An offline partition costs reads as well as writes, so it counts twice.
-  const isWorse = (cost: number): boolean => 2 * cost >= (unwritable?.cost ?? 0)
   const total = longestOf(parts.totalOutages, logsEndAt)
-  if (total !== undefined && isWorse(lengthOf(total, logsEndAt) * (unwritable?.partitions ?? 0)))
-    return moment(total, totalOutageText(total, parts, context))
-  const spell = offline !== undefined && isWorse(offline.cost) ? offline : unwritable
-  if (spell !== undefined) {
-    const isOpen = spell.until >= logsEndAt && periods.some(({ until }) => until === undefined)
-    const span = { from: spell.from, until: isOpen ? undefined : spell.until }
-    const subject = `${spell.isVarying && !isLowerBound ? 'Up to ' : ''}${count(spell.partitions, 'partition')}`
-    const peak = spell.isVarying && isLowerBound ? ' (at the peak)' : ''
-    return moment(
-      span,
-      `${subject}${peak} ${spell === offline ? 'offline' : 'without writes'} ${forText(span, logsEndAt, isLowerBound)}`,
-    )
+  const run = worstRunOf(periods, total, logsEndAt)
+  if (run !== undefined && run.severity !== 'all_brokers_down') {
+    const isOpen = run.until >= logsEndAt && periods.some(({ until }) => until === undefined)
+    const span = { from: run.from, until: isOpen ? undefined : run.until }
+    const subject = `${run.min < run.max ? 'Up to ' : ''}${count(run.max, 'partition')}`
+    const state = run.severity === 'unreadable' ? 'offline' : 'without writes'
+    return moment(span, `${subject} ${state} ${forText(span, logsEndAt, isLowerBound)}`)
   }
+  if (total !== undefined) return moment(total, totalOutageText(total, parts, context))
   const quorum = longestOf(parts.quorumGaps, logsEndAt)
   if (quorum !== undefined) return moment(quorum, quorumText(quorum, logsEndAt))
   const zookeeper = longestOf(parts.zookeeperGaps, logsEndAt)

@@ -33,6 +33,8 @@ const routineErrors: readonly (readonly [message: string, trace: string])[] = [
   // A group coordinator's partition moved during a write, as in each rolling restart.
   ['failed due to: For requests intended only for the leader', ''],
   ['Execution of FlushBatch failed', 'NotLeaderOrFollowerException'],
+  // The active controller is shutting down.
+  ['because the event queue is now closed', ''],
   // A reassignment added a replica.
   ['to exist, but it was missing. Creating', ''],
 ]

@@ -30,7 +30,8 @@ export function headingOf(incident: Incident, { clock, logsEndAt }: Report): str
 /** One line of a list of incidents. */
 export function entryOf(incident: Incident, { clock }: Report): string {
   const { category, from, title, impactMs, dataLoss } = incident
-  const impact = impactMs === 0 ? '' : `, clients affected for ${measuredText(impactMs, incident)}`
+  const unseen = incident.isLowerBound && category !== 'maintenance' ? ', effect on clients not known' : ''
+  const impact = impactMs === 0 ? unseen : `, clients affected for ${measuredText(impactMs, incident)}`
   return `${categories[category].name}, ${clock.seconds(from)}${dataLoss.state === 'lost' ? ', records lost' : ''}${impact}: ${title}`
 }
 
@@ -40,7 +41,7 @@ export function errorSummaryOf({ errors, clock }: Report): string[] {
     .slice(0, 1)
     .map(
       ({ level, first }) =>
-        `${errorCountText(errors)}, such as this ${level.toUpperCase()} at ${clock.seconds(first.at)}: ${truncate(first.text, 160)}`,
+        `${errorCountText(errors)}${errors.lines > 1 ? ', such as' : ''}: ${clock.seconds(first.at)} ${level.toUpperCase()} ${truncate(first.text, 160)}`,
     )
 }
 

@@ -3,12 +3,14 @@
  * - old KRaft metadata records that a node replays
  * - timeouts that a process logs because it was paused itself
  * - expiries of ZooKeeper sessions that in fact stayed alive
+ * - heartbeats that fail because the active controller is down
  */
 import type { TimedEvent } from '../parsed-logs.ts'
 import { actorKey, type Actors } from './actors.ts'
+import { lastUntil } from './by-time.ts'
 import { connectionEvents, type Observation } from './observations.ts'
 import type { Downtime, OwnLogs } from './own-log.ts'
-import { clockSkewMs, settleMs, simultaneousMs } from './timing.ts'
+import { clockSkewMs, openEnd, settleMs, simultaneousMs } from './timing.ts'
 
 export function withoutFalseAlarms(
   observations: readonly Observation[],
@@ -18,12 +20,28 @@ export function withoutFalseAlarms(
 ): Observation[] {
   const replayed = replayedWhileCatchingUp(observations)
   const sessions = sessionsIn(events, actors)
+  const elections = events.filter(({ event }) => event === 'kraft_raft_leader')
   return observations.filter(
     (observation) =>
       !isStale(observation, ownLogs) &&
+      !isWithoutController(observation, elections, actors, ownLogs) &&
       !replayed.has(observation) &&
       !hasSessionSurvived(observation, sessions, actors, ownLogs),
   )
+}
+
+/** A failed heartbeat says nothing about the broker while the last leader of the quorum is down. */
+function isWithoutController(
+  { event, at }: Observation,
+  elections: readonly TimedEvent[],
+  actors: Actors,
+  ownLogs: OwnLogs,
+): boolean {
+  const election = event.event === 'kraft_heartbeat_lost' ? lastUntil(elections, at) : undefined
+  const leader = election && actors.writerOf(election)
+  if (leader === undefined) return false
+  const { downtimes = [] } = ownLogs(actors.kafka(leader)) ?? {}
+  return downtimes.some(({ from, until = openEnd }) => from <= at && event.lastAt <= until + settleMs)
 }
 
 /** Events that a timeout triggers. A process that resumes after a pause logs them even though its peers are healthy. */
