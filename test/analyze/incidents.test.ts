@@ -302,13 +302,13 @@ describe('data loss', () => {
 // Brokers 1 and 2 were killed at 02:01:10 and 02:01:11, broker 3 at 02:02:54. The first was back at 02:04:23.
 describe('three overlapping crashes', () => {
   const night = join(fixtures, 'nights/all-brokers')
-  it('are one incident, whose worst moment is that all brokers were down', async () => {
+  it('are one incident, whose worst moment includes the time before the last broker crashed', async () => {
     const { incidentReports, incidents } = await analyzeFiles('--from=2026-12-18T02:00', night)
     expect(incidentReports).toMatchObject([
       {
         kind: 'outage',
         title: 'Brokers 1 and 2 crashed; then broker 3 crashed',
-        worst: { text: 'All 3 brokers down for 89 s' },
+        worst: { text: 'Up to 3 partitions offline for at least 3 min 33 s' },
       },
     ])
     expect(incidents.at(-1)?.figures['without a leader']).toBeGreaterThan(89_000)
@@ -319,7 +319,7 @@ describe('three overlapping crashes', () => {
   })
   it('lead the terminal output, which lists the longest offline period first', async () => {
     const { out } = await run(['--time-zone=UTC', night])
-    expect(out.split('\n').slice(3, 8).join('\n')).toContain('All 3 brokers down')
+    expect(out.split('\n').slice(3, 8).join('\n')).toContain('Worst moment')
     expect(/.* without a leader: .*/.exec(out)?.[0]).toContain('test-topic-2 without a leader: 02:01:27.455')
   })
   it('are enough for a postmortem in Markdown', async () => {

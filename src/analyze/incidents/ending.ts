@@ -93,7 +93,9 @@ const failover: Rule = (at, facts) => {
     .flatMap((one) => one.losses.filter((loss) => down.includes(loss)))
   // A failover that had to wait for the return of a broker or the quorum is the effect of that return.
   const hasWaited =
-    losses.some(({ backAt = openEnd }) => Math.abs(backAt - at) <= togetherMs) || quorumBack(at, facts) !== undefined
+    parts.totalOutages.some(({ until }) => isJustBefore(at, until)) ||
+    losses.some(({ backAt = openEnd }) => Math.abs(backAt - at) <= togetherMs) ||
+    quorumBack(at, facts) !== undefined
   if (removed.length === 0 || hasWaited) return undefined
   if (down.length > 1 && isMinIsrUnknown)
     return {

@@ -13,6 +13,7 @@ const beforeSecret = new RegExp(
     '-----BEGIN ',
     // The body of a request or record may hold configs, SASL bytes and user data.
     '(?:RequestData|ConfigRecord|CredentialRecord|TokenRecord)\\(',
+    '\\bbody=',
   ].join('|'),
   'i',
 )

@@ -317,11 +317,17 @@ function singleReplicaTimes({ partition, states }: PartitionFacts, unwritable: r
       ? { from: at, until: states[index + 1]?.at ?? openEnd, isOffline: false, isLowerBound: true, proof: [] }
       : [],
   )
-  const isCounted = ({ from, until }: Period): boolean =>
-    (unwritable[countUntil(unwritable, from + minUnavailableMs) - 1]?.until ?? from) >= until - minUnavailableMs
-  return merged(periods)
-    .filter((period) => period.until - period.from >= minUnavailableMs && !isCounted(period))
-    .map(({ from, until }) => ({ partition, from, until: known(until) }))
+  return merged(periods).flatMap((period) => {
+    const counted = unwritable.slice(
+      Math.max(0, countUntil(unwritable, period.from) - 1),
+      countUntil(unwritable, period.until),
+    )
+    const starts = [period.from, ...counted.map(({ until }) => Math.max(until, period.from))]
+    return starts.flatMap((from, index) => {
+      const until = counted[index]?.from ?? period.until
+      return until - from >= minUnavailableMs ? { partition, from, until: known(until) } : []
+    })
+  })
 }
 
 const loggedUnderMinIsr: Rule = ({ states }) =>
