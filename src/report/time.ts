@@ -1,11 +1,9 @@
-/** Formats the times and durations of a report, so that the HTML, the Markdown and the chart write them alike. */
+/** Formats the times of a report, so that the HTML, the Markdown and the chart write them alike. */
 import type { TimeZone } from '../model/time-zone.ts'
 
 export const utc: TimeZone = () => 0
 
 export const dayMs = 86_400_000
-
-export { elapsedText } from '../model/elapsed.ts'
 
 const localIso = (at: number, zone: TimeZone): string => new Date(at + zone(at) * 60_000).toISOString()
 
