@@ -9,6 +9,7 @@ import type { FaultKind } from '../verdicts/faults/kinds.ts'
 import { canaryRows } from '../verdicts/partitions/table.ts'
 
 const maxNamed = 3
+const notKnown = 'not known whether all clients are served.'
 const withoutReads: readonly FaultKind[] = ['leaderless', 'unreachable_leader']
 const withoutWrites: readonly FaultKind[] = ['under_min_isr', 'unreachable_isr', 'writes_stalled']
 
@@ -24,7 +25,7 @@ function unavailableText(state: State, findings: readonly TypedFinding[]): strin
   const { reachable, health, stalledGroups = [], minIsrRaised } = state.judgement
   const severityOf = (kind: FaultKind) => findings.find((finding) => finding.kind === kind)?.severity
   if (severityOf('cluster_unreachable') === 'critical') return 'all clients, unless only the exporter is cut off.'
-  if (reachable !== true || health === undefined) return 'not known.'
+  if (reachable !== true || health === undefined) return notKnown
   const isShown = (kind: FaultKind): boolean => severityOf(kind) !== undefined
   const offline = topicsIn(state, withoutReads.filter(isShown))
   const unwritable = new Set([...topicsIn(state, withoutWrites.filter(isShown)), ...minIsrRaised.keys()])
@@ -42,7 +43,7 @@ function unavailableText(state: State, findings: readonly TypedFinding[]): strin
     ...others.map(([, users]) => users),
   ]
   if (clients.length > 0) return `${clients.join('; ')}.`
-  if (findings.some(({ severity }) => severity === 'unknown')) return 'not known.'
+  if (findings.some(({ severity }) => severity === 'unknown')) return notKnown
   const isInDoubt = findings.some(({ kind, severity }) => severity === 'critical' || kind === 'min_isr_unread')
   return isInDoubt ? '' : `no partition is unavailable.${marginSuffix(state)}`
 }
