@@ -21,8 +21,11 @@ export function checkLink(
   incidents: readonly Incident[],
 ): Verdict | undefined {
   const known = new Set(earlier.flatMap(({ alerts }) => alerts.map(({ name, startsAt }) => `${name} ${startsAt}`)))
+  // A message can be held back until after the incident in which its alert began.
+  const isOver = (at: number): boolean =>
+    incidents.some(({ from, until }) => from <= at && at <= until && until < message.at)
   const fired = message.alerts.filter(
-    ({ name, status, startsAt }) => status === 'firing' && !known.has(`${name} ${startsAt}`),
+    ({ name, status, startsAt }) => status === 'firing' && !isOver(startsAt) && !known.has(`${name} ${startsAt}`),
   )
   const subjects = fired.length > 0 ? fired : message.alerts
   const since = Math.min(...subjects.map(({ startsAt }) => startsAt))
