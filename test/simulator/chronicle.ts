@@ -67,13 +67,21 @@ function* faultsOf(cluster: Cluster): Iterable<Fault> {
   if (cluster.partitions.some(({ minIsr, replicas }) => minIsr > replicas.length)) yield ['min ISR', []]
 }
 
-function* faultsOfProcess({ setup, partitions }: Cluster, broker: Broker): Iterable<Fault> {
+const isVoter = ({ setup }: Cluster, id: number): boolean => setup.combined === true && id <= 3
+
+const namesOf = (cluster: Cluster, id: number): string[] => [
+  `broker ${id}`,
+  ...(isVoter(cluster, id) ? [`voter ${id}`] : []),
+]
+
+function* faultsOfProcess(cluster: Cluster, broker: Broker): Iterable<Fault> {
   const { id, process, wasKilled, membership, hiddenSince } = broker
-  const isVoter = setup.combined === true && id <= 3
-  if (membership === 'unregistered' || (membership === 'future' && !isVoter)) return
-  const servers = [`broker ${id}`, ...(isVoter ? [`voter ${id}`] : [])]
+  if (membership === 'unregistered' || (membership === 'future' && !isVoter(cluster, id))) return
+  const servers = namesOf(cluster, id)
   const shows =
-    process !== 'stopping' && hiddenSince === undefined && partitions.some(({ replicas }) => replicas.includes(id))
+    process !== 'stopping' &&
+    hiddenSince === undefined &&
+    cluster.partitions.some(({ replicas }) => replicas.includes(id))
   if (hiddenSince !== undefined) yield ['hidden', servers]
   if (process === 'paused') yield ['pause', servers, shows ? bounds.silenceMs : undefined]
   else if (process !== 'running') yield [wasKilled ? 'kill' : 'stop', servers, shows ? bounds.exitMs : undefined]
@@ -88,7 +96,7 @@ function* impairmentsOf(cluster: Cluster, broker: Broker): Iterable<Fault> {
       : undefined
   const waitsForIt = ({ write, isr, topic }: Partition): boolean =>
     write === 'stalled' && isr.includes(id) && cluster.setup.topics.some((each) => each.name === topic)
-  if (disk === 'hung') yield ['hung disk', [name], showsIf(waitsForIt)]
+  if (disk === 'hung') yield ['hung disk', namesOf(cluster, id), showsIf(waitsForIt)]
   else if (disk !== 'ok')
     yield ['failed disk', [name], showsIf((p) => p.replicas.includes(id) && isOnFailedDisk(broker, p))]
   for (const leader of blockedFrom)

@@ -54,8 +54,8 @@ const describe = (injections: readonly Injection[]): string =>
 
 /** A restart that cost nothing, and was over before anything failed, is no cause of that failure. */
 function isHarmlessRestart(stop: Injection, all: readonly Injection[], { certain }: StoryTruth): boolean {
-  const isAlone = all.every((other) => other === stop || !overlaps(other, stop))
-  return stop.type === 'stop' && isAlone && !certain.some((failure) => overlaps(failure, stop))
+  const isAlone = all.every(({ type, from, until }) => type === 'stop' || from >= stop.until || until <= stop.from)
+  return stop.type === 'stop' && stop.until < Infinity && isAlone && !certain.some((failure) => overlaps(failure, stop))
 }
 
 /** Faults that came before the first one had to show cannot be put in order, so each of them may be named. */
