@@ -3,9 +3,10 @@
  */
 import * as z from 'zod'
 import type { Section } from './file.ts'
-import { arrayOf, savedTime } from './schemas.ts'
+import { arrayOf, savedExitCause, savedTime } from './schemas.ts'
 import type { Store } from './store.ts'
 import type { Failover } from '../verdicts/failovers/failovers.ts'
+import { lossCauses, sourceOfKind } from '../verdicts/failovers/server-loss.ts'
 
 const record = z.looseObject({
   from: savedTime,
@@ -15,6 +16,13 @@ const record = z.looseObject({
   cost: z.looseObject({ unwritable: z.number(), groups: arrayOf(z.string()) }),
 })
 const failovers = z.object({ records: arrayOf(record), served: arrayOf(z.string()) })
+
+/** A later release may have more values, for which this one has no words. */
+const knownMember = z.object({
+  kind: z.enum(Object.keys(sourceOfKind)),
+  cause: z.enum(lossCauses),
+  reason: savedExitCause.optional(),
+})
 
 /**
  * Saves the ongoing failover and the most recent failovers. The objects are written as they are, so renaming one of
@@ -31,7 +39,8 @@ export function failoverSection(store: Store): Section {
     },
     read(found, writtenAt) {
       const { records, served } = failovers.parse(found['failovers'] ?? { records: [], served: [] })
-      store.restoreFailovers({ records: records as unknown as readonly Failover[], seen: new Set(served) })
+      const known = records.filter(({ members }) => members.every((member) => knownMember.safeParse(member).success))
+      store.restoreFailovers({ records: known as unknown as readonly Failover[], seen: new Set(served) })
       if (found['failovers'] !== undefined) store.continueFrom(writtenAt)
     },
   }

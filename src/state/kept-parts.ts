@@ -11,7 +11,7 @@ type Parts = Readonly<Record<string, unknown>>
  * The parts of this release, and what is kept of each. Any other part is kept whole.
  * - `nothing`: the part describes the present, so an old field would pass for a current one.
  * - `fields`: the unknown fields of each record, for as long as the record exists.
- * - `records`: also the records that cannot be read, for example because of a new cause.
+ * - `records`: also the finished records that cannot be read, for example because of a new cause.
  * - `unread`: the whole part if it cannot be read, under the name `unread:PART`.
  */
 const keptOf = new Map<string, 'nothing' | 'fields' | 'records' | 'unread'>([
@@ -22,7 +22,7 @@ const keptOf = new Map<string, 'nothing' | 'fields' | 'records' | 'unread'>([
   ['watermarksOf', 'nothing'],
   ['watermarks', 'nothing'],
   ['alerts', 'nothing'],
-  ['failovers', 'fields'],
+  ['failovers', 'records'],
   ['truncations', 'fields'],
   ['uncleanElections', 'fields'],
   ['turns', 'fields'],
@@ -54,6 +54,16 @@ const rowsOf = (part: unknown): readonly unknown[] =>
 
 const startOf = (record: unknown): number =>
   isObject(record) && typeof record['from'] === 'number' ? record['from'] : 0
+
+/** A part is either the list of its records, or has that list under `records`. */
+const hasList = (part: unknown): part is Parts => isObject(part) && 'records' in part
+const recordsOf = (part: unknown): readonly unknown[] => rowsOf(hasList(part) ? part['records'] : part)
+
+function withRecords(part: unknown, others: readonly unknown[]): unknown {
+  if (others.length === 0) return part
+  const records = [...others, ...recordsOf(part)].sort((a, b) => startOf(a) - startOf(b))
+  return hasList(part) ? { ...part, records } : records
+}
 
 export class KeptParts {
   readonly #whole = new Map<string, JsonText>()
@@ -102,9 +112,7 @@ export class KeptParts {
   addTo(parts: Parts): Parts {
     const completed = [...this.#remainders].map(([name, { text }]) => {
       const { fields, records } = JSON.parse(text) as Remainder
-      const part = withUnknownFields(parts[name], fields)
-      const all = records.length === 0 ? part : [...records, ...rowsOf(part)].sort((a, b) => startOf(a) - startOf(b))
-      return [name, all] as const
+      return [name, withRecords(withUnknownFields(parts[name], fields), records)] as const
     })
     const whole = [...this.#whole].filter(([name]) => !Object.hasOwn(parts, name))
     const keptSince = whole.length === 0 ? undefined : Object.fromEntries(this.#since)
@@ -125,8 +133,10 @@ export class KeptParts {
   }
 
   #keepRemainder(name: string, found: unknown, understood: unknown, keepsRecords: boolean): void {
-    const read = new Set(rowsOf(understood).map(identityOf))
-    const records = keepsRecords ? rowsOf(found).filter((row) => !read.has(identityOf(row))) : []
+    const read = new Set(recordsOf(understood).map(identityOf))
+    // A server that is still down gets a new record, so an open one would come back as a duplicate.
+    const isKept = (row: unknown): boolean => isObject(row) && 'until' in row && !read.has(identityOf(row))
+    const records = keepsRecords ? recordsOf(found).filter(isKept) : []
     if (records.length > 0) this.#withRecords.add(name)
     const fields = unknownFields(found, understood)
     if (fields !== undefined || records.length > 0)

@@ -7,20 +7,18 @@ import { parseAddressText } from '../model/address.ts'
 import type { LogDir } from '../model/disks.ts'
 import type { Instant } from '../model/instant.ts'
 import type { KnownBroker } from '../model/liveness.ts'
-import type { FailureReason } from '../model/result.ts'
+import { failureReasons } from '../model/result.ts'
 import { times, type ClockStep } from '../model/time-shift.ts'
 import { noLeader, reportsIsr, type Topology } from '../model/topology.ts'
-import { arrayOf, savedTime } from './schemas.ts'
+import { arrayOf, savedExitCause, savedTime } from './schemas.ts'
 import type { TopicRows } from './snapshot-topics.ts'
 import type { Snapshot, State } from './store.ts'
 import type { BrokerVerdict } from '../verdicts/brokers/brokers.ts'
 import { withRestoredLogDirs } from '../verdicts/brokers/disks.ts'
-import type { BrokerExit } from '../verdicts/brokers/exit-causes.ts'
 import { nextKraft } from '../verdicts/quorum/kraft.ts'
 import { nextPartitionVerdicts } from '../verdicts/partitions/partitions.ts'
 import { health as states } from '../verdicts/partitions/health.ts'
 import { uncleanTopicsOf } from '../verdicts/data-loss/unclean-topics.ts'
-import type { QuorumKind } from '../verdicts/quorum/quorum.ts'
 import type { ConditionState, ConditionName } from '../verdicts/faults/conditions.ts'
 import { nextZookeeper } from '../verdicts/quorum/zookeeper.ts'
 
@@ -76,15 +74,16 @@ function outageSchema(toMono: (unix: number) => number) {
     unlistedAt: time.optional(),
     answeredAt: time.optional(),
     isDown: z.boolean(),
-    reason: word<FailureReason>().optional(),
+    // A value that only a later release knows is read as unknown.
+    reason: z.enum(failureReasons).optional().catch(undefined),
     startingSince: time.optional(),
-    ending: z.object({ cause: word<BrokerExit['cause']>(), at: savedTime, detail: z.string() }).optional(),
+    ending: z.object({ cause: savedExitCause, at: savedTime, detail: z.string() }).optional().catch(undefined),
     isStrict: z.boolean().optional(),
     logDirs: arrayOf(logDir).optional(),
   })
   return z.object({
     clusterId: z.string().optional(),
-    mode: word<QuorumKind>().optional(),
+    mode: z.enum(['zookeeper', 'kraft']).optional().catch(undefined),
     troubles: arrayOf(condition),
     zookeeper: z.object({ answered: texts, nonVoters: texts, quorumSize: int.optional() }).optional(),
     kraft: z

@@ -11,6 +11,7 @@ import { IncidentLog } from '../../src/state/incident-log.ts'
 import { incidentSection } from '../../src/state/incidents-section.ts'
 import { outageSection } from '../../src/state/snapshot.ts'
 import { turnSection } from '../../src/state/turns-section.ts'
+import { failoversOf } from '../../src/status/failovers.ts'
 import { down, liveness } from '../support/facts.ts'
 import { withoutDiskDeadlines } from '../support/slow-disk.ts'
 import { kafkaSources, TestStore } from '../support/state.ts'
@@ -69,9 +70,9 @@ it.each(readdirSync(released))('opens the file %s whole', async (name) => {
   expect(warnings).toEqual([])
   expect(store.state.failovers.records).toEqual(saved.failovers.records)
   expect(store.state.turns).toHaveLength(saved.turns?.length ?? 0)
-  expect(recorder.finished).toMatchObject(saved.incidents ?? [{ losses: [{ id: '1' }] }])
+  expect(recorder.finished).toMatchObject([{ losses: [{ id: '1', cause: 'crash' }] }])
   expect(recorder.isOpen).toBe('incidentProgress' in saved)
-  expect((await rewrite()).topics).toHaveLength(saved.topics.length)
+  expect(await rewrite()).toMatchObject({ topics: { length: saved.topics.length }, incidents: saved.incidents ?? [{}] })
 })
 
 it('warns of nothing in a file of its own', async () => {
@@ -96,6 +97,17 @@ describe('after a rollback, the file keeps', () => {
     const { recorder, rewrite } = await opened(await rewritten({ ...base, incidents }))
     expect(recorder.finished).toHaveLength(1)
     expect(await rewrite()).toMatchObject({ incidents })
+  })
+
+  it('a finished failover with an unknown exit cause, which no output gets to see', async () => {
+    const text = JSON.stringify(base)
+      .replaceAll('"cause":"crash"', '$&,"reason":"evicted"')
+      .replace('"isDown":true', '$&,"ending":{"cause":"evicted","at":1,"detail":""}')
+    const saved = JSON.parse(text) as Saved
+    const { store, rewrite } = await opened(saved)
+    expect((await rewrite()).failovers.records).toContainEqual(saved.failovers.records[0])
+    expect(() => failoversOf(store.state.failovers.records, store.state)).not.toThrow()
+    expect(store.state.history.exitCauses.size).toBe(0)
   })
 
   it('a turn in an unknown phase, which still blocks', async () => {
