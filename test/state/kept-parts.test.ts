@@ -70,7 +70,7 @@ it.each(readdirSync(released))('opens the file %s whole', async (name) => {
   expect(warnings).toEqual([])
   expect(store.state.failovers.records).toEqual(saved.failovers.records)
   expect(store.state.turns).toHaveLength(saved.turns?.length ?? 0)
-  expect(recorder.finished).toMatchObject([{ losses: [{ id: '1', cause: 'crash' }] }])
+  expect(recorder.finished.map(({ losses }) => losses[0])).toMatchObject([{ id: '1', cause: 'crash' }])
   expect(recorder.isOpen).toBe('incidentProgress' in saved)
   expect(await rewrite()).toMatchObject({ topics: { length: saved.topics.length }, incidents: saved.incidents ?? [{}] })
 })

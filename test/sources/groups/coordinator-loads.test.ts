@@ -83,6 +83,7 @@ describe('a coordinator', () => {
     const { errors, time, poll } = await coordinator()
     errors[kind].push(loading, loading)
     await poll()
+    time.mono += 1_000
     time.wall += 1_000
     expect((await poll())()).toEqual([{ kind, broker: 1, state: 'loading', partitions: [0], since: 5_000 }])
     expect((await poll())()).toEqual([])
