@@ -83,7 +83,13 @@ function backdated(suspect: Suspect, all: readonly Suspect[], record: RecordFact
       other !== suspect && !isOwn(other) && isAtStart && (isObserved(other) || other.until < suspect.from - briefMs)
     )
   })
-  const signs = [...all.filter(isOwn).map(({ from }) => from), ...(isStartTaken ? [] : [record.from])]
+  // The replicas on a failed disk leave their ISRs before the next poll of the disks.
+  const demotions = (isOfDisk(suspect) ? (record.demotions ?? []) : []).filter(
+    (at) =>
+      suspect.from - at <= sources.disks.pace.alertMs + togetherMs &&
+      !all.some(({ loss }) => Math.abs((loss?.givenUpAt ?? Infinity) - at) < minOutageMs),
+  )
+  const signs = [...demotions, ...all.filter(isOwn).map(({ from }) => from), ...(isStartTaken ? [] : [record.from])]
   // What a broker showed until it had restarted belongs to that restart.
   const restart = all.findLast(
     (other) => other.loss !== undefined && shareServer(suspect, other) && other.from < suspect.from,

@@ -35,12 +35,16 @@ function isRestart(loss: Loss, all: readonly Loss[], now: number): boolean {
   if (loss.kind === 'broker' || !loss.hasEnded || loss.cause !== 'unknown' || downMs > maxQuorumRestartMs) return false
   // An operator waits for a server before stopping the next, and takes turns for all nodes or for none.
   const isLeftDown = all.some(({ lostAt }) => lostAt > loss.lostAt + minOutageMs && lostAt < loss.lostAt + downMs)
+  const isOtherNodeDown = all.some(
+    ({ host, lostAt, backAt = now }) =>
+      host !== loss.host && lostAt < loss.lostAt - minOutageMs && backAt > loss.lostAt,
+  )
   const inTurns = all.filter(({ isInTurn }) => isInTurn === true)
   const isOnStoppedNode = inTurns.some(
     ({ host, lostAt, backAt = now }) =>
       host === loss.host && lostAt <= loss.lostAt + minOutageMs && backAt > loss.lostAt,
   )
-  return !isLeftDown && (inTurns.length === 0 || isOnStoppedNode)
+  return !isLeftDown && !isOtherNodeDown && (inTurns.length === 0 || isOnStoppedNode)
 }
 
 /** Whether nothing happened but restarts, and the symptoms that they bring about. */

@@ -114,7 +114,9 @@ function ofDegraded(degraded: DegradedPeriod): Suspect {
 
 const inBrackets = (text: string): string => (text === '' ? '' : ` (${text})`)
 
-const faultTexts: Readonly<Record<OriginKind, (servers: string, fault: FaultPeriod) => string>> = {
+const faultTexts: Readonly<
+  Record<Exclude<OriginKind, 'voter_missing'>, (servers: string, fault: FaultPeriod) => string>
+> = {
   disk_failed: (servers) => `a log directory of ${servers} failed`,
   disk_full: (servers) => `a log directory of ${servers} ran out of space`,
   session_expired: (servers, { subject }) =>
@@ -122,7 +124,6 @@ const faultTexts: Readonly<Record<OriginKind, (servers: string, fault: FaultPeri
   link_broken: (_, { brokers: ids }) => `${brokers(ids.slice(0, 1))} could not replicate from ${brokers(ids.slice(1))}`,
   address_wrong: (servers, { subject }) => `${servers} advertised a wrong or unreachable address${inBrackets(subject)}`,
   quorum_lost: (_, { subject }) => `the ${subject === 'zookeeper' ? 'ZooKeeper' : 'KRaft'} quorum was lost`,
-  voter_missing: (servers) => `${servers} took no part in the quorum`,
   controller_down: () => 'no controller was able to act',
   min_isr_raised: (_, { subject }) =>
     `a change put min.insync.replicas of ${subject || 'several topics'} above the replication factor`,
@@ -131,15 +132,13 @@ const faultTexts: Readonly<Record<OriginKind, (servers: string, fault: FaultPeri
 
 function ofFault(fault: FaultPeriod): Suspect {
   const { kind, subject, from, until = Infinity } = fault
-  const common = {
-    from,
-    until,
-    fault,
-    textFor: (servers: readonly NamedServer[]) => faultTexts[kind](serversText(servers), fault),
+  if (kind === 'voter_missing') {
+    const textFor: Suspect['textFor'] = (servers) => `${serversWere(servers)} missing from the quorum`
+    return { kind: 'down', servers: [{ kind: 'controller', id: subject }], from, until, textFor, fault }
   }
-  if (kind === 'voter_missing') return { ...common, kind: 'down', servers: [{ kind: 'controller', id: subject }] }
+  const textFor: Suspect['textFor'] = (servers) => faultTexts[kind](serversText(servers), fault)
   const ids = kind === 'quorum_lost' ? [] : fault.brokers
-  return { ...common, kind, servers: ids.map((id) => ({ kind: 'broker', id: String(id) })) }
+  return { kind, servers: ids.map((id) => ({ kind: 'broker', id: String(id) })), from, until, textFor, fault }
 }
 
 export const isOfDisk = ({ kind, fault }: Suspect): boolean =>
