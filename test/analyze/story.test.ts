@@ -1,4 +1,4 @@
-/** The logs are from real clusters with min ISR 2, the canary, a producer on `orders` and none on `idle`. */
+/** The logs are from real clusters. The first two have min ISR 2, the canary, a producer on `orders` and none on `idle`. */
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { analyzeFiles, analyzeInput, run, type AnalyzeJson } from './run.ts'
@@ -47,6 +47,13 @@ it('calls a rolling restart maintenance, and two stops at once an outage (Kafka 
     { kind: 'maintenance', title: 'Rolling restart of brokers 1, 2 and 3' },
   ])
   expect(unrecognizedErrors.lines).toBe(0)
+})
+
+it('does not blame the brokers that a replaced controller with a hung disk fences (Kafka 4.1.1)', async () => {
+  const { incidentReports } = await analyzeFiles(join(stories, 'hung-disk'))
+  // Broker 2 was isolated a minute later.
+  expect(incidentReports.at(-1)?.causes).toMatchObject([{ servers: [{ id: '3' }] }, { servers: [{ id: '2' }] }])
+  expect(incidentReports.at(-1)?.summary.impact).toContain('at least 33 s in 2 periods')
 })
 
 const line = (second: number, message: string): string =>

@@ -96,7 +96,10 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
   const { from, until, failovers, unavailable } = parts
   const { logsEndAt, cite } = context
   const topics = topicImpactsOf(unavailable, context)
-  const impact = impactOf(parts)
+  const ofUsers = unavailable.filter(({ topic }) => topic === undefined || !context.isInternal(topic))
+  // Internal topics stand in for the users' only if the logs show no other.
+  const ofClients = ofUsers.length > 0 ? { ...parts, unavailable: ofUsers } : parts
+  const impact = impactOf(ofClients)
   const isCovered = hasAllBrokerLogs(context, parts)
   const lossLines = lines.filter(isAboutDataLoss)
   const dataLoss = dataLossOf(lossLines, { hasAllBrokerLogs: isCovered, isOver: until !== undefined })
@@ -115,8 +118,8 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
     // Logs may show only the topics with steady writes, and those are often the canary's and the offsets'.
     topics: topics.filter(({ isInternal }) => !isInternal),
     moreTopics: 0,
-    ending: endingOf(impact, { parts, lines, brokers, isMinIsrUnknown }),
-    periods: [...unavailable, ...parts.totalOutages],
+    ending: endingOf(impact, { parts: ofClients, lines, brokers, isMinIsrUnknown }),
+    periods: [...ofClients.unavailable, ...parts.totalOutages],
     hasLostQuorum: parts.quorumGaps.some(({ seenBy }) => seenBy === undefined),
     now: logsEndAt,
   })
@@ -136,7 +139,7 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
     ...story,
     isProvisional: until === undefined,
     impact,
-    worst: worstOf(parts, isLowerBound, context),
+    worst: worstOf(ofClients, isLowerBound, context),
     topics: topics.slice(0, maxTopics),
     moreTopics: Math.max(0, topics.length - maxTopics),
     servers: [
@@ -212,10 +215,9 @@ function limitsOf(
 
 /** What cost clients most. Without an impact, a lost quorum. */
 function worstOf(parts: IncidentParts, isLowerBound: boolean, context: Context): Incident['worst'] {
-  const { logsEndAt, isInternal } = context
+  const { logsEndAt } = context
   const moment = ({ from, until }: Span, text: string): Incident['worst'] => ({ from, until, text })
-  const ofUsers = parts.unavailable.filter(({ topic }) => topic === undefined || !isInternal(topic))
-  const periods = ofUsers.length > 0 ? ofUsers : parts.unavailable
+  const periods = parts.unavailable
   const total = longestOf(parts.totalOutages, logsEndAt)
   const run = worstRunOf(periods, total, logsEndAt)
   if (run !== undefined && run.severity !== 'all_brokers_down') {

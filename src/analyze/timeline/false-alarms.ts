@@ -4,13 +4,14 @@
  * - timeouts that a process logs because it was paused itself
  * - expiries of ZooKeeper sessions that in fact stayed alive
  * - heartbeats that fail because the active controller is down
+ * - decisions of a controller that has already been replaced
  */
 import type { TimedEvent } from '../parsed-logs.ts'
 import { actorKey, type Actors } from './actors.ts'
-import { lastUntil } from './by-time.ts'
+import { countUntil, lastUntil } from './by-time.ts'
 import { connectionEvents, type Observation } from './observations.ts'
 import type { Downtime, OwnLogs } from './own-log.ts'
-import { clockSkewMs, openEnd, settleMs, simultaneousMs } from './timing.ts'
+import { clockSkewMs, followMs, openEnd, settleMs, simultaneousMs } from './timing.ts'
 
 export function withoutFalseAlarms(
   observations: readonly Observation[],
@@ -20,17 +21,19 @@ export function withoutFalseAlarms(
 ): Observation[] {
   const replayed = replayedWhileCatchingUp(observations)
   const sessions = sessionsIn(events, actors)
-  const elections = events.filter(({ event }) => event === 'kraft_raft_leader')
+  const elections = events.filter(({ event }) => event === 'kraft_raft_leader' || event === 'kraft_controller_active')
+  const voidFencings = observations.filter((observation) => isByDeposedController(observation, elections, actors))
   return observations.filter(
     (observation) =>
       !isStale(observation, ownLogs) &&
       !isWithoutController(observation, elections, actors, ownLogs) &&
+      !isPartOf(observation, voidFencings) &&
       !replayed.has(observation) &&
       !hasSessionSurvived(observation, sessions, actors, ownLogs),
   )
 }
 
-/** A failed heartbeat says nothing about the broker while the last leader of the quorum is down. */
+/** A failed heartbeat says nothing about the broker while the last leader of the quorum is down or being replaced. */
 function isWithoutController(
   { event, at }: Observation,
   elections: readonly TimedEvent[],
@@ -40,9 +43,24 @@ function isWithoutController(
   const election = event.event === 'kraft_heartbeat_lost' ? lastUntil(elections, at) : undefined
   const leader = election && actors.writerOf(election)
   if (leader === undefined) return false
+  const replacedAt = elections[countUntil(elections, at)]?.at ?? openEnd
+  if (actors.writerOf(event) !== leader && replacedAt - at <= followMs && event.lastAt <= replacedAt) return true
   const { downtimes = [] } = ownLogs(actors.kafka(leader)) ?? {}
   return downtimes.some(({ from, until = openEnd }) => from <= at && event.lastAt <= until + settleMs)
 }
+
+/** A controller with a hung disk does not learn of its successor. It fences brokers, but cannot commit that. */
+function isByDeposedController({ event, at }: Observation, elections: readonly TimedEvent[], actors: Actors): boolean {
+  if (event.event !== 'kraft_broker_fenced') return false
+  const leaders = elections.slice(0, countUntil(elections, at - clockSkewMs)).map((line) => actors.writerOf(line))
+  const writer = actors.writerOf(event)
+  return leaders.includes(writer) && leaders.at(-1) !== writer
+}
+
+/** A controller logs its decision, and replays the record before it is committed. */
+const isPartOf = ({ kind, by, actor, at }: Observation, fencings: readonly Observation[]): boolean =>
+  kind === 'fenced' &&
+  fencings.some((other) => other.by === by && other.actor.id === actor.id && Math.abs(at - other.at) <= simultaneousMs)
 
 /** Events that a timeout triggers. A process that resumes after a pause logs them even though its peers are healthy. */
 const timeoutEvents: ReadonlySet<string> = new Set([

@@ -115,7 +115,7 @@ describe('a step with several events', () => {
     moved('17:38:57,572', 'a-1')
   it.each([
     ['text', '17:38:06.327 to 17:38:57.572'],
-    ['html', 'new leaders on broker 2, over 51.2 s'],
+    ['html', 'new leaders on broker 2, over <span class="nowrap">51.2 s'],
   ])('shows how long it took: %s', async (format, span) => {
     const { out } = await run([`--format=${format}`, '--time-zone=UTC', '-'], log)
     expect(out).toContain(span)
@@ -135,7 +135,7 @@ describe('the HTML report', () => {
     expect(out).toContain('id="incident-20261122-173114"')
     expect(out).toContain('<svg')
     expect(out).toMatch(
-      /expired the session of broker 1[^<]*<details[^>]*><summary>1 log line<\/summary><pre[^>]*><b>zk3\.log\.gz:111</,
+      /expired the session of broker 1.{0,120}<details[^>]*><summary>1 log line<\/summary><pre[^>]*><b>zk3\.log\.gz:111</,
     )
     expect(out).toContain('<td>kafka1.log.gz</td><td>broker 1</td>')
   })
