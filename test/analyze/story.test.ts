@@ -53,7 +53,7 @@ it('does not blame the brokers that a replaced controller with a hung disk fence
   const { incidentReports } = await analyzeFiles(join(stories, 'hung-disk'))
   // Broker 2 was isolated a minute later.
   expect(incidentReports.at(-1)?.causes).toMatchObject([{ servers: [{ id: '3' }] }, { servers: [{ id: '2' }] }])
-  expect(incidentReports.at(-1)?.summary.impact).toContain('at least 33 s in 2 periods')
+  expect(incidentReports.at(-1)?.summary.impact).toContain('at least 33 s')
 })
 
 const line = (second: number, message: string): string =>

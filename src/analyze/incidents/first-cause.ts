@@ -26,7 +26,7 @@ export function causesOf(
   const symptom = firstSymptomOf(parts)
   const failovers = parts.failovers
     .filter((failover) => !isConsequence(failover, parts) && !isBystander(failover, parts))
-    .map((failover) => ({
+    .map((failover): Failover => ({
       ...failover,
       losses: failover.losses.filter((loss) => !isFencedByHungController(loss, failover, lines)),
     }))
