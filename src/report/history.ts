@@ -48,10 +48,13 @@ export function outcomeOf(incident: Incident): string {
   if (dataLoss.state === 'lost') {
     sentences.push(dataLoss.records === undefined ? 'Records were lost.' : `${records(dataLoss.records)} lost.`)
   }
-  if (worst !== undefined) sentences.push(`${worst.text}.`)
-  if (impact !== undefined) sentences.push(worstTopicText(incident) ?? 'Clients were affected.')
+  if (impact !== undefined)
+    sentences.push(
+      worstTopicText(incident) ?? (incident.groups?.[0] ? 'Consumer groups stalled.' : 'Clients were affected.'),
+    )
   else if (isImpactUnknown(incident)) sentences.push('Whether clients were affected is not known.')
   else sentences.push('No effect on clients was seen.')
+  if (worst !== undefined) sentences.push(`Worst moment: ${worst.text}.`)
   if (incident.gaps.length > 0 || incident.isLowerBound) sentences.push('Partly not observed.')
   return sentences.join(' ')
 }

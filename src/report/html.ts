@@ -84,9 +84,9 @@ function headOf({ incident, now, zone, level }: Context, { links = [], cluster }
   )
   const anchors = links.map(({ text, href }) => markup`<a href="${href}">${text}</a>`)
   return markup`<div class="ir-card ir-head ir-${categories[incident.category].tone}">
-<div>${badgesOf(incident)} <span class="ir-quiet">${periodOf(incident, zone)}</span></div>
+<div>${badgesOf(incident)} <span class="ir-quiet ir-period">${periodOf(incident, zone)}</span></div>
 <h${level} class="ir-title">${incident.title}</h${level}>
-<p class="ir-opening">${sentence(openingOf(incident).join(' '))}</p>
+<div class="ir-opening">${openingOf(incident).map((text) => markup`<p>${sentence(text)}</p>\n`)}</div>
 ${statements}${anchors.length > 0 && markup`<p class="ir-links">${joinHtml(anchors, ' ')}</p>`}</div>\n`
 }
 

@@ -105,8 +105,9 @@ const incidentCss = `
 .ir-badge[data-symbol]::before { content: attr(data-symbol) / ""; margin-right: 5px }
 .ir-badge.ir-warning { background: var(--warning-soft); color: var(--warning); box-shadow: inset 0 0 0 1px var(--warning-fill) }
 .ir-badge.ir-maintenance { background: var(--maintenance-soft); color: var(--maintenance); box-shadow: inset 0 0 0 1px var(--maintenance-fill) }
-.ir-head p { font-size: 14px }
-.ir .ir-opening { margin-bottom: 12px; font-size: 16px }
+.ir-period { display: inline-block }
+.ir-head > p { font-size: 14px }
+.ir .ir-opening { margin-bottom: 10px; padding-bottom: 10px; border-bottom: 1px solid var(--line); font-size: 16px }
 .ir-open { background: none; color: var(--text); box-shadow: inset 0 0 0 1px var(--text) }
 .ir-quiet { color: var(--quiet); font-size: 13px; font-weight: 400 }
 .ir-links { display: flex; flex-wrap: wrap; gap: 4px 18px; font-size: 14px }
@@ -131,6 +132,7 @@ const incidentCss = `
 .ir-list > li { grid-template-columns: 13.5em 13em minmax(0, 1fr) 14em; padding: 9px 10px; align-items: baseline }
 .ir-outage { background: var(--critical-soft); box-shadow: inset 3px 0 var(--critical-fill) }
 .ir-outage b { color: var(--critical) }
+.ir-availability table { margin-top: 8px }
 .ir-availability td:nth-child(2) { font-weight: 700 }
 .ir-list a { font-weight: 600 }
 .ir-list > li > :last-child { text-align: right }

@@ -209,6 +209,8 @@ export function figuresOf(incident: Incident, now: number): Figure[] {
   const number = (amount: number): string => amount.toLocaleString('en-US')
   // An outage without a known topic must not read as "no topic was affected".
   const areTopicsKnown = topics.length > 0 || (incident.kind !== 'outage' && incident.kind !== 'unconfirmed')
+  // As in the opening sentence, internal topics count only if no user topic was affected.
+  const topicCount = (topics.filter(({ isInternal }) => !isInternal).length || topics.length) + moreTopics
   const byTopic = (amount: number): number | undefined => (areTopicsKnown ? amount : undefined)
   const lost = { none_seen: 0, unknown: undefined, lost: dataLoss.records ?? Infinity }[dataLoss.state]
   const duration =
@@ -224,11 +226,7 @@ export function figuresOf(incident: Incident, now: number): Figure[] {
       isLowerBound: duration.isLowerBound && duration.ms > 0,
       tone: undefined,
     },
-    harm(
-      topics.length + moreTopics === 1 ? 'topic affected' : 'topics affected',
-      byTopic(topics.length + moreTopics),
-      number,
-    ),
+    harm(topicCount === 1 ? 'topic affected' : 'topics affected', byTopic(topicCount), number),
     harm(groups?.length === 1 ? 'group stalled' : 'groups stalled', groups && groups.length + moreGroups, number),
     { ...harm('records lost', lost, (amount) => (amount === Infinity ? 'some' : number(amount))), isLowerBound: false },
   ]
@@ -261,6 +259,9 @@ export interface Entry {
 
 type Happening = Event & { readonly source: string; readonly tone?: Tone | undefined }
 
+/** The ledger's times are converted from another clock, so an impact can seem to begin just before its cause. */
+const placeOf = ({ at, source, tone }: Happening): number => (source === 'clients' && tone !== undefined ? at + 2 : at)
+
 /** Everything that has a time, in order. At equal times a cause precedes its effects. */
 export function chronologyOf(incident: Incident, zone: TimeZone): Entry[] {
   const { from, until, impactPeriods, category, isProvisional } = incident
@@ -285,7 +286,7 @@ export function chronologyOf(incident: Incident, zone: TimeZone): Entry[] {
   ]
   const format = incident.origin === 'logs' ? preciseClockText : clockText
   return happenings
-    .sort((a, b) => a.at - b.at)
+    .sort((a, b) => placeOf(a) - placeOf(b))
     .map(({ at, source, text, tone, evidence = [], isBrief = false }) => ({
       at,
       time: timeSince(from, at, zone, format),

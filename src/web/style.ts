@@ -51,8 +51,9 @@ const frame = `
 .bar nav { display: flex; flex-wrap: wrap; column-gap: 1.2rem }
 .bar a { color: inherit; text-decoration: none; padding: .55rem 0 .4rem; border-bottom: 3px solid transparent }
 .bar .cluster a { padding: 0; border: 0; text-decoration: underline }
-.bar .cluster strong + a { margin-left: .3rem; color: var(--quiet); font-size: .75rem }
+.bar .cluster strong + a { margin-left: .3rem; font-size: .75rem }
 #unnamed { flex-basis: 100%; overflow-wrap: anywhere }
+#unnamed code { display: inline-block }
 #unnamed:target { color: var(--text); font-weight: 600 }
 .bar a:hover, .bar a[aria-current] { border-color: currentColor }
 .bar a.badge { padding: .1rem .6rem; border: 0; color: var(--card) }

@@ -12,7 +12,7 @@ import { after, brokerEpisode, sampleNow as now, totalOutage } from '../support/
 it('begins with the three sentences', () => {
   const incident = totalOutage({ summary: { impact: 'One.', cause: 'Two.', end: 'Three.' } })
   expect(incidentMarkdown(incident, now).split('\n\n')[1]).toBe('One. Two. Three.')
-  expect(incidentHtml(incident, now).toString()).toMatch(/<\/h1>\n<p[^>]*>One\. Two\. Three\./)
+  expect(incidentHtml(incident, now).toString()).toMatch(/<\/h1>\n<div[^>]*><p>One\.<\/p>\n<p>Two\.<\/p>\n<p>Three\./)
 })
 
 it('gives the sum of the periods as the impact, and not their span', () => {

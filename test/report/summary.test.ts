@@ -19,7 +19,7 @@ it.each<[string, Incident, string, string]>([
   ['no effect is only "seen"', sampleIncident(), 'without writes', 'none seen'],
   ['an outage without known topics', totalOutage({ topics: [] }), 'without writes', 'not known'],
   ['the cluster was not reachable', sampleIncident({ kind: 'unconfirmed' }), 'without writes', 'not known'],
-  ['unlisted topics count', totalOutage({ moreTopics: 1_000 }), 'topics affected', '1,004'],
+  ['unlisted topics count', totalOutage({ moreTopics: 1_000 }), 'topics affected', '1,003'],
   ['unknown groups are not zero', ongoingOutage(), 'groups stalled', 'not known'],
   ['unknown loss is not zero', incidentFromLogs(), 'records lost', 'not known'],
   ['a loss without a number is a loss', uncounted, 'records lost', 'some'],
