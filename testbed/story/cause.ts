@@ -6,7 +6,7 @@ import { verdictOf, type Injection, type StoryTruth, type Told, type Verdict } f
 const RECOVERY_MS = 6_000
 
 const LOST =
-  /went down|(?:was|were) (?:found |already )?down|stopped responding|did not respond|no part in the quorum/
+  /went down|(?:was|were) (?:found |already )?down|stopped responding|did not respond|missing from the quorum/
 const STOPPED = /stopped cleanly|(?:was|were) (?:stopped|removed)|restart|maintenance|removal/
 const SILENT = /hung|unreachable/
 const NOT_COPYING = /replicat|fetch|serving followers|cut off|flapping/
