@@ -7,7 +7,7 @@ import type { OriginKind } from '../verdicts/faults/origins.ts'
 import { isConfirmed, isPlanned } from './episodes.ts'
 import { exitCauseText } from './exit-cause-text.ts'
 import { degradedLabels, lossVerbs, serverName, type NamedServer } from './loss-text.ts'
-import type { DegradedPeriod, FaultPeriod, Loss, RecordFacts } from './record.ts'
+import { briefMs, type DegradedPeriod, type FaultPeriod, type Loss, type RecordFacts } from './record.ts'
 
 export interface Suspect {
   readonly kind: CauseKind
@@ -73,10 +73,11 @@ export function mayHaveBeenKilled({ kind, id, cause, lostAt }: Loss, { degraded 
 }
 
 /** A working controller would have dropped a dead broker, so a proxy or a firewall refused the probes. */
-function hasKeptSession(loss: Loss, { faults, gaps }: RecordFacts): boolean {
-  const { cause, lostAt, givenUpAt, backAt = lostAt, sessionMs = Infinity } = loss
-  if (cause !== 'crash' || givenUpAt !== undefined || backAt - lostAt <= 2 * sessionMs || faults === undefined)
-    return false
+function hasKeptSession(loss: Loss, { faults, gaps, demotions = [] }: RecordFacts): boolean {
+  const { cause, lostAt, givenUpAt, backAt = lostAt, overAt = Infinity } = loss
+  if (cause !== 'crash' || givenUpAt !== undefined || backAt - lostAt < briefMs || faults === undefined) return false
+  // Even a restart within the session timeout costs a broker its leaderships.
+  if (demotions.some((at) => at >= lostAt && at <= overAt)) return false
   const blind = [...gaps, ...faults.filter(({ kind }) => kind === 'quorum_lost' || kind === 'controller_down')]
   return !blind.some(({ from, until = Infinity }) => from < backAt && until > lostAt)
 }
