@@ -101,9 +101,14 @@ export class AvailabilityRecorder {
     const windowMs = Math.round(now - firstDay * dayMs)
     const atStart = days.find(([day]) => day >= firstDay)?.[1] ?? total
     const figuresOf = ({ appearedAt, isInternal, days: own }: TopicDays) => {
-      const within = own.filter(([day]) => day >= firstDay).map((day) => withoutDoubt(day, doubt === 'probable'))
-      const unwritableMs = within.reduce((sum, [, ms]) => sum + ms, 0)
-      const missedMs = within.reduce((sum, [, , ms]) => sum + ms, 0)
+      let unwritableMs = 0
+      let missedMs = 0
+      for (const entry of own) {
+        if (entry[0] < firstDay) continue
+        const day = withoutDoubt(entry, doubt === 'probable')
+        unwritableMs += day[1]
+        missedMs += day[2]
+      }
       // A period can be backdated into a time in which the topic's state was not known.
       const observedMs = Math.max(unwritableMs, total - Math.max(atStart, appearedAt) - missedMs)
       const ratio = observedMs === 0 ? undefined : 1 - unwritableMs / observedMs
@@ -150,8 +155,14 @@ export class AvailabilityRecorder {
   }
 
   #groups(): SavedAvailability['topics'] {
-    const groups = groupBy([...this.#topics], ([, topic]) => topic)
-    return [...groups].map(([topic, members]) => ({ ...topic, names: members.map(([name]) => name) }))
+    const groups = new Map<TopicDays, TopicDays & { names: string[] }>()
+    for (const [name, topic] of this.#topics) {
+      const { appearedAt, isInternal, days } = topic
+      const group = groups.get(topic)
+      if (group === undefined) groups.set(topic, { appearedAt, isInternal, days, names: [name] })
+      else group.names.push(name)
+    }
+    return [...groups.values()]
   }
 
   #advance({ mono, wall }: Instant): Calendar {
