@@ -9,6 +9,7 @@ import type { Availability, TopicAvailability } from '../model/availability.ts'
 import { groupBy } from '../model/group-by.ts'
 import type { Instant } from '../model/instant.ts'
 import { topicsByName } from '../model/topology.ts'
+import { nothingAffected } from '../verdicts/ledger/account.ts'
 import { emptyLedger, unwritableSecondsOf, type Ledger } from '../verdicts/ledger/ledger.ts'
 import { canaryTopicOf } from '../verdicts/partitions/table.ts'
 import { noUnprovenTopics, unprovenTopics } from '../verdicts/partitions/unproven-topics.ts'
@@ -57,14 +58,21 @@ export class AvailabilityRecorder {
   /** The ledger as far as `#topics` includes it. */
   #posted = emptyLedger
   #unproven = noUnprovenTopics
+  /** The topics whose time counts however the current doubt ends. */
+  #undoubted = nothingAffected
   #deleted: ReadonlySet<string> = new Set()
 
   /** `confirmation`: whether the brokers that the current incident could not reach had really failed. */
-  observe({ at, ledger, judgement }: Observed, confirmation: Confirmation | undefined): void {
+  observe(
+    { at, ledger, judgement }: Observed,
+    confirmation: Confirmation | undefined,
+    undoubted = nothingAffected,
+  ): void {
     if (this.#judgedAt === undefined) this.#ledger = this.#posted = { ...ledger, booked: undefined }
     const doubt = confirmation === 'probable' || confirmation === 'improbable' ? confirmation : undefined
     const doubtBefore = this.#calendar?.doubt
     if (doubt !== undefined && doubtBefore === undefined) this.#post()
+    if (doubt !== undefined) this.#undoubted = undoubted
     const calendar = this.#advance(at)
     const before = this.#ledger
     const observedMs = calendar.observedMs + Math.round(ledger.now) - Math.round(before.now)
@@ -200,17 +208,18 @@ export class AvailabilityRecorder {
     const passedMs = Math.round(ledger.now) - Math.round(before.now)
     const msOf = (of: Ledger, name: string): number => Math.round(unwritableSecondsOf(of, name) * 1_000)
     const today = dayOf(calendar.now)
-    const adder = (isProven: boolean) =>
+    const adder = (isProven: boolean, isCertain = calendar.doubt === undefined) =>
       shared((ms: number) => {
         const missedMs = isProven ? 0 : Math.max(0, passedMs - ms)
-        const day: TopicDay = calendar.doubt === undefined ? [today, ms, missedMs, 0] : [today, 0, missedMs, ms]
+        const day: TopicDay = isCertain ? [today, ms, missedMs, 0] : [today, 0, missedMs, ms]
         return shared((topic: TopicDays) => (ms + missedMs === 0 ? topic : withDay(topic, day)))
       })
-    const [toProven, toUnproven] = [adder(true), adder(false)]
+    const [toProven, toUnproven, toUndoubted] = [adder(true), adder(false), adder(true, true)]
     const isCalm = ledger.closedMs === before.closedMs && ledger.unwritable.count === 0
     for (const name of isCalm ? [...this.#unproven.keys(), ...this.#deleted] : this.#topics.keys()) {
       const topic = this.#topics.get(name)
-      const add = this.#unproven.has(name) || this.#deleted.has(name) ? toUnproven : toProven
+      const toKnown = this.#undoubted.has(name) ? toUndoubted : toProven
+      const add = this.#unproven.has(name) || this.#deleted.has(name) ? toUnproven : toKnown
       if (topic !== undefined) this.#topics.set(name, add(Math.max(0, msOf(ledger, name) - msOf(before, name)))(topic))
     }
   }

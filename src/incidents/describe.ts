@@ -23,7 +23,7 @@ import {
   type Period,
   type Severity,
 } from './record.ts'
-import { hasOnlyRestarts, isCausedByTest, isMaintenance } from './rolling-restart.ts'
+import { hasOnlyRestarts, isCausedByTest, isMaintenance, showsIntent } from './rolling-restart.ts'
 import { tellStory, unionOf, type StoryFacts } from './story.ts'
 import {
   distinct,
@@ -48,7 +48,10 @@ export function describeIncident(
     from: period.from,
     until: until === undefined && period.until >= now ? undefined : period.until,
   })
-  const gaps = unionOf([...record.gaps, ...record.unconfirmed])
+  // The time in which the impact of another fault was counted is no gap.
+  const isCounted = (doubted: Period): boolean =>
+    periods.some((period) => period.from < doubted.from && period.until > doubted.from + lengthOf(doubted) / 2)
+  const gaps = unionOf([...record.gaps, ...record.unconfirmed.filter((doubted) => !isCounted(doubted))])
   const worst = worstRun(impact)
   const kind = kindOf(record, until ?? now)
   const servers = [
@@ -184,7 +187,7 @@ function causesAndTitle(
     return { causes, plannedTitle: `Failover test of ${serversText(servers)}` }
   }
   const [first] = causes
-  if (first === undefined || !hasOnlyRestarts(record, now)) return { causes }
+  if (first === undefined || !hasOnlyRestarts(record, now) || !showsIntent(record.losses)) return { causes }
   const losses = diagnose(record).roots.flatMap(({ loss }) => loss ?? [])
   const planned = (what: string, done: string): Pick<StoryFacts, 'causes' | 'plannedTitle'> => {
     const servers = distinct(causes.flatMap((cause) => cause.servers))
@@ -257,7 +260,7 @@ function notesOf(record: IncidentRecord): readonly string[] {
   const totalText = (periods: readonly Period[]): string =>
     durationText(Math.max(1, Math.round(totalOf(periods) / 1_000)))
   const candidates: readonly (readonly [applies: boolean, text: string])[] = [
-    [!isStartSeen, 'The incident had already begun when the exporter first saw it.'],
+    [!isStartSeen, 'The incident may have begun before the exporter first saw it.'],
     [
       gaps.length > 0,
       `For ${totalText(gaps)} the exporter was not running, was paused or got no metadata. ` +

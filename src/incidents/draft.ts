@@ -10,6 +10,7 @@ import { ClientImpact, type SavedImpact } from './client-impact.ts'
 import { confirmationOf, nextDoubt, type Confirmation, type Doubt } from './confirmation.ts'
 import { isConfirmed, isDown, nextDegraded, nextFaults, nextLosses } from './episodes.ts'
 import { dataLossBetween, dataLossEvents } from './events.ts'
+import { OverlappingDoubt } from './overlapping-doubt.ts'
 import { maxIsrDelayMs } from '../verdicts/ledger/late-isr.ts'
 import {
   keepEnds,
@@ -54,6 +55,9 @@ const minSignMs = 30_000
 
 const lateIsrNote = `Before Kafka 2.7, Metadata shows a grown ISR late. A time under min ISR ends when the followers had caught up, which is an estimate. The chart follows Metadata, and can end about ${Math.ceil(maxIsrDelayMs / 1_000)} s late.`
 
+const overlapNote =
+  'Topics and groups that were affected before the exporter lost contact with a working broker are counted throughout. The chart and its periods also include the partitions of that broker.'
+
 /** Whether clients were affected for at least `minMs` at a stretch. */
 export function hasImpact(runs: readonly Run[], minMs: number): boolean {
   return runs.some((run) => ofClients.has(run.severity) && lengthOf(run) >= minMs)
@@ -70,6 +74,7 @@ export class Draft {
   #facts: DraftFacts
   #impact: ClientImpact
   #doubt: SavedDraft['doubt']
+  #overlap: OverlappingDoubt | undefined
   #confirmation: Confirmation | undefined
   #last: Sample | undefined
 
@@ -101,6 +106,11 @@ export class Draft {
     return this.#doubt.isProbable ? 'probable' : 'improbable'
   }
 
+  /** The topics that took no writes before the current doubt began. */
+  get undoubtedTopics(): Sample['unwritable'] | undefined {
+    return this.#overlap?.before.unwritable
+  }
+
   /** When the current or last period without writes began. */
   get unwritableSince(): number | undefined {
     return this.#impact.latestRun('unwritable')?.from
@@ -120,6 +130,7 @@ export class Draft {
     const earlier = this.#facts.gaps.filter(({ from }) => from !== gap.from)
     this.change({ gaps: keepEnds([...earlier, gap], maxItems.gaps) })
     this.#impact.interrupt()
+    this.#overlap?.impactIfRefuted.interrupt()
   }
 
   addNote(note: string): void {
@@ -171,16 +182,7 @@ export class Draft {
       changedAt: isChanged ? sample.at : this.#facts.changedAt,
     })
     this.#followDemotions(state, before)
-    if (lostAt !== undefined && !wasAffected && this.#doubt === undefined) {
-      const underReplicated = before.judgement.underReplicated ?? 0
-      this.#doubt = {
-        from: lostAt,
-        underReplicated,
-        wasAlive: false,
-        isProbable: true,
-        impactBefore: this.#impact.save(),
-      }
-    }
+    if (lostAt !== undefined) this.#beginDoubt(lostAt, before)
     if (sample.isKnown) {
       const lastGap = gaps.at(-1)
       const haveServersChanged =
@@ -188,17 +190,14 @@ export class Draft {
       const earliest = unconfirmed.at(-1)?.until ?? from
       const { unwritable, groups, lateIsr } = state.ledger
       const closed = { unwritable: unwritable.closed, groups: groups?.closed }
-      this.#impact.observe(sample, {
-        from: earliest,
-        lastGap,
-        haveServersChanged,
-        lostAt,
-        closed,
-      })
+      const dating = { from: earliest, lastGap, haveServersChanged, lostAt, closed }
+      this.#impact.observe(sample, dating)
+      this.#overlap?.observe(sample, dating)
       if (lateIsr?.hasUnderMinIsr === true) this.addNote(lateIsrNote)
       this.#last = sample
     }
     this.observeAftermath(state, before)
+    this.#followOverlap(sample, state)
     const refuted = this.#followDoubt(sample, state)
     if (!this.#facts.isListed && this.#isWorthListing(sample.at)) this.change({ isListed: true })
     return refuted
@@ -207,8 +206,10 @@ export class Draft {
   /** Adds what may come to light only after the recovery, above all lost records. */
   observeAftermath(state: Observed, before: Observed): void {
     const { until, lossCheck, dataLoss } = this.#facts
-    for (const event of quorumEventsBetween(before, state)) this.#impact.addQuorumEvent(event, state.at.wall)
-    this.#impact.addEvents(dataLossEvents(before, state))
+    for (const impact of [this.#impact, this.#overlap?.impactIfRefuted]) {
+      for (const event of quorumEventsBetween(before, state)) impact?.addQuorumEvent(event, state.at.wall)
+      impact?.addEvents(dataLossEvents(before, state))
+    }
     if (until === undefined || lossCheck === 'pending') this.change({ lossCheck: lossCheckOf(state) })
     const found = dataLossBetween(before, state)
     if (found === undefined) return
@@ -266,17 +267,41 @@ export class Draft {
     if (isDemoted) this.change({ demotions: keepEnds([...(this.#facts.demotions ?? []), at.wall], maxItems.events) })
   }
 
+  #beginDoubt(from: number, before: Observed): void {
+    if (this.#doubt !== undefined || this.#overlap !== undefined) return
+    const doubt = { from, underReplicated: before.judgement.underReplicated ?? 0, wasAlive: false }
+    const impactBefore = this.#impact.save()
+    if (this.#last !== undefined && affectsClients(this.#last))
+      this.#overlap = new OverlappingDoubt(doubt, this.#last, impactBefore)
+    else this.#doubt = { ...doubt, isProbable: true, impactBefore }
+  }
+
+  #followOverlap(sample: Sample, state: Observed): void {
+    const overlap = this.#overlap
+    if (overlap === undefined) return
+    this.#confirmation = overlap.judge(this.#facts.losses, sample, state)
+    if (this.#confirmation !== 'probable') this.#overlap = undefined
+    if (this.#confirmation !== 'refuted') return
+    this.#takeBack(overlap.from, sample.at, overlap.impactIfRefuted)
+    this.addNote(overlapNote)
+  }
+
   #followDoubt(sample: Sample, state: Observed): Period | undefined {
     if (this.#doubt === undefined) return undefined
-    const { from, losses, unconfirmed } = this.#facts
+    const { losses } = this.#facts
     const doubt = { ...this.#doubt, ...nextDoubt(this.#doubt, losses, state) }
     const confirmation = confirmationOf(doubt, losses, sample, state)
     this.#confirmation = confirmation
     const isOver = confirmation === 'confirmed' || confirmation === 'refuted'
     this.#doubt = isOver ? undefined : { ...doubt, isProbable: confirmation === 'probable' }
     if (confirmation !== 'refuted') return undefined
-    const period = { from: Math.max(from, doubt.from), until: sample.at }
-    this.#impact = new ClientImpact(doubt.impactBefore)
+    return this.#takeBack(doubt.from, sample.at, new ClientImpact(doubt.impactBefore))
+  }
+
+  #takeBack(since: number, until: number, remaining: ClientImpact): Period {
+    const { from, unconfirmed } = this.#facts
+    const period = { from: Math.max(from, since), until }
+    this.#impact = remaining
     this.change({ unconfirmed: keepEnds([...unconfirmed, period], maxItems.gaps) })
     return period
   }

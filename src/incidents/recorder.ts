@@ -95,9 +95,10 @@ export class IncidentRecorder {
     return this.#draft?.facts
   }
 
-  /** Since when the list of incidents is complete. undefined before the first sample. */
+  /** Since when the incidents of the last 30 days are all that there were. undefined before the first sample. */
   get recordedSince(): number | undefined {
-    return this.#recordedSince
+    const expired = this.#finished.findLast((record) => isExpired(record, this.#sampledAt ?? 0))
+    return expired?.until === undefined ? this.#recordedSince : Math.max(this.#recordedSince ?? 0, expired.until)
   }
 
   get isOpen(): boolean {
@@ -115,7 +116,7 @@ export class IncidentRecorder {
     const sample = sampleOf(state)
     this.#followGaps(sample, previousAt !== undefined)
     this.#followIncident(sample, state, before)
-    this.availability.observe(state, this.#draft?.confirmation)
+    this.availability.observe(state, this.#draft?.confirmation, this.#draft?.undoubtedTopics)
     const readings = readingsOf(
       sample,
       state,
@@ -396,7 +397,7 @@ export class IncidentRecorder {
     this.#prunedAt = now
     const steadyMs = mono - (this.#steadySince ?? mono)
     if (steadyMs >= timelineMs) this.#timeline.forgetBefore(Math.min(now - timelineMs, this.#draft?.facts.from ?? now))
-    const kept = withinLimits(this.#finished, now, steadyMs < retentionMs ? Infinity : retentionMs)
+    const kept = withinLimits(this.#finished, now, steadyMs >= retentionMs)
     if (kept.length === this.#finished.length) return
     const newestDropped = this.#finished.findLast((record) => !kept.includes(record))
     this.#recordedSince = Math.max(this.#recordedSince ?? 0, newestDropped?.until ?? 0)
@@ -428,13 +429,21 @@ function withAlert(
   return belongs && alerts.length < maxItems.alerts ? [...alerts, event] : alerts
 }
 
-/** Drops the oldest records. Outages stay longest, so that a flapping replica cannot push them out. */
-function withinLimits(records: readonly IncidentRecord[], now: number, maxAgeMs: number): readonly IncidentRecord[] {
-  const kept = records.filter(({ until = now }) => now - until <= maxAgeMs)
+const isExpired = ({ until = Infinity }: IncidentRecord, now: number): boolean => now - until > retentionMs
+
+/** Drops the oldest records. Within the 30 days outages stay longest, so that a flapping replica cannot push them out. */
+function withinLimits(
+  records: readonly IncidentRecord[],
+  now: number,
+  isClockTrusted: boolean,
+): readonly IncidentRecord[] {
+  const kept = records.filter((record) => !isClockTrusted || !isExpired(record, now))
   let bytes = kept.reduce((sum, record) => sum + sizeOf(record).bytes, 0)
   while (kept.length > 1 && (kept.length > maxRecords || bytes > maxRecordBytes)) {
     const older = kept.slice(0, kept.length / 2)
-    const minor = older.findIndex((record) => kindOf(record, record.until ?? now) !== 'outage')
+    const minor = older.findIndex(
+      (record) => isExpired(record, now) || kindOf(record, record.until ?? now) !== 'outage',
+    )
     const [dropped] = kept.splice(Math.max(0, minor), 1)
     bytes -= dropped === undefined ? 0 : sizeOf(dropped).bytes
   }

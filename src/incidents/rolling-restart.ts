@@ -28,6 +28,7 @@ const maxPauseMs = 600_000
 const maxRestartMs = 900_000
 /** A quorum server does not show whether it stopped cleanly. It counts as restarted if it is back within this time. */
 const maxQuorumRestartMs = 120_000
+const minQuorumServers = 3
 
 function isRestart(loss: Loss, all: readonly Loss[], now: number): boolean {
   const downMs = (loss.backAt ?? loss.overAt ?? now) - loss.lostAt
@@ -81,11 +82,19 @@ function isHarmlessTest(record: Record, now: number): boolean {
   )
 }
 
-/** One quorum server that exits may have crashed. Several that restart one after another were restarted on purpose. */
+/** Quorum servers that exit may have crashed. Only as many as a whole quorum has, one after another, show a plan. */
+export function showsIntent(losses: readonly Loss[]): boolean {
+  return losses.some(isPlanned) || new Set(losses.map(serverKey)).size >= minQuorumServers
+}
+
 export function isMaintenance(record: Record, now: number): boolean {
   const { losses, aliases, isDisruptive } = record
   if (isHarmlessTest(record, now)) return true
-  return hasOnlyRestarts(record, now) && !isDisruptive && (losses.some(isPlanned) || aliases.length > 0)
+  return (
+    hasOnlyRestarts(record, now) &&
+    !isDisruptive &&
+    (losses.some(isPlanned) || (aliases.length > 0 && showsIntent(losses)))
+  )
 }
 
 /** Whether a restart that begins at `at` may still be joined to this record. */

@@ -98,11 +98,19 @@ const isTogether = (a: Cause, b: Cause): boolean => b.at - a.at < togetherMs
 // What clients suffered
 
 function impactSentence(told: Told): string {
-  const { state, records: lost } = told.dataLoss
+  const { state, records: lost, topics } = told.dataLoss
   const loss = lost === undefined ? 'acknowledged records' : records(lost)
+  const where =
+    topics.length > 0
+      ? ` of ${namesText(
+          topics.map(({ topic }) => topic),
+          0,
+          'topic',
+        )}`
+      : ''
   const clauses = [
     availabilityClause(told),
-    ...(state === 'lost' ? [`Kafka lost ${loss}`] : []),
+    ...(state === 'lost' ? [`Kafka lost ${loss}${where}`] : []),
     ...timeoutClause(told),
   ]
   return `${clauses.join('; ')}.`

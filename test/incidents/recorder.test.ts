@@ -494,7 +494,44 @@ describe('data loss', () => {
   })
 })
 
+describe('a broker that stops responding while another topic takes no writes', () => {
+  const stopped = (): WatchedCluster =>
+    watchedCluster({ orders: { replicas: [3, 1, 2], minIsr: 1 }, payments: { replicas: [2, 3], minIsr: 2 } })
+      .stop(2)
+      .pass(5)
+
+  it.each<[why: string, play: Play]>([
+    ['only the exporter times out', (c) => hide(c, [3], 25)],
+    ['only the exporter is refused', (c) => hide(Object.assign(c, { hiddenBy: 'refused' }), [3], 25)],
+    ['it has crashed', (c) => crash(c, 3)],
+    ['it restarts within its session', (c) => c.kill(3).pass(8).start(3).pass(10)],
+  ])('costs each topic what a producer saw if %s', (_, play) => {
+    const cluster = stopped()
+    play(cluster)
+    const { truth, log } = cluster.start(2).pass(10)
+    expect(newest(cluster).gaps).toEqual([])
+    for (const topic of ['orders', 'payments']) {
+      const seconds = truth.get(topic) ?? 0
+      expect(cluster.secondsOf(topic)).toBe(seconds)
+      expect(log.recorder.availability.report(topic)?.topics[0]?.unwritableMs).toBe(seconds * 1_000)
+    }
+  })
+})
+
 describe('retention', () => {
+  it('lets no outage of more than 30 days ago push out a recent restart, or lie in the time called calm', () => {
+    const cluster = crash(watchedCluster(), 1).pass(20).restart(2).pass(130)
+    const { recorder } = cluster.log
+    const [outage, restart] = recorder.finished
+    if (outage === undefined || restart === undefined) throw new Error('two incidents expected')
+    const old = { ...outage, id: 'old', from: outage.from - retentionMs - 1, until: outage.from - retentionMs }
+    const restarts = Array.from({ length: maxRecords - 1 }, (_, i) => ({ ...restart, id: `${i}` }))
+    recorder.restore([old, ...restarts], { recordedSince: 0, sampledAt: cluster.store.now.wall, lanes: [] })
+    expect(recorder.recordedSince).toBe(old.until)
+    crash(cluster.pass(10), 3).pass(130)
+    expect(recorder.finished[0]?.id).toBe('0')
+  })
+
   it('keeps 30 days', () => {
     const cluster = crash(watchedCluster(), 1).pass(130)
     cluster.store.pass(retentionMs - 600_000)

@@ -322,3 +322,14 @@ describe('the story', () => {
     expect(stories()).toEqual(before)
   })
 })
+
+it.each([
+  [[1, 2], [], 'reduced_redundancy', /went down; then/],
+  [[1, 2], ['2'], 'reduced_redundancy', /went down; then/],
+  [[1, 2, 3], ['2', '3'], 'maintenance', /^Rolling restart/],
+])('tells the exits of ZooKeeper servers %j without turns, joined from %j, as %s', (ids, aliases, kind, title) => {
+  const losses = ids.map((id) => crash(id, id * 40, id * 40 + 10, { kind: 'zookeeper', cause: 'unknown' }))
+  const incident = told([], { losses, aliases })
+  expect(incident.kind).toBe(kind)
+  expect(incident.title).toMatch(title)
+})
