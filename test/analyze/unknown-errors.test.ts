@@ -63,6 +63,9 @@ describe('an error that no rule knows', () => {
     'The request with Bearer hunter2 failed',
     'The response was {"access_token":"hunter2"}',
     'Error when handling request: api=ALTER_CONFIGS, body={name=ssl.key.password,value=hunter2}',
+    'Cannot send SaslAuthenticateResponseData(errorCode=0, authBytes=hunter2)',
+    'Cannot renew with hmac=hunter2',
+    'Bad option -Dzookeeper.DigestAuthenticationProvider.superDigest=super:hunter2',
     'Cannot handle SaslAuthenticateRequestData(authBytes=hunter2)',
   ])('is shown without the secret in: %s', async (message) => {
     const report = await analyzeInput(`${line(message)}java.io.IOException: ${message}\n`)

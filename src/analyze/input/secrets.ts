@@ -1,7 +1,7 @@
 /** Removes what looks like a credential from a log line that no rule knows, because reports are pasted into tickets. */
 
 const secretName =
-  '(?:passw(?:or)?d|passphrase|pwd|secret|token|credentials?|jaas|authorization|signature|user\\.info|(?:(?<!RequestHeader\\()api|access|private|keystore)[._-]?key|\\buser_)'
+  '(?:passw(?:or)?d|passphrase|pwd|secret|token|credentials?|jaas|authorization|signature|hmac|superDigest|authBytes|user\\.info|(?:(?<!RequestHeader\\()api|access|private|keystore)[._-]?key|\\buser_)'
 const mentionsSecret = new RegExp(secretName, 'i')
 
 /** A value may contain spaces and quotes, so its end is unknown. Everything after the match is removed. */
