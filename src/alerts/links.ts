@@ -28,12 +28,16 @@ function openIncidentId({ recorder }: IncidentLog): string | undefined {
 }
 
 /**
- * A problem that holds links to the open incident, even if its alert has kept firing since an earlier one. A data loss
- * belongs to the incident that caused it.
+ * A problem that holds links to the open incident, even if its alert has kept firing since an earlier one. Once it is
+ * over, it links to the last incident in which it held. A data loss belongs to the incident that caused it.
  */
-export function incidentOfAlert(incidents: IncidentLog, alert: Alert): string | undefined {
-  const id = incidents.idOf(alert)
-  if (alertRules[alert.name].isAboutDataLoss === true) return id
+export function incidentOfAlert(
+  incidents: IncidentLog,
+  alert: Alert,
+  lastLinked: string | undefined,
+): string | undefined {
+  if (alertRules[alert.name].isAboutDataLoss === true) return lastLinked ?? incidents.idOf(alert)
   if (!isFixedByNextSteps(alert.name)) return undefined
+  const id = lastLinked ?? incidents.idOf(alert)
   return alert.holds === true && id !== undefined ? openIncidentId(incidents) : id
 }

@@ -1,6 +1,6 @@
 /**
  * The text of a webhook message: what is broken, who is affected, what to do, what has resolved, and the links. To fit,
- * it drops whole sentences about lesser problems. It never shortens the first advice or a link.
+ * it drops whole sentences about lesser problems. It never cuts a step or a link.
  */
 import { brokers, capitalize, durationText, fullList, truncate } from '../model/text.ts'
 import type { OutgoingAlert, StatusSummary } from './outgoing-alerts.ts'
@@ -9,8 +9,11 @@ export interface Content {
   readonly open: readonly OutgoingAlert[]
   readonly resolved: readonly OutgoingAlert[]
   readonly page: StatusSummary
+  readonly statusUrl?: string | undefined
   /** The time of the message (Unix ms), if none of the open alerts is new. */
   readonly repeatedAt?: number | undefined
+  /** An alert that has kept firing now holds in a new incident. */
+  readonly isRelapse?: boolean
 }
 
 /** Discord rejects a longer message. The other services allow more. */
@@ -21,12 +24,14 @@ const maxSentence = 350
 
 /** `encode` escapes the text for the service, which counts the escaped length. */
 export function messageText(content: Content, encode = (text: string): string => text): string {
-  let text = ''
   for (const budget of budgets) {
-    text = encode(linesOf(content, budget).join('\n'))
-    if (text.length <= maxLength) break
+    const text = encode(linesOf(content, budget).join('\n'))
+    if (text.length <= maxLength) return text
   }
-  return text
+  // A rejected message would tell the operator nothing, and some of the steps without the rest may do harm.
+  const cautions = sentencesIn([content.page.todo]).filter((sentence) => sentence.startsWith('Do not '))
+  const todo = within(['Follow the steps on the status page.', ...cautions], maxSentence).join(' ')
+  return encode(linesOf({ ...content, page: { ...content.page, todo } }, 0).join('\n'))
 }
 
 export function isCritical({ labels }: OutgoingAlert): boolean {
@@ -70,7 +75,8 @@ function linesOf(content: Content, budget: number): readonly string[] {
       resolved.filter((alert) => !isEarlier(alert)),
     ),
     ...listed('Resolved in an earlier incident', resolved.filter(isEarlier)),
-    ...line('This incident', url),
+    // An incident has no report in its first seconds, and a filling disk is no incident.
+    ...(url === undefined && isAboutServers ? line('Status page', content.statusUrl) : line('This incident', url)),
     ...line('Runbook', worst.words().annotations.runbook_url),
   ]
 }
@@ -89,7 +95,10 @@ function line(label: string, text = ''): readonly string[] {
   return text === '' ? [] : [`${label}: ${text}`]
 }
 
-function problemText({ open, page, repeatedAt }: Content, budget: number): string {
+function problemText({ open: firing, page, repeatedAt, isRelapse }: Content, budget: number): string {
+  // An alert can outlast its fault and hold again during maintenance. The status then says what is wrong.
+  const open = firing.filter(({ isPlanned }) => !isPlanned)
+  if (open.length === 0) return within(sentencesIn([page.summary]), budget).join(' ')
   // An outage whose own alert is still waiting must not hide behind a warning.
   const isUnderstated = !open.some((alert) => isCritical(alert) && alert.holds === true) || page.isUnreachable
   const texts = [...(isUnderstated ? [page.outage] : []), ...open.flatMap(({ words }) => words().texts)]
@@ -110,6 +119,7 @@ function problemText({ open, page, repeatedAt }: Content, budget: number): strin
   ]
   const text = sentences.join(' ') || `${capitalize(titlesOf(open, budget))}.`
   if (repeatedAt === undefined) return text
+  if (isRelapse === true) return `${text} The problem has returned.`
   const seconds = Math.round((repeatedAt - Math.min(...open.map(({ startsAt }) => startsAt))) / 1_000)
   return seconds > 0 ? `${text} Still firing after ${durationText(seconds)}.` : text
 }
@@ -147,11 +157,12 @@ function incidentOf({ words }: OutgoingAlert): string | undefined {
   return words().annotations.incident_url
 }
 
+/** An incident's id is its start, so the URLs sort by time. An older alert can be part of a newer incident. */
 function newestIncident(alerts: readonly OutgoingAlert[]): string | undefined {
   return alerts
-    .toSorted((a, b) => b.startsAt - a.startsAt)
-    .map(incidentOf)
-    .find((url) => url !== undefined)
+    .flatMap((alert) => incidentOf(alert) ?? [])
+    .sort()
+    .at(-1)
 }
 
 /** Sorts critical alerts before warnings, and within a severity, confirmed conditions before unknown ones. */

@@ -49,6 +49,8 @@ export interface OutgoingAlert {
   readonly rule: Pick<AlertRule, 'forMs' | 'isUrgent' | 'isAboutDataLoss'>
   readonly isPlanned: boolean
   readonly isInherited: boolean
+  /** The id of the incident to which the alert links. */
+  readonly incident?: () => string | undefined
   /** Computed only when a message needs the texts, because that scans every partition. */
   readonly words: () => AlertTexts
 }
@@ -154,6 +156,7 @@ export function outgoingAlerts(
       rule: alertRules[name],
       isPlanned,
       isInherited,
+      incident: () => context.incidentOf?.(alert),
       words: () => (words ??= wordsOf(alert, state, context)),
     }
   })

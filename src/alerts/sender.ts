@@ -67,6 +67,8 @@ export class AlertSender {
    * a new alert to every receiver, and the old one would never resolve.
    */
   #earlierLabels: ReadonlyMap<string, Labels> = new Map()
+  /** By firing of an alert, the last incident to which it linked. */
+  #lastLinked: ReadonlyMap<string, string | undefined> = new Map()
   readonly #log: Log
   readonly #version: string
   readonly #incidents: IncidentLog | undefined
@@ -89,7 +91,7 @@ export class AlertSender {
     this.#version = version
     this.#context = {
       ...alertContextOf(config, alerts),
-      incidentOf: (alert) => incidents && incidentOfAlert(incidents, alert),
+      incidentOf: (alert) => incidents && incidentOfAlert(incidents, alert, this.#lastLinked.get(firingKeyOf(alert))),
       earlierLabelsOf: (alert) => this.#earlierLabels.get(keyOf(alert)),
     }
     this.reconfigure(config, alerts)
@@ -165,6 +167,7 @@ export class AlertSender {
     const alerts = this.#alerts
     const outgoing = outgoingAlerts(alerts, state, this.#context)
     this.#record(alerts, outgoing)
+    this.#rememberLinks()
     let page: StatusSummary | undefined
     const isAnyPending = outgoing.some(({ status, holds }) => status === 'pending' && holds === true)
     await Promise.all([
@@ -184,6 +187,16 @@ export class AlertSender {
       this.#alerts = shiftAlerts(this.#alerts, step)
       this.#restored = this.#restored.map((alert) => ({ ...alert, startsAt: time(alert.startsAt, step) }))
     }
+  }
+
+  #rememberLinks(): void {
+    const fired = this.#alerts.filter(({ startsAt }) => startsAt !== undefined)
+    this.#lastLinked = new Map(
+      fired.map((alert) => {
+        const key = firingKeyOf(alert)
+        return [key, this.#context.incidentOf?.(alert) ?? this.#lastLinked.get(key)]
+      }),
+    )
   }
 
   /** `outgoing` is parallel to `alerts`. */
@@ -224,6 +237,10 @@ export class AlertSender {
 
 function keyOf({ name, labels }: Alert): string {
   return labelsKey({ ...labels, alertname: name })
+}
+
+function firingKeyOf(alert: Alert): string {
+  return `${alert.startsAt ?? ''} ${keyOf(alert)}`
 }
 
 const savedAlert = z.object({

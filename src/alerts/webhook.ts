@@ -3,6 +3,7 @@ import { labelsKey } from '../incidents/alerts.ts'
 import type { Instant } from '../model/instant.ts'
 import { isCritical, messageText } from './message-text.ts'
 import type { Notifier } from './receiver.ts'
+import { Relapses } from './relapses.ts'
 import { isSlack, jsonMessage, slackMessage, slackText } from './webhook-formats.ts'
 import type { AlertContext, StatusSummary, OutgoingAlert } from './outgoing-alerts.ts'
 
@@ -24,6 +25,7 @@ export function webhookNotifier(
   context: Pick<AlertContext, 'labels' | 'externalUrl'> = { labels: {} },
 ): Notifier {
   const sent = new SentMessages()
+  const relapses = new Relapses(minGapMs, criticalRepeatMs)
   return {
     covers: (alert) => alert.status === 'firing' && sent.hasAnnounced(alert),
     next(alerts: readonly OutgoingAlert[], now: Instant, page: () => StatusSummary) {
@@ -41,13 +43,17 @@ export function webhookNotifier(
       // Delay a "resolved" message while a new alert has yet to be announced, or another alert is about to resolve.
       const isSettled = unannounced.length === 0 && firing.every(({ holds }) => holds !== false)
       const isResolution = resolved.length > 0 && isSettled && !isAllClearPremature(open, resolved, now, page)
-      if (!isNews && !isReminder && !isResolution) return undefined
+      const isRelapse = relapses.isDue(ongoing, now)
+      if (!isNews && !isRelapse && !isReminder && !isResolution) return undefined
 
       const shown = page()
+      const linked = open.map(({ incident }) => incident?.())
       const content = {
         open,
         resolved,
         page: shown,
+        isRelapse,
+        statusUrl: context.externalUrl,
         repeatedAt: unannounced.every((alert) => firedBefore(alert, now)) ? now.wall : undefined,
       }
       return {
@@ -57,6 +63,7 @@ export function webhookNotifier(
         alerts: [...open, ...resolved],
         delivered() {
           sent.recordAlerts(open, resolved)
+          relapses.recordMessage(now, linked, isRelapse)
           if (isNews || isReminder) sent.recordAnnouncement(now, shown.downBrokers)
         },
       }

@@ -48,6 +48,24 @@ it('a message that also resolves an earlier incident links to the one that fires
   expect(texts[1]).toContain('Resolved in an earlier incident: broker 2 down.')
 })
 
+it('a new incident gets a message although its alert has kept firing, and the all-clear links to it', async () => {
+  const { url, received } = await receiver()
+  const [later, earlier] = await playDeaths([`--alert.webhook=${url}`], 300, (second) => ({
+    dead: second < 200 && second % 100 >= 40 ? [2] : [],
+  }))
+  const texts = textsOf(received)
+  expect(texts.map((text) => /incidents\/(\S+)/.exec(text)?.[1])).toEqual([earlier?.id, later?.id, later?.id])
+  expect(texts[1]).toContain('The problem has returned.')
+})
+
+it('a crash loop gets ever fewer messages', async () => {
+  const { url, received } = await receiver()
+  const incidents = await playDeaths([`--alert.webhook=${url}`], 400, (second) => ({
+    dead: second % 100 >= 40 ? [2] : [],
+  }))
+  expect([incidents.length, received.length]).toEqual([4, 3])
+})
+
 it('links begin with the external URL', async () => {
   const { url, received } = await receiver()
   const incident = await play(`--alert.webhook=${url}`, '--web.external-url=https://ops.test/kafka/')

@@ -125,7 +125,11 @@ describe('a webhook', () => {
 
   it('gets one message when an incident begins, one when it worsens, and one when it resolves', async () => {
     const { url, received } = await receiver()
-    const { pass } = withOrders([`--alert.webhook=${url}/T0/slack`, '--alert.runbook-url=http://runbook'])
+    const { pass } = withOrders([
+      `--alert.webhook=${url}/T0/slack`,
+      '--alert.runbook-url=http://runbook',
+      '--web.external-url=http://status',
+    ])
     await pass(50, 1, [3])
     expect(received).toHaveLength(1)
     await pass(20, -1, [3])
@@ -248,6 +252,28 @@ it.each([
     sentAt.push(hour)
   }
   expect(sentAt).toEqual(expected)
+})
+
+it('a chat message fits even if the first step does not, and links to the status page without an incident', () => {
+  const page = { ...calmSummary, todo: `Start ${'y'.repeat(5_000)}. Do not restart running brokers.` }
+  const notifier = webhookNotifier('http://chat/slack', { labels: {}, externalUrl: 'http://status' })
+  const message = notifier.next(
+    [firing({ alertname: 'KafkaQuorumLost' }, 'No quorum.')],
+    { mono: 0, wall: 0 },
+    () => page,
+  )
+  expect((message?.body as { text: string }).text.split('\n').slice(1)).toEqual([
+    'To do: Follow the steps on the status page. Do not restart running brokers.',
+    'Status page: http://status',
+    'Runbook: http://r',
+  ])
+})
+
+it('an old alert for a broker that is now in maintenance does not read as a lasting failure', () => {
+  const alert = { ...firing({ alertname: 'KafkaBrokerDown', broker: '2' }, ''), isPlanned: true }
+  const page = { ...calmSummary, summary: 'ZooKeeper on zk1 does not answer.' }
+  const message = webhookNotifier('http://chat/slack').next([alert], { mono: 0, wall: 50_000 }, () => page)
+  expect((message?.body as { text: string }).text).toContain(`WARNING: ${page.summary}\n`)
 })
 
 it('an alert that is sent again after a restart does not read as a new one', () => {
