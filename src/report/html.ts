@@ -3,6 +3,7 @@ import { joinHtml, markup, type Html, type HtmlValue } from '../model/html.ts'
 import type { Evidence, Incident } from '../model/incident.ts'
 import { capitalize, count } from '../model/text.ts'
 import type { TimeZone } from '../model/time-zone.ts'
+import { withPlannedPauses } from './planned-lanes.ts'
 import { sentence } from './sentence.ts'
 import {
   briefText,
@@ -108,7 +109,7 @@ function chartOf(context: Context): Part {
   const last = Math.max(end, ...incident.lanes.map(({ segments }) => segments.at(-1)?.until ?? end))
   const window = { from: Math.max(first, incident.from - margin), until: Math.min(last, end + margin) }
   const options = { zone, id: `periods-${incident.id}`, isPast: !isOngoing(incident) }
-  return card(context, 'Timeline', timelineSvg(incident.lanes, window, options))
+  return card(context, 'Timeline', timelineSvg(withPlannedPauses(incident.lanes, [incident]), window, options))
 }
 
 /** The first cell of a row names it, and the others are amounts. */

@@ -316,7 +316,7 @@ const alertTone = ({ state }: AlertEvent): Tone | undefined => (state === 'firin
 function alertText({ name, subject, state, isDelivered }: AlertEvent): string {
   const alert = subject === '' ? name : `${name} (${subject})`
   if (isDelivered === undefined) return `${alert}: alert condition ${state === 'firing' ? 'met' : 'cleared'}.`
-  const delivery = isDelivered ? 'Delivered' : 'No receiver accepted the message'
+  const delivery = isDelivered ? 'Delivered' : 'Its message was held back, or no receiver accepted it'
   return `${alert} ${state === 'firing' ? 'fired' : 'resolved'}. ${delivery}.`
 }
 

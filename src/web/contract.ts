@@ -36,7 +36,7 @@ export interface WebDeps extends TurnRequests {
   status(): Status
   /** The newest first. */
   failovers(): readonly FailoverStatus[]
-  /** The incidents of the last 30 days, the newest first. Only the first one can still be open. */
+  /** The incidents of at least the last 30 days, the newest first. Only the first one can still be open. */
   incidents(): readonly Incident[]
   incident(id: string): Incident | undefined
   /** Of the least available topics, or of the given one. undefined before the first probe. */

@@ -26,6 +26,15 @@ it('gives the sum of the periods as the impact, and not their span', () => {
   expect(incidentMarkdown(incident, now)).not.toMatch(/[ (]72 s/)
 })
 
+it.each([
+  ['maintenance', 'maintenance'],
+  ['outage', 'critical'],
+] as const)('draws a pause in an incident of the kind %s as %s', (kind, state) => {
+  const segments = [{ from: after(5), until: after(8), state: 'critical', label: '3 partitions' }] as const
+  const incident = totalOutage({ kind, lanes: [{ kind: 'writes', name: 'writes', segments }] })
+  expect(incidentHtml(incident, now).toString()).toContain(`writes: 3 partitions (${state})`)
+})
+
 it('folds brief symptoms and advice away, and keeps them in the JSON', () => {
   const incident = totalOutage({
     advice: [{ at: after(5), text: 'Check the disk.', isBrief: true }],

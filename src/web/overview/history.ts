@@ -4,6 +4,7 @@ import { joinHtml, markup, type Html } from '../../model/html.ts'
 import type { Incident } from '../../model/incident.ts'
 import { incidentStrip, outcomeOf, stripDays } from '../../report/history.ts'
 import { badgesOf } from '../../report/html.ts'
+import { withPlannedPauses } from '../../report/planned-lanes.ts'
 import { sentence } from '../../report/sentence.ts'
 import { dayMs, momentText, utc } from '../../report/time.ts'
 import { timelineSvg } from '../../report/timeline.ts'
@@ -19,7 +20,13 @@ const windows = [
   { key: '24h', label: '24 h', title: 'Last 24 hours', ms: dayMs },
 ] as const
 
-export function timelineCard(deps: WebDeps, ongoing: Incident | undefined, links: Links, query: URLSearchParams): Html {
+export function timelineCard(
+  deps: WebDeps,
+  incidents: readonly Incident[],
+  links: Links,
+  query: URLSearchParams,
+): Html {
+  const ongoing = incidents.find(({ until }) => until === undefined)
   const now = deps.now()
   // Unless the reader chooses, the window is the shortest that shows how the ongoing incident began.
   const fitting = windows.find(({ ms }) => now - ms < (ongoing?.from ?? now)) ?? windows[2]
@@ -30,7 +37,8 @@ export function timelineCard(deps: WebDeps, ongoing: Incident | undefined, links
   )
   const report =
     ongoing === undefined ? [] : [markup`<a href="${links.root}${incidentHref(ongoing)}">report of this incident</a>`]
-  const chart = timelineSvg(deps.lanes(shown.ms), { from: now - shown.ms, until: now }, { id: 'timeline-text' })
+  const lanes = withPlannedPauses(deps.lanes(shown.ms), incidents)
+  const chart = timelineSvg(lanes, { from: now - shown.ms, until: now }, { id: 'timeline-text' })
   return card('timeline', shown.title, chart, joinHtml([...choices, ...report], ' · '))
 }
 
