@@ -203,6 +203,9 @@ export function throttleSteps(situation: Situation): readonly Step[] {
   return [brokerStep(stallCauses(situation).isThrottled ? 'raise_throttle' : 'wait', ids, 'throttled')]
 }
 
+/** A canary's last result can be this much older than the metadata. */
+const canaryRetryMs = 4_000
+
 /**
  * The steps for failing writes whose cause is not known yet. A leader that waits for a follower is usually healthy, so
  * it is checked only if no follower is suspected, and the stall has outlasted the time in which Kafka shrinks an ISR.
@@ -212,6 +215,10 @@ export function stepsWithoutCause(
   leaders: readonly number[],
   failures: readonly (readonly [leader: number, failure: CanaryFailure])[],
 ): readonly Step[] {
+  // A leader that rejects writes for want of followers works. The metadata can show its ISR complete a moment earlier.
+  const isRecovering = situation.at.mono - situation.history.changedAt.topology < canaryRetryMs
+  if (isRecovering && failures.length > 0 && failures.every(([, { cause }]) => cause === 'under_min_isr'))
+    return [brokerStep('wait', leaders, 'out_of_sync')]
   const suspects = new Set(
     failures.flatMap(([leader, { cause, followers }]) => (cause === 'waiting_for_follower' ? followers : [leader])),
   )

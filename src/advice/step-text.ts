@@ -29,6 +29,8 @@ export function adviceOf(steps: readonly Step[], state: Situation, option = asFl
   let sequence: Step[] = []
   const endSequence = (): void => {
     if (sequence.length > 0) sentences.push(sequenceText(sequence))
+    // What to do if resuming fails follows its step, before any remark about another server.
+    sentences.push(...sequence.filter(({ action }) => action === 'resume').flatMap(stillRunsText))
     sequence = []
   }
   for (const step of steps.filter((step) => !isHold(step))) {

@@ -22,7 +22,7 @@ export function affectedText(state: State, findings: readonly TypedFinding[]): s
 }
 
 function unavailableText(state: State, findings: readonly TypedFinding[]): string {
-  const { reachable, health, stalledGroups = [], minIsrRaised } = state.judgement
+  const { reachable, health, stalledGroups = [], minIsrRaised, unreadable = 0 } = state.judgement
   const severityOf = (kind: FaultKind) => findings.find((finding) => finding.kind === kind)?.severity
   if (severityOf('cluster_unreachable') === 'critical') return 'all clients, unless only the exporter is cut off.'
   if (reachable !== true || health === undefined) return notKnown
@@ -39,6 +39,7 @@ function unavailableText(state: State, findings: readonly TypedFinding[]): strin
   const clients = [
     ...named('producers and consumers of', all),
     ...named('acks=all producers of', producers),
+    ...(unreadable > 0 && (producers?.length ?? 0) > 0 ? ['consumers of the blocked records'] : []),
     ...named(groups.length === 1 ? 'consumer group' : 'consumer groups', groups),
     ...others.map(([, users]) => users),
   ]

@@ -93,11 +93,21 @@ export function alertTextOf(alert: Alert, state: State): AlertText {
     const isImplied = state.judgement.reachable === false && isFixedByNextSteps(name)
     return { text, shared: isImplied ? '' : text, advice }
   }
+  const turn = turnTextOf(alert, state)
   return {
-    text: findings.map(({ text }) => text).join(' '),
-    shared: findings.map((finding) => sharedTextOf(finding, state)).join(' '),
+    text: [...turn, ...findings.map(({ text }) => text)].join(' '),
+    shared: [...turn, ...findings.map((finding) => sharedTextOf(finding, state))].join(' '),
     advice: findings.flatMap((finding) => ownAdviceOf(finding, state) || []).join(' ') || otherwise,
   }
+}
+
+/** A broker leaves the ISRs before its port closes, and only then is its stop known to be maintenance. */
+function turnTextOf({ name, labels: { broker } }: Alert, { turns }: State): readonly string[] {
+  if (name !== 'KafkaPartitionsUnderReplicated') return []
+  return turns
+    .flatMap(({ servers }) => servers)
+    .filter(({ kind, id, phase }) => kind === 'broker' && id === broker && phase === 'running')
+    .map(({ id }) => `Broker ${id} has a turn for maintenance, and may be shutting down.`)
 }
 
 export function sharedTextOf({ kind, problem, text, advice }: TypedFinding, state: State): string {

@@ -3,7 +3,8 @@ import { soonUnderMinIsr } from '../verdicts/what-if/pending-failover.ts'
 import { cautionOf, obstaclesOf } from '../advice/cautions.ts'
 import { offlinePartitions } from '../verdicts/data-loss/offline-partitions.ts'
 import type { Problem, ProblemKind } from '../advice/next-steps.ts'
-import type { Step } from '../advice/recovery.ts'
+import { downBrokers, type Step } from '../advice/recovery.ts'
+import { awaitingCatchUp } from '../verdicts/faults/min-isr-recovery.ts'
 import { degradedAdvice, maxNamedFaults } from '../advice/replication-faults.ts'
 import { canaryFailures, unexplainedStalls } from '../verdicts/partitions/stalled-writes.ts'
 import { adviceOf, sessionAliveText } from '../advice/step-text.ts'
@@ -139,7 +140,7 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const { text } = partitionsIn(situation, states.underMinIsr)
     const refused = `Writes with acks=all are rejected by ${text}: too few replicas are in sync (under min ISR).`
     return {
-      text: `${refused}${causeSuffix(situation)}${replicaLagSuffix(situation)}${unreadable(situation)}`,
+      text: `${refused}${causeSuffix(situation) || catchUpSuffix(situation)}${replicaLagSuffix(situation)}${unreadable(situation)}`,
     }
   },
   unreachable_isr: (situation, { brokers: ids, isInMessage }) => {
@@ -267,6 +268,14 @@ export function partitionsIn(
 ): { readonly text: string; readonly count: number } {
   if (health === undefined) return { text: 'partitions', count: 0 }
   return subjectIn(health, state)
+}
+
+/** The step is to start the brokers that are down, which alone would suggest that every partition waits for them. */
+function catchUpSuffix(situation: Situation): string {
+  if (downBrokers(situation).length === 0) return ''
+  const { partitions, followers } = awaitingCatchUp(situation)
+  if (partitions === 0) return ''
+  return ` For ${count(partitions, 'partition')}, it is enough if running ${brokers(followers)} ${followers.length === 1 ? 'catches' : 'catch'} up.`
 }
 
 /** Reports records above the high watermark. Consumers cannot read them, and producers with acks=1 see no error. */

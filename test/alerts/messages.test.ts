@@ -8,6 +8,7 @@ import { messageText } from '../../src/alerts/message-text.ts'
 import { outgoingAlerts, statusSummaryOf } from '../../src/alerts/outgoing-alerts.ts'
 import { slackText } from '../../src/alerts/webhook-formats.ts'
 import { nextAlerts, type Alert } from '../../src/incidents/alerts.ts'
+import { stopOf } from '../../src/model/turns.ts'
 import type { State } from '../../src/state/store.ts'
 import { findingsOf } from '../../src/status/findings.ts'
 import { alertNames, alertRules, type AlertName } from '../../src/verdicts/faults/alerts.ts'
@@ -157,4 +158,38 @@ it('wording', async () => {
   const resolved = alertNames.map((name) => contentOf(state, [alertOf(name, false)]).resolved[0]?.name).join('\n')
   const texts = outages.map(([name, outage]) => [name, messageText(contentOf(outage))] as const)
   await expect(wordingOf([...texts, ['resolved', resolved]])).toMatchFileSnapshot('__snapshots__/messages.txt')
+})
+
+it('says which partitions under min ISR do not need the broker that is down', () => {
+  const { state } = onlyAnswering(running([rf3(1)], { minIsr: 2 }), [1, 2], [rf3(1, [1])])
+  const text = messageText(contentOf({ ...state, judgement: { ...state.judgement, unreadable: 5 } }))
+  expect(text).toContain('For 1 partition, it is enough if running broker 2 catches up.')
+  expect(text).toMatch(/Affected: acks=all producers of .*; consumers of the blocked records/)
+})
+
+it('mentions the turn of a broker that leaves the ISRs', () => {
+  const { state } = onlyAnswering(running([rf3(1)]), [1, 2, 3], [rf3(1, [1, 2])])
+  const servers = [{ kind: 'broker', id: '3', phase: 'running', since: 0 }] as const
+  const turns = [
+    {
+      stop: stopOf(servers),
+      servers,
+      holder: 'ops',
+      reason: undefined,
+      isForced: false,
+      takenAt: state.at,
+      until: state.at,
+    },
+  ]
+  expect(messageText(contentOf({ ...state, turns }))).toContain('WARNING: Broker 3 has a turn for maintenance')
+})
+
+it('keeps the fallback for a hung server beside its step', () => {
+  const steps = [brokerStep('resume', [1], 'down'), brokerStep('wait', [2], 'maintenance')]
+  expect(adviceOf(steps, healthy().state)).toMatch(/^Resume broker 1\. If broker 1 is not paused.* Wait for broker 2/)
+})
+
+it('does not blame the leader for a canary write that was rejected just before its followers returned', () => {
+  const state = withSymptoms(onlyAnswering(oneDown(), [1, 2, 3], [rf3(1)]), { failing: { 1: 'under_min_isr' } })
+  expect(briefAdviceOf(state)).toBe('Do not restart brokers until the ISR has recovered.')
 })
