@@ -17,6 +17,7 @@ const mayImport = {
   'net/': [],
   'kafka/': ['net/'],
   'zookeeper/': ['net/'],
+  'kubernetes/': ['net/'],
   // The file follower and the line parser are independent. sources/logs.ts connects them.
   'logs/follow/': ['net/'],
   'logs/rules/': [],
