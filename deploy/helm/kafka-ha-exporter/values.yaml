@@ -13,7 +13,7 @@ imagePullSecrets: []
 
 # The exporter's configuration file, with any key of docs/options.md. Pass passwords in env or in files instead.
 # For many clusters in one exporter, list them under clusters (docs/fleet.md). The running exporter reloads a change
-# within about two minutes. Only web, server, evictions, state and log.format restart the pod.
+# within about two minutes. Only web, server, evictions, kubernetes, state and log.format restart the pod.
 config:
   kafka:
     # Required: several bootstrap servers, such as [broker1:9092, broker2:9092].
@@ -32,10 +32,17 @@ config:
 #     nodeSelector: { topology.kubernetes.io/region: eu-west-1 }
 groups: {}
 
-# Exporters for each group, or for config. Each has its own Deployment and Service (NAME, NAME-2, ...), because turns
-# belong to one process. Each also sends the direct alerts of config, so a webhook gets every message from each.
-# Give may-stop the --url of every replica, or the others alert during maintenance.
+# Exporters for each group, or for config. Use 2 with evictions. Each has its own Deployment and Service (NAME, NAME-2,
+# ...), and they share their turns. Each sends the direct alerts of config, so a webhook gets every message from each.
 replicas: 1
+
+kubernetes:
+  # Whether the exporter uses the Kubernetes API: it keeps turns in a Lease, and watches the pods in evictions.namespaces.
+  # auto: with evictions or several replicas, unless rbac.create is false.
+  enabled: auto
+rbac:
+  # Creates the Roles for that (SECURITY.md). If you grant them yourself, also set kubernetes.enabled to true.
+  create: true
 
 # Environment variables. Take passwords from existing Secrets:
 #   - name: SASL_USER_PASSWORD
@@ -94,7 +101,7 @@ dashboards:
   labels: { grafana_dashboard: '1' }
   annotations: {}
 
-# An admission webhook that runs may-stop before a pod is evicted, as in `kubectl drain` (docs/may-stop.md). Requires
+# An admission webhook that runs may-stop before a pod is evicted, as in `kubectl drain` (docs/kubernetes.md). Requires
 # mode deployment.
 evictions:
   enabled: false
@@ -105,8 +112,14 @@ evictions:
   # hostPath, local disks), do not accept only-copy.
   accept: []
   # What happens while the exporter is unreachable. Ignore allows every eviction, so node repairs never wait for the
-  # exporter. Fail refuses every eviction.
+  # exporter. Fail refuses every eviction in these namespaces. Only Fail never allows an unchecked eviction.
   failurePolicy: Ignore
+  # true: one webhook, on the Service NAME-webhook, calls any ready replica. false: Kubernetes calls every replica.
+  # auto: true with several replicas, failurePolicy Fail and the Kubernetes API, unless image.tag or secretName is set.
+  sharedWebhook: auto
+  # With several replicas, a PodDisruptionBudget keeps one of them running. Kubernetes cannot evict a pod that has two,
+  # so Helm leaves it out if it finds yours. With a tool that only renders the chart, disable it in that case.
+  disruptionBudget: true
   # How long Kubernetes waits for the exporter's response.
   timeoutSeconds: 5
   # Restricts the webhook to some pods (Kubernetes 1.28 or newer):
@@ -134,9 +147,11 @@ podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []
+# Without a podAntiAffinity here, replicas prefer different nodes and zones.
 affinity: {}
 priorityClassName: ''
 # An existing service account, for example one with an AWS role for config: { sasl: { mechanism: awsiam } }.
+# By default, the chart creates one if the exporter uses the Kubernetes API.
 serviceAccountName: ''
 podSecurityContext:
   runAsNonRoot: true
@@ -144,7 +159,7 @@ podSecurityContext:
   runAsGroup: 65532
   fsGroup: 65532
   seccompProfile: { type: RuntimeDefault }
-# For the container in both modes.
+# For the container in both modes. A sidecar also gets the seccompProfile above.
 securityContext:
   runAsNonRoot: true
   runAsUser: 65532

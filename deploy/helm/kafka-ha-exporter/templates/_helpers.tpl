@@ -20,15 +20,15 @@
 
 {{/* Workloads differ in an existing label, because the selector of an installed Deployment cannot change. */}}
 {{- define "exporter.selector" -}}
-app.kubernetes.io/name: {{ include "exporter.name" . }}
-app.kubernetes.io/instance: {{ .Release.Name }}{{ .suffix | default "" }}
+app.kubernetes.io/name: {{ include "exporter.name" . | quote }}
+app.kubernetes.io/instance: {{ print .Release.Name (.suffix | default "") | quote }}
 {{- end }}
 
 {{- define "exporter.labels" -}}
 {{ include "exporter.selector" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
-app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | quote }}
+app.kubernetes.io/managed-by: {{ quote .Release.Service }}
 {{- end }}
 
 {{/*
@@ -45,6 +45,11 @@ An option's effective value: a variable in env overrides the file. Returns "?" i
 {{- define "exporter.readsLogs" -}}
 {{ include "exporter.option" (dict "root" . "name" "logs.kafka") }}{{ include "exporter.option" (dict "root" . "name" "logs.zookeeper") }}
 {{- range .Values.config.clusters }}{{ if or (dig "logs" "kafka" "" .) (dig "logs" "zookeeper" "" .) }}true{{ end }}{{ end }}
+{{- end }}
+
+{{/* Not empty if a new pod must wait for the old one: two must not share a state or positions file, or a ReadWriteOnce volume. */}}
+{{- define "exporter.runsAlone" -}}
+{{ if or (include "exporter.readsLogs" .) .Values.positionsVolume .Values.persistence.enabled }}true{{ end }}
 {{- end }}
 
 {{- define "exporter.hasAlertmanager" -}}
@@ -82,7 +87,7 @@ An option's effective value: a variable in env overrides the file. Returns "?" i
     {{- $_ := set $config "state" (merge ($config.state | default dict) (dict "file" (print $directory "/state.json"))) }}
   {{- end }}
 {{- end -}}
-{{- if .Values.evictions.enabled }}{{ $_ := set $config "evictions" (dict "cert-file" "/etc/kafka-ha-exporter-evictions/tls.crt" "key-file" "/etc/kafka-ha-exporter-evictions/tls.key" "listen-address" ":10309") }}{{ end -}}
+{{- if .Values.evictions.enabled }}{{ $_ := set $config "evictions" (merge (dict "cert-file" "/etc/kafka-ha-exporter-evictions/tls.crt" "key-file" "/etc/kafka-ha-exporter-evictions/tls.key" "listen-address" ":10309") ($config.evictions | default dict)) }}{{ end -}}
 {{- $_ := set $config "config" (mergeOverwrite (dict "watch" true) ($config.config | default dict)) -}}
 {{ toYaml $config }}
 {{- end }}
@@ -92,7 +97,7 @@ An option's effective value: a variable in env overrides the file. Returns "?" i
 {{- $config := include "exporter.config" . | fromYaml -}}
 {{- if eq (include "exporter.option" (dict "root" (dict "Values" (dict "config" $config "env" .Values.env)) "name" "config.watch")) "true" }}
   {{- $derived := dict "isFleet" (not (empty $config.clusters)) "logFormat" (dig "log" "format" "" $config) }}
-  {{- $config = merge (pick $config "web" "server" "evictions" "state" "config") $derived }}
+  {{- $config = merge (pick $config "web" "server" "evictions" "kubernetes" "state" "config") $derived }}
 {{- end -}}
 {{ toYaml $config }}
 {{- end }}
@@ -107,7 +112,7 @@ An option's effective value: a variable in env overrides the file. Returns "?" i
 {{- end }}
 
 {{- define "exporter.evictionsSecret" -}}
-{{ .Values.evictions.secretName | default (printf "%s-evictions" (include "exporter.fullname" .)) }}
+{{ .Values.evictions.secretName | default (printf "%s-evictions" (.webhookService | default (include "exporter.fullname" .))) }}
 {{- end }}
 
 {{- define "exporter.port" -}}
@@ -137,6 +142,16 @@ httpGet: { path: {{ .path }}, port: metrics }
   imagePullPolicy: {{ .Values.image.pullPolicy }}
   env:
     - { name: KAFKA_HA_CONFIG_FILE, value: /etc/kafka-ha-exporter/config.yaml }
+    {{- /* An earlier image ignores these variables. It would refuse to start with an unknown key or KAFKA_HA_ variable. */}}
+    {{- if .usesApi }}
+    - { name: EXPORTER_KUBERNETES_LEASE, value: {{ quote .job }} }
+    {{- with include "exporter.watchedNamespaces" . | fromJsonArray }}
+    - { name: EXPORTER_KUBERNETES_POD_NAMESPACE, value: {{ join "," . | quote }} }
+    {{- end }}
+    {{- end }}
+    {{- if include "exporter.handsOver" . }}
+    - { name: EXPORTER_EVICTIONS_SERVICE, value: {{ printf "%s.%s.svc:10309" (.webhookService | default .job) .Release.Namespace | quote }} }
+    {{- end }}
     {{- with .Values.env }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -150,17 +165,42 @@ httpGet: { path: {{ .path }}, port: metrics }
     periodSeconds: 15
     timeoutSeconds: 5
     failureThreshold: 8
-  {{- /* No readiness probe in a sidecar: an unready exporter would remove a healthy broker from its Service. */}}
+  {{- /* No startup or readiness probe in a sidecar: an unready exporter would remove a healthy broker from its Service. */}}
   {{- if eq .Values.mode "deployment" }}
-  readinessProbe:
-    {{- include "exporter.probe" (dict "root" . "path" "/-/ready") | nindent 4 }}
-    periodSeconds: 15
+  {{- $started := include "exporter.probe" (dict "root" . "path" "/-/healthy") }}
+  {{- $period := ternary 5 1 (hasPrefix "exec" $started) }}
+  startupProbe:
+    {{ $started }}
+    periodSeconds: {{ $period }}
     timeoutSeconds: 5
+    failureThreshold: {{ div 120 $period }}
+  {{- $ready := include "exporter.probe" (dict "root" . "path" "/-/ready") }}
+  {{- /* Only /-/ready shows whether the exporter can judge evictions yet. */}}
+  {{- if and .hasLease .Values.evictions.enabled (not (hasPrefix "httpGet" $ready)) }}
+    {{- $ready = "httpGet: { path: /-/ready, port: evictions, scheme: HTTPS }" }}
+  {{- end }}
+  readinessProbe:
+    {{ $ready }}
+    periodSeconds: {{ ternary 15 2 (hasPrefix "exec" $ready) }}
+    timeoutSeconds: 5
+  {{- end }}
+  {{- if and .Values.evictions.enabled (or .webhookService (not (include "exporter.runsAlone" .))) }}
+  # Calls of the webhook keep arriving until every node has removed this pod from the Service.
+  lifecycle:
+    preStop:
+      {{- if semverCompare ">=1.30-0" .Capabilities.KubeVersion.Version }}
+      sleep: { seconds: 5 }
+      {{- else }}
+      exec: { command: [/nodejs/bin/node, -e, 'setTimeout(() => {}, 5000)'] }
+      {{- end }}
   {{- end }}
   resources:
     {{- toYaml .Values.resources | nindent 4 }}
   securityContext:
-    {{- toYaml .Values.securityContext | nindent 4 }}
+    {{- /* podSecurityContext does not reach a sidecar. In a Deployment, a default here would override the pod's profile. */}}
+    {{- $context := ternary (pick (.Values.podSecurityContext | default dict) "seccompProfile") dict (eq .Values.mode "sidecar") }}
+    {{- range $key, $value := .Values.securityContext }}{{ $_ := set $context $key $value }}{{ end }}
+    {{- toYaml $context | nindent 4 }}
   volumeMounts:
     - { name: kafka-ha-exporter-config, mountPath: /etc/kafka-ha-exporter, readOnly: true }
     - { name: kafka-ha-exporter-positions, mountPath: /var/lib/kafka-ha-exporter }
@@ -174,16 +214,16 @@ httpGet: { path: {{ .path }}, port: metrics }
 
 {{- define "exporter.volumes" -}}
 - name: kafka-ha-exporter-config
-  configMap: { name: {{ include "exporter.configMapName" . }} }
+  configMap: { name: {{ include "exporter.configMapName" . | quote }} }
 - name: kafka-ha-exporter-positions
   {{- if .Values.persistence.enabled }}
-  persistentVolumeClaim: { claimName: {{ include "exporter.fullname" . }} }
+  persistentVolumeClaim: { claimName: {{ include "exporter.fullname" . | quote }} }
   {{- else }}
   {{- default (dict "emptyDir" dict) .Values.positionsVolume | toYaml | nindent 2 }}
   {{- end }}
 {{- if .Values.evictions.enabled }}
 - name: kafka-ha-exporter-evictions
-  secret: { secretName: {{ include "exporter.evictionsSecret" . }} }
+  secret: { secretName: {{ include "exporter.evictionsSecret" . | quote }} }
 {{- end }}
 {{- with .Values.volumes }}
 {{ toYaml . }}

@@ -1,9 +1,12 @@
 {{/*
 A workload is one exporter process with its own Deployment, Service, configuration and state. There is one for each replica of each
-group. Replicas do not share a Service, because turns, status pages and /sd belong to one process.
+group. Replicas share no Service but the webhook's, because status pages and /sd belong to one process.
 */}}
 
-{{/* A JSON list of { suffix, job, Values }. Without groups and replicas it has one entry, whose suffix is empty. */}}
+{{/*
+A JSON list of { suffix, job, isFirst, Values }, with the results of _protection.tpl. The first replica of a group has the
+resources that its replicas share. Without groups and replicas the list has one entry, whose suffix is empty.
+*/}}
 {{- define "exporter.workloads" -}}
 {{- if and .Values.groups .Values.config.clusters }}{{ fail "config.clusters and groups exclude each other: move the clusters to groups.NAME.config.clusters" }}{{ end -}}
 {{- if and (eq .Values.mode "sidecar") (or .Values.groups (gt (int .Values.replicas) 1) .Values.persistence.enabled) }}{{ fail "groups, replicas and persistence require mode deployment" }}{{ end -}}
@@ -17,6 +20,11 @@ group. Replicas do not share a Service, because turns, status pages and /sd belo
   {{- if and $group (not $values.config.clusters) }}{{ fail (printf "groups.%s.config.clusters is required: list the clusters of this group" $group) }}{{ end }}
   {{- if and $values.persistence.enabled $values.positionsVolume }}{{ fail "persistence and positionsVolume exclude each other" }}{{ end }}
   {{- $ofGroup := ternary (printf "-%s" $group) "" (ne $group "") }}
+  {{- $job := print $release $ofGroup }}
+  {{- $common := include "exporter.protection" (dict "Values" $values "job" $job) | fromJson }}
+  {{- $_ := set $common "servers" (include "exporter.serverLocations" $values | fromJson) }}
+  {{- $_ := set $common "inheritsNamespaces" (not (dig "evictions" "namespaces" "" $own)) }}
+  {{- with $common.webhookService }}{{ $_ := set $owners . . }}{{ end }}
   {{- range $index := until (int $values.replicas) }}
     {{- $suffix := ternary $ofGroup (printf "%s-%d" $ofGroup (add1 $index)) (eq $index 0) }}
     {{- $name := print $release $suffix }}
@@ -28,9 +36,10 @@ group. Replicas do not share a Service, because turns, status pages and /sd belo
       {{- with get $owners (toJson $volume) }}{{ fail (printf "%s and %s would share positionsVolume: set persistence.enabled instead, which gives each a claim" . $name) }}{{ end }}
       {{- $_ := set $owners (toJson $volume) $name }}
     {{- end }}
-    {{- $workloads = append $workloads (dict "suffix" $suffix "job" (print $release $ofGroup) "Values" $values) }}
+    {{- $workloads = append $workloads (merge (dict "suffix" $suffix "job" $job "isFirst" (eq $index 0) "Values" $values) $common) }}
   {{- end }}
 {{- end -}}
+{{- range $workloads }}{{ $_ := set . "judged" (include "exporter.judgedPods" (merge (dict "workloads" $workloads "Capabilities" $.Capabilities) .) | fromJson) }}{{ end -}}
 {{ toJson $workloads }}
 {{- end }}
 
@@ -38,12 +47,19 @@ group. Replicas do not share a Service, because turns, status pages and /sd belo
 {{- define "exporter.eachWorkload" -}}
 {{- $workloads := include "exporter.workloads" .root | fromJsonArray }}
 {{- range $workloads }}
-{{- $context := dict "Values" .Values "suffix" .suffix "job" .job "workloads" $workloads "Release" $.root.Release "Chart" $.root.Chart "Capabilities" $.root.Capabilities }}
-{{- with include $.template $context | trim }}
+{{- $context := merge (dict "workloads" $workloads "Release" $.root.Release "Chart" $.root.Chart "Capabilities" $.root.Capabilities) . }}
+{{- with include $.template $context | trim | trimPrefix "---\n" }}
 ---
 {{ . }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* A JSON list of the instance labels of all replicas in this workload's group. */}}
+{{- define "exporter.instancesOfGroup" -}}
+{{- $instances := list -}}
+{{- range .workloads }}{{ if eq .job $.job }}{{ $instances = append $instances (print $.Release.Name .suffix) }}{{ end }}{{ end -}}
+{{ toJson $instances }}
 {{- end }}
 
 {{/*

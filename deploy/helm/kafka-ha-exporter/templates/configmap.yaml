@@ -4,7 +4,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "exporter.configMapName" . }}
+  name: {{ include "exporter.configMapName" . | quote }}
   labels:
     {{- include "exporter.labels" . | nindent 4 }}
 data:

@@ -5,13 +5,12 @@
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ include "exporter.fullname" . }}
+  name: {{ include "exporter.fullname" . | quote }}
   labels:
     {{- include "exporter.labels" . | nindent 4 }}
 spec:
   replicas: 1
-  # Recreate keeps two pods from sharing a state or positions file, and works with ReadWriteOnce volumes.
-  strategy: { type: {{ if or (include "exporter.readsLogs" .) .Values.positionsVolume .Values.persistence.enabled }}Recreate{{ else }}RollingUpdate{{ end }} }
+  strategy: {{ include "exporter.strategy" . }}
   selector:
     matchLabels:
       {{- include "exporter.selector" . | nindent 6 }}
@@ -19,6 +18,9 @@ spec:
     metadata:
       labels:
         {{- include "exporter.selector" . | nindent 8 }}
+        {{- with .webhookService }}
+        kafka-ha-exporter/webhook: {{ quote . }}
+        {{- end }}
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -29,9 +31,22 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      automountServiceAccountToken: false
+      {{- /* Both fields are always set, because Kubernetes restores a removed one from the other. */}}
+      {{- $account := include "exporter.serviceAccountName" . | default "default" }}
+      serviceAccountName: {{ quote $account }}
+      serviceAccount: {{ quote $account }}
+      automountServiceAccountToken: {{ not (empty .usesApi) }}
       enableServiceLinks: false
-      {{- with .Values.imagePullSecrets }}
+      {{- if include "exporter.handsOver" . }}
+      # The preStop hook, up to 60 s until a successor responds, and the shutdown.
+      terminationGracePeriodSeconds: 75
+      {{- end }}
+      {{- $pullSecrets := .Values.imagePullSecrets }}
+      {{- /* With the chart's own service account, the pod would lose the pull secrets of the default one. */}}
+      {{- if and .usesApi (not .Values.serviceAccountName) (not $pullSecrets) }}
+      {{- $pullSecrets = (lookup "v1" "ServiceAccount" .Release.Namespace "default").imagePullSecrets }}
+      {{- end }}
+      {{- with $pullSecrets }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -41,20 +56,11 @@ spec:
         {{- include "exporter.container" . | nindent 8 }}
       volumes:
         {{- include "exporter.volumes" . | nindent 8 }}
-      {{- if and (gt (int .Values.replicas) 1) (not .Values.affinity) }}
-      {{- $instances := list }}
-      {{- range .workloads }}{{ if eq .job $.job }}{{ $instances = append $instances (print $.Release.Name .suffix) }}{{ end }}{{ end }}
-      # Replicas on one node would fail together.
+      {{- with include "exporter.affinity" . | fromJson }}
       affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchExpressions: [{ key: app.kubernetes.io/instance, operator: In, values: {{ toJson $instances }} }]
+        {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- range $key := list "nodeSelector" "tolerations" "affinity" "priorityClassName" "serviceAccountName" }}
+      {{- range $key := list "nodeSelector" "tolerations" "priorityClassName" }}
       {{- with get $.Values $key }}
       {{ $key }}: {{ toJson . }}
       {{- end }}
@@ -63,7 +69,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "exporter.fullname" . }}
+  name: {{ include "exporter.fullname" . | quote }}
   labels:
     {{- include "exporter.labels" . | nindent 4 }}
 spec:
@@ -79,7 +85,7 @@ spec:
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  name: {{ include "exporter.fullname" . }}
+  name: {{ include "exporter.fullname" . | quote }}
   labels:
     {{- include "exporter.labels" . | nindent 4 }}
 spec:
@@ -94,7 +100,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "exporter.fullname" . }}
+  name: {{ include "exporter.fullname" . | quote }}
   labels:
     {{- include "exporter.labels" . | nindent 4 }}
 spec:
@@ -114,4 +120,37 @@ spec:
     {{- end }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/*
+Server-side apply, as in Helm 4, cannot remove a rollingUpdate that the API server has filled in, and Recreate forbids that
+field. So the chart spells it out. A Deployment that still has the server's default first gets a rolling update without
+a surge, which is safe because its old pod has an emptyDir. The next upgrade then sets Recreate.
+*/}}
+{{- define "exporter.strategy" -}}
+{{- if not (include "exporter.runsAlone" .) -}}
+{ type: RollingUpdate, rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } }
+{{- else if lookup "apps/v1" "Deployment" .Release.Namespace (include "exporter.fullname" .) | dig "spec" "strategy" "rollingUpdate" "maxSurge" "" | toString | eq "25%" -}}
+{ type: RollingUpdate, rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } }
+{{- else -}}
+{ type: Recreate }
+{{- end -}}
+{{- end }}
+
+{{/*
+Replicas on one node or in one zone would fail together. The spread is only preferred, so that a drain of a small cluster
+leaves no replica Pending. A replica does not avoid its own old pod, or a rollout would push it to the other's node.
+*/}}
+{{- define "exporter.affinity" -}}
+{{- $affinity := deepCopy (.Values.affinity | default dict) -}}
+{{- $others := without (include "exporter.instancesOfGroup" . | fromJsonArray) (print .Release.Name .suffix) -}}
+{{- if and $others (not (hasKey $affinity "podAntiAffinity")) }}
+  {{- $selector := dict "matchExpressions" (list (dict "key" "app.kubernetes.io/instance" "operator" "In" "values" $others)) }}
+  {{- $terms := list }}
+  {{- range $key, $weight := dict "kubernetes.io/hostname" 100 "topology.kubernetes.io/zone" 50 }}
+    {{- $terms = append $terms (dict "weight" $weight "podAffinityTerm" (dict "topologyKey" $key "labelSelector" $selector)) }}
+  {{- end }}
+  {{- $_ := set $affinity "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" $terms) }}
+{{- end -}}
+{{ toJson $affinity }}
 {{- end }}

@@ -2,14 +2,27 @@
 
 {{- define "exporter.evictions" }}
 {{- with .Values.evictions }}
-{{- if .enabled }}
+{{- if and .enabled (or $.isFirst (not $.webhookService)) }}
 {{- if eq $.Values.mode "sidecar" }}{{ fail "evictions require a single exporter for the whole cluster: install a second release with mode deployment" }}{{ end }}
 {{- if not .namespaces }}{{ fail "evictions.namespaces is required: list the namespaces of the Kafka and ZooKeeper pods" }}{{ end }}
 {{- $name := include "exporter.fullname" $ }}
 {{- $secret := include "exporter.evictionsSecret" $ }}
+{{- $service := $.webhookService | default $name }}
 {{- $ca := .caBundle }}
+{{- if $.webhookService }}
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ quote $service }}
+  labels:
+    {{- include "exporter.labels" $ | nindent 4 }}
+spec:
+  ports: [{ name: evictions, port: 10309, targetPort: evictions }]
+  selector: { kafka-ha-exporter/webhook: {{ quote $service }} }
+---
+{{- end }}
 {{- if not .secretName }}
-{{- $host := printf "%s.%s.svc" $name $.Release.Namespace }}
+{{- $host := printf "%s.%s.svc" $service $.Release.Namespace }}
 {{- $data := (lookup "v1" "Secret" $.Release.Namespace $secret).data }}
 {{- if not $data }}
 {{- $authority := genCA $name 3650 }}
@@ -20,7 +33,7 @@
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ $secret }}
+  name: {{ quote $secret }}
   labels:
     {{- include "exporter.labels" $ | nindent 4 }}
 type: kubernetes.io/tls
@@ -32,7 +45,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
   # This resource is cluster-scoped, so its name includes the namespace.
-  name: {{ $name }}.{{ $.Release.Namespace }}
+  name: {{ printf "%s.%s" $name $.Release.Namespace | quote }}
   labels:
     {{- include "exporter.labels" $ | nindent 4 }}
   {{- with .annotations }}
@@ -43,23 +56,30 @@ webhooks:
   - name: evictions.{{ $name }}.{{ $.Release.Namespace }}
     clientConfig:
       service:
-        name: {{ $name }}
-        namespace: {{ $.Release.Namespace }}
+        name: {{ quote $service }}
+        namespace: {{ quote $.Release.Namespace }}
         port: 10309
-        path: /api/v1/evictions{{ with .accept }}/{{ join "." . }}{{ end }}
+        {{- /* On the shared route, a replica that does not share its turns allows no server's eviction. */}}
+        path: /api/v1/{{ if $.webhookService }}shared-{{ end }}evictions{{ with .accept }}/{{ join "." . }}{{ end }}
       {{- with $ca }}
-      caBundle: {{ . }}
+      caBundle: {{ nospace . | quote }}
       {{- end }}
     rules: [{ apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods/eviction] }]
     namespaceSelector:
-      matchExpressions: [{ key: kubernetes.io/metadata.name, operator: In, values: {{ toJson .namespaces }} }]
+      matchExpressions: [{ key: kubernetes.io/metadata.name, operator: In, values: {{ toJson $.judged.namespaces }} }]
     {{- $conditions := .matchConditions }}
     {{- if semverCompare ">=1.28-0" $.Capabilities.KubeVersion.Version }}
+    {{- with $.judged.foreignStatefulSets }}
+    {{- $conditions = prepend $conditions (dict "name" "not-another-group" "expression" (printf "!(request.namespace + '/' + request.name).matches('^(%s)-[0-9]+$')" (join "|" .))) }}
+    {{- end }}
     {{- /* Exempt the exporters' pods. With failurePolicy Fail, an unresponsive exporter would block their eviction. */}}
     {{- $names := list }}
-    {{- range $.workloads }}{{ $names = append $names (print (include "exporter.releaseName" $) .suffix) }}{{ end }}
-    {{- $anyName := ternary $name (printf "(%s)" (join "|" $names)) (eq (len $names) 1) }}
-    {{- $conditions = prepend $conditions (dict "name" "not-the-exporter" "expression" (printf "!request.name.matches('^%s-[a-z0-9]+-[a-z0-9]{5}$')" $anyName)) }}
+    {{- range $.workloads }}
+      {{- /* A pod's name is DEPLOYMENT-HASH- cut to 58 characters, and then five more. */}}
+      {{- $prefix := printf "%s%s-" (include "exporter.releaseName" $) .suffix }}
+      {{- $names = append $names (print (trunc 58 $prefix) (ternary "[a-z0-9]+-" "[a-z0-9]*-?" (lt (len $prefix) 48))) }}
+    {{- end }}
+    {{- $conditions = prepend $conditions (dict "name" "not-the-exporter" "expression" (printf "!request.name.matches('^(%s)[a-z0-9]{5}$')" (join "|" $names))) }}
     {{- end }}
     {{- with $conditions }}
     matchConditions:
@@ -70,16 +90,18 @@ webhooks:
     sideEffects: NoneOnDryRun
     failurePolicy: {{ .failurePolicy }}
     timeoutSeconds: {{ .timeoutSeconds }}
+  {{- /* Replicas with a Lease need no order: their budget keeps one of them running. */}}
+  {{- if not (and $.hasLease (gt (int $.Values.replicas) 1)) }}
   # Evicts the exporter's pod last in a drain. Once the exporter is gone, it can no longer refuse unsafe evictions.
   - name: exporter.{{ $name }}.{{ $.Release.Namespace }}
     clientConfig:
       service:
-        name: {{ $name }}
-        namespace: {{ $.Release.Namespace }}
+        name: {{ quote $service }}
+        namespace: {{ quote $.Release.Namespace }}
         port: 10309
         path: /api/v1/evictions/exporter/{{ $name }}
       {{- with $ca }}
-      caBundle: {{ . }}
+      caBundle: {{ nospace . | quote }}
       {{- end }}
     rules: [{ apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods/eviction] }]
     namespaceSelector:
@@ -94,6 +116,7 @@ webhooks:
     # An unresponsive exporter protects no pod, so it must not block the drain of its node.
     failurePolicy: Ignore
     timeoutSeconds: {{ .timeoutSeconds }}
+  {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

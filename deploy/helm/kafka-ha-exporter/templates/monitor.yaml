@@ -6,7 +6,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: {{ ternary "PodMonitor" "ServiceMonitor" $sidecar }}
 metadata:
-  name: {{ include "exporter.fullname" . }}
+  name: {{ include "exporter.fullname" . | quote }}
   labels:
     {{- include "exporter.labels" . | nindent 4 }}
     {{- with .Values.monitor.labels }}

@@ -15,7 +15,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ include "exporter.fullname" $ }}{{ if ne . "kafka-ha" }}-{{ . }}{{ end }}
+  name: "{{ include "exporter.fullname" $ }}{{ if ne . "kafka-ha" }}-{{ . }}{{ end }}"
   labels:
     {{- include "exporter.labels" $ | nindent 4 }}
     {{- with $.Values.rules.labels }}
@@ -24,8 +24,9 @@ metadata:
 spec:
   {{- $text := $.Files.Get (printf "files/alerts/%s.rules.yaml" .) }}
   {{- if not $text }}{{ include "exporter.missing" $ }}{{ end }}
-  {{- with $.Values.rules.runbooks }}{{ $text = regexReplaceAllLiteral "url: https?://\\S+/docs/(alerts|runbooks)\\.md" $text (printf "url: %s" .) }}{{ end }}
-  {{- $text | nindent 2 }}
+  {{- with $.Values.rules.runbooks }}{{ $text = regexReplaceAllLiteral "url: https?://\\S+/docs/(alerts|runbooks)\\.md" $text (printf "url: %q" .) }}{{ end }}
+  {{- $text | trim | nindent 2 }}
+  {{- if eq . "kafka-ha" }}{{ include "exporter.expectedReplicas" $ | indent 4 }}{{ end }}
 {{- end }}
 {{- end }}
 {{- if .Values.dashboards.enabled }}
@@ -35,7 +36,7 @@ spec:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ printf "%s-%s" (include "exporter.fullname" $) (base $path | trimSuffix ".json" | trimPrefix "kafka-ha-") | trunc 63 | trimSuffix "-" }}
+  name: {{ printf "%s-%s" (include "exporter.fullname" $) (base $path | trimSuffix ".json" | trimPrefix "kafka-ha-") | trunc 63 | trimSuffix "-" | quote }}
   labels:
     {{- include "exporter.labels" $ | nindent 4 }}
     {{- with $.Values.dashboards.labels }}
@@ -48,5 +49,28 @@ metadata:
 data:
   {{ base $path }}: |
     {{- $.Files.Get $path | nindent 4 }}
+{{- end }}
+{{- end }}
+
+{{/*
+A further rule group, for KafkaHaReplicaMissing: a Pending pod has no address, so Prometheus has no target for it. The alert
+compares the labels namespace and service, so it is left out if the user's relabelings may change or drop them.
+*/}}
+{{- define "exporter.expectedReplicas" }}
+{{- $isComparable := and .Values.monitor.enabled (eq .Values.mode "deployment") }}
+{{- range .Values.monitor.endpoint.relabelings }}
+  {{- $action := .action | default "replace" | lower }}
+  {{- $pattern := printf "^(%s)$" (.regex | default ".*") }}
+  {{- $dropsLabel := and (eq $action "labeldrop") (or (regexMatch $pattern "namespace") (regexMatch $pattern "service")) }}
+  {{- if or $dropsLabel (has .targetLabel (list "namespace" "service")) (has $action (list "keep" "drop" "labelkeep")) }}{{ $isComparable = false }}{{ end }}
+{{- end }}
+{{- if $isComparable }}
+- name: kafka-ha-replicas
+  rules:
+    {{- range include "exporter.workloads" . | fromJsonArray }}
+    - record: kafka_ha:replica:expected
+      expr: vector(1)
+      labels: {{ dict "job" .job "namespace" $.Release.Namespace "service" (print (include "exporter.releaseName" $) .suffix) | toJson }}
+    {{- end }}
 {{- end }}
 {{- end }}

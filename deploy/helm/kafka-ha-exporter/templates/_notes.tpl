@@ -1,0 +1,63 @@
+{{/* The release notes of one group: what it protects, and what is missing for safe drains. */}}
+{{- define "exporter.protectionNotes" -}}
+{{- $evictions := .Values.evictions }}
+{{- $isReplicated := gt (int .Values.replicas) 1 }}
+{{- if $evictions.enabled }}
+
+Kubernetes now checks with {{ .job }} before it evicts a pod in {{ join ", " .judged.namespaces }}
+{{- with .judged.foreignStatefulSets }}, except in the StatefulSets of other groups ({{ join ", " . }}){{ end }}.
+{{- if not $isReplicated }}
+- No exporter responds while the only replica is down. Set replicas=2.
+{{- else if not .hasBudget }}
+- One drain can evict all replicas, unless your own PodDisruptionBudget covers them.
+{{- else }}{{ with include "exporter.foreignBudget" . }}
+- Your PodDisruptionBudget {{ . }} covers the exporter, so the chart adds none. It must keep one replica available.
+{{- end }}
+{{- end }}
+{{- if ne $evictions.failurePolicy "Fail" }}
+- Evictions are allowed unchecked while {{ if .webhookService }}the replica that is called does not respond{{ else }}no replica responds{{ end }}. Set evictions.failurePolicy=Fail.
+{{- else if and $isReplicated (not .webhookService) }}
+- Each replica has its own webhook, so evictions fail while any replica is down.
+  {{- if .usesApi }} Set evictions.sharedWebhook=true.
+  {{- with .Values.image.tag }}
+  First check that the image with the tag {{ . }} has the option --kubernetes.lease.
+  {{- end }}
+  {{- with $evictions.secretName }}
+  First add {{ include "exporter.webhookServiceName" $ }}.{{ $.Release.Namespace }}.svc to the certificate in the Secret {{ . }}.
+  {{- end }}
+  {{- end }}
+{{- end }}
+{{- $watched := include "exporter.watchedNamespaces" . | fromJsonArray }}
+{{- range $namespace := .judged.namespaces }}
+  {{- if not (has $namespace $watched) }}
+- The namespace {{ $namespace }} does not exist, so the exporter may not watch its pods. Once it exists, upgrade this release again.
+  {{- end }}
+  {{- range $.workloads }}
+    {{- $isSkipped := false }}
+    {{- range .servers.statefulSets }}{{ if and (eq (dir .) $namespace) (has . $.judged.foreignStatefulSets) }}{{ $isSkipped = true }}{{ end }}{{ end }}
+    {{- $mayHavePods := and (has $namespace .judged.namespaces) (or (has $namespace .servers.namespaces) (not .servers.isComplete)) }}
+    {{- if and .isFirst (ne .job $.job) $mayHavePods (not $isSkipped) (not $evictions.matchConditions) }}
+- It is also called for the pods of {{ .job }} in {{ $namespace }}. Give each group its own evictions.namespaces or evictions.matchConditions.
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
+{{- if and (not .usesApi) (or $evictions.enabled $isReplicated) }}
+
+{{ .job }} has no access to the Kubernetes API (rbac.create, kubernetes.enabled):
+{{- if $isReplicated }}
+- The replicas do not share turns. Give may-stop the --url of each.{{ if $evictions.enabled }} A drain of several servers can hang.{{ end }}
+{{- end }}
+{{- if $evictions.enabled }}
+- A terminating pod counts as up, and servers that advertise IP addresses are not protected.
+- A turn stays held after an eviction that did not happen, as when a PodDisruptionBudget refuses it.
+{{- end }}
+{{- else if and .usesApi (not .createsRoles) }}
+
+Grant the service account {{ include "exporter.serviceAccountName" . }} the permissions in SECURITY.md. Until then, turns are not shared and pods are not watched.
+{{- end }}
+{{- if and .usesApi (not .hasLease) }}
+
+image.tag is set. If that image lacks the option --kubernetes.lease, {{ .job }} neither shares turns nor watches pods.
+{{- end }}
+{{- end }}
