@@ -61,6 +61,16 @@ export default defineConfig({
       },
       {
         test: {
+          name: 'kubernetes',
+          include: ['test/integration/kubernetes/*.test.ts'],
+          sequence: { groupOrder: 7 },
+          ...onClusters,
+          // A drain retries only every 5 s, and a test may need several.
+          testTimeout: 420_000,
+        },
+      },
+      {
+        test: {
           name: 'integration',
           include: ['test/integration/*.test.ts'],
           exclude: ['test/integration/{gate,drills,night}.test.ts'],

@@ -54,7 +54,7 @@ jobs:
   # Runs the gate for every change, and all suites for a release.
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with: { persist-credentials: false }
@@ -62,6 +62,11 @@ jobs:
         with: { node-version: 24, cache: npm }
       - uses: actions/setup-java@be666c2fcd27ec809703dec50e508c2fdc7f6654 # v5.2.0
         with: { distribution: temurin, java-version: 17 }
+      - name: Install micromamba, with which the suites of a release install Kubernetes
+        if: startsWith(github.ref, 'refs/tags/v')
+        run: |
+          "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/micromamba" --override-channels --channel conda-forge micromamba
+          sudo ln -s "$RUNNER_TEMP/micromamba/bin/micromamba" /usr/local/bin/
       # Needs root to install packages and to cut networks in drills. Ubuntu's chromium is a snap, so the runner's
       # Chrome is used instead.
       - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CI=true CHROMIUM=/usr/bin/google-chrome .ci/run ${ALL:+--all}

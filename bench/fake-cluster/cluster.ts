@@ -30,7 +30,7 @@ const largeRequestBytes = 16 * 1024
 
 /** One broker's port. It responds, refuses connections (killed), or accepts them without responding (hung). */
 class Listener {
-  readonly host: string
+  host: string
   port: number
   latencyMs = 0
   /** If above 0, every response but those to a probe announces this size, and is followed by zeros without end. */

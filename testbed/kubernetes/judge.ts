@@ -1,0 +1,74 @@
+/** Finds the evictions that took a partition below its min ISR, from the API server's audit log and the brokers' own record. */
+import type { AuditedRequest } from './audit.ts'
+
+/** One process of a broker. Times are milliseconds since the epoch, and Infinity until the event happens. */
+export interface BrokerRun {
+  readonly broker: number
+  readonly pod: string
+  readonly startedAt: number
+  inSyncAt: number
+  /** When it got SIGTERM or SIGKILL. */
+  signalledAt: number
+  exitedAt: number
+}
+
+export interface Placement {
+  readonly name: string
+  readonly replicas: readonly number[]
+  readonly minIsr: number
+}
+
+export interface UnsafeEviction {
+  readonly pod: string
+  readonly at: number
+  readonly partitions: readonly string[]
+  /** The brokers that were in sync, and not about to stop. */
+  readonly remaining: readonly number[]
+  /** No exporter allowed it: `failurePolicy: Ignore` did. */
+  readonly hasFailedOpen: boolean
+}
+
+export type Removal = Pick<
+  AuditedRequest,
+  'resource' | 'verb' | 'name' | 'code' | 'receivedAt' | 'completedAt' | 'isDryRun' | 'hasFailedOpen'
+>
+
+const isEviction = ({ resource }: Removal): boolean => resource === 'pods/eviction'
+const isDeletion = ({ resource, verb }: Removal): boolean => resource === 'pods' && verb === 'delete'
+
+/**
+ * A broker whose pod is terminating counts as lost, even if luck lets another return first. Of two evictions, the later
+ * is to blame, however close they are. A deletion or a crash asks nobody, so it counts only against the evictions that
+ * reached the API server after it.
+ */
+export function unsafeEvictions(
+  runs: readonly BrokerRun[],
+  partitions: readonly Placement[],
+  requests: readonly Removal[],
+): readonly UnsafeEviction[] {
+  const removals = requests.filter(
+    (request) => (isEviction(request) || isDeletion(request)) && request.code < 300 && !request.isDryRun,
+  )
+  const ends = runs.map((run) => {
+    const removal = removals.find(
+      ({ name, receivedAt, completedAt }) =>
+        name === run.pod && completedAt >= run.startedAt && receivedAt <= run.signalledAt,
+    )
+    const eviction = removal !== undefined && isEviction(removal) ? removal : undefined
+    return { run, eviction, at: Math.min(run.signalledAt, removal?.completedAt ?? Infinity) }
+  })
+  return ends.flatMap(({ run, eviction, at }) => {
+    if (eviction === undefined || run.inSyncAt > at) return []
+    const remaining = ends
+      .filter((other) => other.run.broker !== run.broker && other.run.inSyncAt <= at)
+      .filter((other) => (other.eviction === undefined ? other.at >= eviction.receivedAt : other.at > at))
+      .map((other) => other.run.broker)
+    const broken = partitions
+      .filter(({ replicas }) => replicas.includes(run.broker))
+      .filter(({ replicas, minIsr }) => replicas.filter((id) => remaining.includes(id)).length < minIsr)
+      .map(({ name }) => name)
+    return broken.length === 0
+      ? []
+      : [{ pod: run.pod, at, partitions: broken, remaining, hasFailedOpen: eviction.hasFailedOpen }]
+  })
+}

@@ -1,0 +1,27 @@
+/** Long-running child processes that write to a log file, and end with this process even after `kill -9`. */
+import { spawn } from 'node:child_process'
+import { closeSync, openSync } from 'node:fs'
+import { atExit } from '../at-exit.ts'
+import type { Strings } from './objects.ts'
+
+export interface Child {
+  readonly pid: number | undefined
+  /** The exit code, or the signal's name. */
+  readonly exited: Promise<number | string>
+  readonly signal: (signal: NodeJS.Signals) => void
+}
+
+export function startChild(command: readonly string[], log: string, cwd: string, env: Strings = {}): Child {
+  const file = openSync(log, 'a')
+  const child = spawn('setpriv', ['--pdeathsig=KILL', ...command], {
+    cwd,
+    env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', ...env },
+    stdio: ['ignore', file, file],
+  })
+  closeSync(file)
+  const exited = new Promise<number | string>((resolve) => {
+    child.on('error', (error) => resolve(error.message))
+    child.on('exit', (code, signal) => resolve(code ?? String(signal)))
+  }).finally(atExit(() => child.kill('SIGKILL')))
+  return { pid: child.pid, exited, signal: (signal) => void child.kill(signal) }
+}

@@ -1,0 +1,66 @@
+/** Plays many sequences in a few worlds side by side. */
+import { FakeKafka } from '../fake-kafka.ts'
+import type { Plane } from '../plane.ts'
+import { World, type InstallOptions } from '../world.ts'
+import { drawSequence } from './draw.ts'
+import { play, settle, type Outcome, type Site } from './play.ts'
+
+export interface Series {
+  readonly seeds: readonly number[]
+  readonly worlds: number
+  readonly brokers: number
+  readonly advertise: 'name' | 'address'
+  readonly failurePolicy: 'Fail' | 'Ignore'
+  readonly install?: InstallOptions
+}
+
+/** A world is reused until a sequence fails in it. */
+export async function playSeries(
+  plane: Plane,
+  series: Series,
+  onOutcome?: (outcome: Outcome) => void,
+): Promise<readonly Outcome[]> {
+  const waiting = [...series.seeds]
+  const outcomes: Outcome[] = []
+  async function work(): Promise<void> {
+    let site: Site | undefined
+    for (let seed = waiting.shift(); seed !== undefined; seed = waiting.shift()) {
+      site ??= await createSite(plane, `s${seed}`, series)
+      const outcome = await play(site, drawSequence(seed, series.brokers))
+      outcomes.push(outcome)
+      onOutcome?.(outcome)
+      if (outcome.violations.length === 0) continue
+      await site.world.remove()
+      site = undefined
+    }
+    await site?.world.remove()
+  }
+  await Promise.all(Array.from({ length: series.worlds }, work))
+  return outcomes
+}
+
+async function createSite(
+  plane: Plane,
+  name: string,
+  { brokers, advertise, failurePolicy, install }: Series,
+): Promise<Site> {
+  const world = await World.create(plane, name, { nodes: brokers + 1 })
+  const kafka = await FakeKafka.start(world, { brokers, advertise })
+  const evictions = { enabled: true, namespaces: [world.namespace], failurePolicy }
+  await world.install({ replicas: 2, evictions, config: { kafka: { server: kafka.bootstrap } } }, install)
+  await settle({ world, kafka })
+  return { world, kafka }
+}
+
+/** One line, and the timeline if the sequence failed. */
+export function outcomeText(
+  { seed, world, seconds, evictions, violations, timeline }: Outcome,
+  isVerbose = false,
+): string {
+  const hasFailed = violations.length > 0
+  return [
+    `seed ${seed}: ${hasFailed ? 'FAILED' : 'ok'} in ${seconds} s (namespace ${world}), evictions: ${evictions.allowed} allowed, ${evictions.refused} refused, ${evictions.failed} failed`,
+    ...violations.map(({ kind, text }) => `${kind}: ${text}`),
+    ...(hasFailed || isVerbose ? timeline : []),
+  ].join('\n  ')
+}
