@@ -132,8 +132,9 @@ describe('after a rollback, the file keeps', () => {
   })
 
   it("everything, if the fleet's unknown parts exceed their shared limit", async () => {
-    const saved = { ...base, later: 'x'.repeat(1_000) }
-    const limit = { maxKeptBytes: 3_000 }
+    // The limit is the process's, so the sizes must dwarf what other test files still hold.
+    const saved = { ...base, later: 'x'.repeat(1_000_000) }
+    const limit = { maxKeptBytes: 3_000_000 }
     const [first, second] = [await opened(saved, limit), await opened(saved, limit)]
     expect([first.file.isKept, second.file.isKept, second.store.state.turns.length]).toEqual([true, false, 1])
     expect(await second.rewrite()).toEqual(saved)
