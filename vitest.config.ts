@@ -67,6 +67,7 @@ export default defineConfig({
           ...onClusters,
           // A drain retries only every 5 s, and a test may need several.
           testTimeout: 420_000,
+          maxConcurrency: 4,
         },
       },
       {

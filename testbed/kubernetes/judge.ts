@@ -24,7 +24,7 @@ export interface UnsafeEviction {
   readonly partitions: readonly string[]
   /** The brokers that were in sync, and not about to stop. */
   readonly remaining: readonly number[]
-  /** No exporter allowed it: `failurePolicy: Ignore` did. */
+  /** At least one webhook gave no answer, which `failurePolicy: Ignore` takes as a yes. */
   readonly hasFailedOpen: boolean
 }
 

@@ -16,7 +16,7 @@ Exits with 1 if a drain hangs, or if an eviction takes a partition below its min
   --worlds N           how many sequences run side by side, default 5
   --brokers N          default 3
   --advertise WHAT     name (default) or address
-  --failure-policy P   Fail (default) or Ignore
+  --failure-policy P   Fail or Ignore; default: Fail for odd seeds, Ignore for even seeds
   --checkout DIR       test the chart and dist/ of another built checkout
   --verbose            also print the timelines of sequences that pass
 
@@ -29,7 +29,7 @@ const schema = z.object({
   worlds: atLeast(1).default(5),
   brokers: atLeast(3).default(3),
   advertise: z.enum(['name', 'address']).default('name'),
-  'failure-policy': z.enum(['Fail', 'Ignore']).default('Fail'),
+  'failure-policy': z.enum(['Fail', 'Ignore']).optional(),
   checkout: z.string().optional(),
 })
 const withValue = Object.fromEntries(Object.keys(schema.shape).map((name) => [name, { type: 'string' } as const]))

@@ -14,6 +14,7 @@ const SETTLE_DEADLINE_MS = 90_000
 export interface Site {
   readonly world: World
   readonly kafka: FakeKafka
+  readonly failurePolicy: 'Fail' | 'Ignore'
 }
 
 export interface Violation {
@@ -25,6 +26,7 @@ export interface Violation {
 export interface Outcome {
   readonly seed: number
   readonly world: string
+  readonly failurePolicy: Site['failurePolicy']
   readonly seconds: number
   /** Requests to evict a broker. `failed`: the API server got no answer from the webhook. */
   readonly evictions: Readonly<Record<'allowed' | 'refused' | 'failed', number>>
@@ -205,6 +207,7 @@ class Player {
     return {
       seed,
       world: world.namespace,
+      failurePolicy: this.#site.failurePolicy,
       seconds: Math.round((Date.now() - this.#startedAt) / 1_000),
       evictions,
       reruns: this.#reruns,

@@ -10,22 +10,27 @@ export interface Series {
   readonly worlds: number
   readonly brokers: number
   readonly advertise: 'name' | 'address'
-  readonly failurePolicy: 'Fail' | 'Ignore'
+  /** By default, odd seeds have `Fail` and even seeds `Ignore`. */
+  readonly failurePolicy?: Site['failurePolicy'] | undefined
   readonly install?: InstallOptions
 }
 
-/** A world is reused until a sequence fails in it. */
+/** A world is reused until a sequence fails in it, or needs the other policy. */
 export async function playSeries(
   plane: Plane,
   series: Series,
   onOutcome?: (outcome: Outcome) => void,
 ): Promise<readonly Outcome[]> {
-  const waiting = [...series.seeds]
+  const policyOf = (seed: number) => series.failurePolicy ?? (seed % 2 === 1 ? 'Fail' : 'Ignore')
+  const waiting = series.seeds.toSorted((a, b) => policyOf(a).localeCompare(policyOf(b)))
   const outcomes: Outcome[] = []
   async function work(): Promise<void> {
     let site: Site | undefined
     for (let seed = waiting.shift(); seed !== undefined; seed = waiting.shift()) {
-      site ??= await createSite(plane, `s${seed}`, series)
+      if (site?.failurePolicy !== policyOf(seed)) {
+        await site?.world.remove()
+        site = await createSite(plane, `s${seed}`, policyOf(seed), series)
+      }
       const outcome = await play(site, drawSequence(seed, series.brokers))
       outcomes.push(outcome)
       onOutcome?.(outcome)
@@ -42,24 +47,26 @@ export async function playSeries(
 async function createSite(
   plane: Plane,
   name: string,
-  { brokers, advertise, failurePolicy, install }: Series,
+  failurePolicy: Site['failurePolicy'],
+  { brokers, advertise, install }: Series,
 ): Promise<Site> {
   const world = await World.create(plane, name, { nodes: brokers + 1 })
   const kafka = await FakeKafka.start(world, { brokers, advertise })
   const evictions = { enabled: true, namespaces: [world.namespace], failurePolicy }
   await world.install({ replicas: 2, evictions, config: { kafka: { server: kafka.bootstrap } } }, install)
-  await settle({ world, kafka })
-  return { world, kafka }
+  const site = { world, kafka, failurePolicy }
+  await settle(site)
+  return site
 }
 
 /** One line, and the timeline if the sequence failed. */
 export function outcomeText(
-  { seed, world, seconds, evictions, violations, timeline }: Outcome,
+  { seed, world, failurePolicy, seconds, evictions, violations, timeline }: Outcome,
   isVerbose = false,
 ): string {
   const hasFailed = violations.length > 0
   return [
-    `seed ${seed}: ${hasFailed ? 'FAILED' : 'ok'} in ${seconds} s (namespace ${world}), evictions: ${evictions.allowed} allowed, ${evictions.refused} refused, ${evictions.failed} failed`,
+    `seed ${seed}: ${hasFailed ? 'FAILED' : 'ok'} in ${seconds} s (policy ${failurePolicy}, namespace ${world}), evictions: ${evictions.allowed} allowed, ${evictions.refused} refused, ${evictions.failed} failed`,
     ...violations.map(({ kind, text }) => `${kind}: ${text}`),
     ...(hasFailed || isVerbose ? timeline : []),
   ].join('\n  ')
