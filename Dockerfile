@@ -23,16 +23,22 @@ COPY package.json /tmp/
 RUN version=$(node -p 'require("/tmp/package.json").peerDependencies.kerberos') && \
     npm install --ignore-scripts "kerberos@$version"
 WORKDIR /beside/node_modules/kerberos
-# npm 12 does not run install scripts automatically. Loading the package fails the build if nothing was compiled.
-RUN npm_config_nodedir=/usr/local npm_config_build_from_source=true npm run install && node -e 'require(".")'
+# npm's own node-gyp compiles against the headers in this image. Loading the package fails the build if nothing was compiled.
+RUN npm exec --call 'node-gyp rebuild --nodedir=/usr/local' && node -e 'require(".")'
 COPY scripts/copy-kerberos.sh /tmp/
 RUN bash /tmp/copy-kerberos.sh /files && mkdir -p /files/app/node_modules/kerberos && \
     cp -r --parents package.json LICENSE lib build/Release/kerberos.node /files/app/node_modules/kerberos
 
 # No shell, no package manager, not root (uid 65532).
 FROM gcr.io/distroless/nodejs24-debian13:nonroot
+# The commit, and the URL of its repository. `npm version` sets the version.
+ARG REVISION=""
+ARG SOURCE=""
 LABEL org.opencontainers.image.title="kafka-ha-exporter" \
       org.opencontainers.image.description="Prometheus exporter for Apache Kafka that stays accurate during an outage" \
+      org.opencontainers.image.version="1.0.0" \
+      org.opencontainers.image.revision="${REVISION}" \
+      org.opencontainers.image.source="${SOURCE}" \
       org.opencontainers.image.licenses="Apache-2.0"
 WORKDIR /app
 ENV NODE_ENV=production

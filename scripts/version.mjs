@@ -1,16 +1,20 @@
 // The version in package.json is the version of the program, the image and the chart.
-//   node scripts/version.mjs sync        copies it into Chart.yaml; `npm version` runs this
-//   node scripts/version.mjs check TAG   fails unless the tag, the chart and the changelog have this version
+//   node scripts/version.mjs sync        copies it into Chart.yaml and the Dockerfile; `npm version` runs this
+//   node scripts/version.mjs check TAG   fails unless the tag, these two and the changelog have this version
 import { readFileSync, writeFileSync } from 'node:fs'
 
-const chartPath = 'deploy/helm/kafka-ha-exporter/Chart.yaml'
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
-const chart = readFileSync(chartPath, 'utf8')
-const syncedChart = chart.replace(/^(version|appVersion): .*$/gm, `$1: ${version}`)
+const copies = Object.entries({
+  'deploy/helm/kafka-ha-exporter/Chart.yaml': /(?<=^(?:version|appVersion): ).*/gm,
+  Dockerfile: /(?<=image\.version=")[^"]*/,
+}).map(([path, place]) => {
+  const text = readFileSync(path, 'utf8')
+  return { path, text, synced: text.replace(place, version) }
+})
 const [command, tag] = process.argv.slice(2)
 
 if (command === 'sync') {
-  writeFileSync(chartPath, syncedChart)
+  for (const { path, synced } of copies) writeFileSync(path, synced)
 } else if (command === 'check' && tag !== undefined) {
   const problems = releaseProblems(tag)
   for (const problem of problems) console.error(problem)
@@ -26,7 +30,10 @@ function releaseProblems(tag) {
   const isInChangelog = readFileSync('CHANGELOG.md', 'utf8').split('\n').includes(heading)
   return [
     tag !== `v${version}` && `The tag is ${tag}, but package.json has ${version}: tag with npm version`,
-    chart !== syncedChart && `${chartPath} does not have ${version}: run node scripts/version.mjs sync`,
+    ...copies.map(
+      ({ path, text, synced }) =>
+        text !== synced && `${path} does not have ${version}: run node scripts/version.mjs sync`,
+    ),
     !isInChangelog && `CHANGELOG.md has no section "${heading}"`,
   ].filter(Boolean)
 }

@@ -13,13 +13,14 @@ const versionScript = (cwd: string, ...args: readonly string[]) =>
   spawnSync(process.execPath, [join(root, 'scripts/version.mjs'), ...args], { cwd, encoding: 'utf8', timeout: 60_000 })
 
 /** A copy of the files that have the version, with each at the given version. */
-function project({ npm = '2.0.0', chart = '2.0.0', changelog = '2.0.0' }): string {
+function project({ npm = '2.0.0', chart = '2.0.0', image = '2.0.0', changelog = '2.0.0' }): string {
   const directory = mkdtempSync(join(tmpdir(), 'release-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   mkdirSync(dirname(join(directory, chartPath)), { recursive: true })
   writeFileSync(join(directory, chartPath), `apiVersion: v2\nversion: ${chart}\nappVersion: ${chart}\n`)
   writeFileSync(join(directory, 'package.json'), JSON.stringify({ version: npm }))
   writeFileSync(join(directory, 'CHANGELOG.md'), `# Changelog\n\n## ${changelog}\n`)
+  writeFileSync(join(directory, 'Dockerfile'), `LABEL org.opencontainers.image.version="${image}"\n`)
   return directory
 }
 
@@ -34,6 +35,7 @@ describe('the version', () => {
     ['another tag', 'v2.0.1', {}, 'The tag is v2.0.1'],
     ['the tag of a pre-release', 'v2.0.0-rc.1', {}, 'The tag is v2.0.0-rc.1'],
     ['an old chart', 'v2.0.0', { chart: '1.0.0' }, 'Chart.yaml does not have 2.0.0'],
+    ['an old image label', 'v2.0.0', { image: '1.0.0' }, 'Dockerfile does not have 2.0.0'],
     ['an old changelog', 'v2.0.0', { changelog: '1.0.0' }, 'CHANGELOG.md has no section'],
   ])('fails a release with %s', (_, tag, versions, problem) => {
     const { status, stderr } = versionScript(project(versions), 'check', tag)
@@ -41,7 +43,7 @@ describe('the version', () => {
     expect(status).toBe(1)
   })
 
-  it('is copied into the chart, also for a pre-release', () => {
+  it('is copied into the chart and the Dockerfile, also for a pre-release', () => {
     const version = '2.0.0-rc.1'
     const directory = project({ npm: version, chart: '1.0.0' })
     versionScript(directory, 'sync')

@@ -1,0 +1,102 @@
+#!/usr/bin/env bash
+# Builds the Dockerfile with buildah, runs the image and checks it (npm run test:image). Requires root on Debian,
+# micromamba and `npm ci`, but neither Docker nor an image registry. SOURCE overrides the label of that name.
+#
+# The two base images are stand-ins under the names that the Dockerfile uses: Debian from debootstrap, and Node from
+# conda-forge. Do not publish the result. To renew the stand-ins, delete the cache.
+set -euo pipefail
+checkout=$(realpath "$(dirname "$0")/..")
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/kafka-ha-exporter/image
+image=kafka-ha-exporter
+
+fail() {
+  echo "$1" >&2
+  exit 1
+}
+
+install_tools() {
+  [ "$(id -u)" = 0 ] || fail 'debootstrap needs root'
+  command -v micromamba >/dev/null || fail "micromamba is needed, to install the image's version of Node"
+  if command -v buildah >/dev/null && command -v debootstrap >/dev/null; then return; fi
+  apt-get update -q
+  DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends buildah debootstrap
+}
+
+# A storage of its own keeps the stand-ins from replacing the real images on this machine.
+use_own_storage() {
+  # vfs copies every layer, but also works inside a container.
+  local driver=vfs
+  if grep -qw overlay /proc/filesystems && [[ $(stat -f -c %T .) =~ ^(ext|xfs) ]]; then driver=overlay; fi
+  printf '[storage]\ndriver = "%s"\ngraphroot = "%s/graph"\nrunroot = "%s/run"\n' "$driver" "$PWD" "$PWD" >storage.conf
+  # Only Docker's format has a HEALTHCHECK.
+  export CONTAINERS_STORAGE_CONF=$PWD/storage.conf BUILDAH_ISOLATION=chroot BUILDAH_FORMAT=docker
+}
+
+# stand_in NAME FILL [FLAGS]: the image has what the function FILL writes to its root. FLAGS go to `buildah config`.
+stand_in() {
+  local name=$1 fill=$2 container root
+  shift 2
+  if buildah inspect --type image "$name" >/dev/null 2>&1; then return; fi
+  container=$(buildah from scratch)
+  root=$(buildah mount "$container")
+  "$fill" "${root:?}"
+  buildah config --env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$@" "$container"
+  buildah commit --quiet --rm "$container" "$name"
+}
+
+fill_builder() {
+  cp -a "$debian/." "$1"
+  rm -f "$1"/var/cache/apt/archives/*.deb
+  # Outside /usr/local/lib, where conda-forge's libraries would shadow Debian's.
+  cp -a "$node" "$1/opt/node"
+  ln -s /opt/node/bin/{node,npm,npx} "$1/usr/local/bin/"
+  ln -s /opt/node/include/node "$1/usr/local/include/"
+  # npm in the build trusts what this machine trusts.
+  cp -L /etc/ssl/certs/ca-certificates.crt "$1/opt/node/ca.crt"
+}
+
+# No shell: Node with its libraries, the C library, and the user nonroot.
+fill_runtime() {
+  local libraries
+  libraries=usr/lib/$(uname -m)-linux-gnu
+  mkdir -p "$1"/{nodejs/{bin,lib},etc,home/nonroot,tmp,"$libraries",usr/lib64}
+  ln -s usr/lib usr/lib64 "$1/"
+  cp -L "$node/bin/node" "$1/nodejs/bin/"
+  ldd "$node/bin/node" | awk '$3 ~ /\/bin\/\.\.\/lib\// { print $3 }' | xargs cp -Lt "$1/nodejs/lib"
+  cp -a "$debian/$libraries"/{ld-linux*,lib{c,m,dl,rt,pthread,resolv,gcc_s,stdc++}.so.*} "$1/$libraries/"
+  (cd "$debian" && cp -a --parents usr/lib*/ld-linux* "$1")
+  printf 'root:x:0:0::/root:/sbin/nologin\nnonroot:x:65532:65532::/home/nonroot:/sbin/nologin\n' >"$1/etc/passwd"
+  printf 'root:x:0:\nnonroot:x:65532:\n' >"$1/etc/group"
+  chown 65532:65532 "$1/home/nonroot"
+  chmod 1777 "$1/tmp"
+}
+
+read -r builder runtime < <(awk '$1 == "FROM" { last = $2 ~ /^--/ ? $3 : $2; if (!first) first = last }
+  END { print first, last }' "$checkout/Dockerfile")
+[[ $builder =~ ^node:([0-9]+)-([a-z]+)-slim$ ]] || fail "there is no stand-in for $builder"
+major=${BASH_REMATCH[1]} suite=${BASH_REMATCH[2]}
+node=$cache/node-$major debian=$cache/$suite
+
+install_tools
+mkdir -p "$cache"
+cd "$cache"
+use_own_storage
+[ -x "$node/bin/node" ] ||
+  micromamba create --yes --quiet --prefix "$node" --override-channels --channel conda-forge "nodejs=$major"
+if [ ! -d "$debian" ]; then
+  rm -rf --one-file-system "$debian.part"
+  debootstrap --variant=minbase --include=ca-certificates "$suite" "$debian.part"
+  mv "$debian.part" "$debian"
+fi
+stand_in "$builder" fill_builder --env NODE_EXTRA_CA_CERTS=/opt/node/ca.crt
+stand_in "$runtime" fill_runtime --user 65532 --workingdir /home/nonroot --entrypoint '["/nodejs/bin/node"]'
+
+cd "$checkout"
+revision=$(git rev-parse --short=12 HEAD 2>/dev/null || echo unknown)
+source=${SOURCE:-file://$checkout}
+buildah build --pull-never --tag "$image" --build-arg "REVISION=$revision" --build-arg "SOURCE=$source" . 2>&1 |
+  tee "$cache/build.log"
+buildah rmi --prune >/dev/null
+if grep 'npm warn Unknown' "$cache/build.log"; then fail 'the build uses a setting that a later npm will refuse'; fi
+node --import tsx testbed/image/check.ts "$image" "$revision" "$source"
+echo "built and checked in $SECONDS s"

@@ -1,0 +1,96 @@
+/**
+ * Runs the image that scripts/image.sh has built against a fake cluster, and checks what only the image can get wrong.
+ * Arguments: IMAGE REVISION SOURCE.
+ */
+import assert from 'node:assert/strict'
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { promisify } from 'node:util'
+import { FakeCluster } from '../../bench/fake-cluster/cluster.ts'
+
+interface ImageConfig {
+  readonly Labels: Readonly<Record<string, string>>
+  readonly Entrypoint: readonly [node: string, main: string]
+  readonly Healthcheck: { readonly Test: readonly string[] }
+}
+
+const timeoutMs = 120_000
+const stateFile = '/var/lib/kafka-ha-exporter/state.json'
+const [image = '', revision = '', source = ''] = process.argv.slice(2)
+const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { readonly version: string }
+
+async function buildah(...words: readonly string[]): Promise<string> {
+  return (await promisify(execFile)('buildah', words, { timeout: timeoutMs })).stdout.trim()
+}
+
+async function until(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
+  const end = performance.now() + timeoutMs
+  while (!(await isDone())) {
+    assert.ok(performance.now() < end, `timed out: ${what}`)
+    await sleep(500)
+  }
+  passed(what)
+}
+
+function passed(what: string): void {
+  process.stdout.write(`ok: ${what}\n`)
+}
+
+async function checkContents(container: string, { Labels, Entrypoint }: ImageConfig): Promise<void> {
+  for (const [name, value] of Object.entries({ version, revision, source }))
+    assert.equal(Labels[`org.opencontainers.image.${name}`], value)
+  const versionText = await buildah('run', container, '--', ...Entrypoint, '--version')
+  assert.ok(versionText.includes(`version ${version} (revision ${revision},`), versionText)
+  passed(`the labels match ${versionText}`)
+  const evaluate = (code: string) => buildah('run', container, '--', Entrypoint[0], '--print', code)
+  assert.equal(await evaluate('process.getuid()'), '65532')
+  assert.equal(await evaluate('typeof require("kerberos").initializeClient'), 'function')
+  for (const program of ['kinit', 'kvno'])
+    assert.match(await evaluate(`String(child_process.spawnSync("${program}", ["--help"]).stderr)`), /usage/i)
+  passed('not root, and Kerberos loads')
+}
+
+async function checkExporter(container: string, { Entrypoint, Healthcheck }: ImageConfig, kafka: string) {
+  const flags = [`--kafka.server=${kafka}`, '--web.listen-address=127.0.0.1:0', `--state.file=${stateFile}`]
+  const exporter = spawn('buildah', ['run', container, '--', ...Entrypoint, ...flags])
+  let log = ''
+  for (const stream of [exporter.stdout, exporter.stderr]) stream.on('data', (chunk) => (log += String(chunk)))
+  const port = () => /listening.* port=(\d+)/.exec(log)?.[1]
+  const address = () => `127.0.0.1:${port() ?? ''}`
+  const get = (path: string) => fetch(`http://${address()}${path}`, { signal: AbortSignal.timeout(timeoutMs) })
+  const healthCheck = () =>
+    buildah('run', `--env=KAFKA_HA_WEB_LISTEN_ADDRESS=${address()}`, container, '--', ...Healthcheck.Test.slice(1))
+  try {
+    await until('it listens', () => port() !== undefined)
+    await until('it exports three brokers', async () => /^kafka_brokers 3$/m.test(await (await get('/metrics')).text()))
+    assert.equal((await get('/runbook')).status, 200)
+    await healthCheck()
+    passed('the runbook and the health check')
+    exporter.kill('SIGTERM')
+    await once(exporter, 'close', { signal: AbortSignal.timeout(timeoutMs) })
+    assert.equal(exporter.exitCode, 0)
+    assert.ok(readFileSync(`${await buildah('mount', container)}${stateFile}`).length > 0)
+    await assert.rejects(healthCheck)
+    passed('it stops on SIGTERM, and has written its state')
+  } catch (error) {
+    process.stderr.write(log)
+    throw error
+  } finally {
+    exporter.kill('SIGKILL')
+  }
+}
+
+const inspected = JSON.parse(await buildah('inspect', '--type=image', image)) as { Docker: { config: ImageConfig } }
+const shape = { brokers: 3, partitions: 6, topicPartitions: 3, replicas: 3, port: 0 }
+const { brokers } = await FakeCluster.start({ ...shape, versions: '3.9', mode: 'zookeeper', order: 'stable' })
+const created = await buildah('from', '--pull-never', image)
+try {
+  await checkContents(created, inspected.Docker.config)
+  const servers = brokers.map(({ listener }) => `127.0.0.1:${listener.port}`)
+  await checkExporter(created, inspected.Docker.config, servers.join())
+} finally {
+  for (const { listener } of brokers) listener.kill()
+  await buildah('rm', created)
+}
