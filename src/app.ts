@@ -7,6 +7,7 @@ import type { RequestListener } from 'node:http'
 import { familiesOf, type ClusterView } from './cluster.ts'
 import { isSame } from './config/comparison.ts'
 import type { Config, WebTls } from './config/config.ts'
+import { verifiesClients } from './config/roles.ts'
 import { Fleet } from './fleet.ts'
 import { errorLog } from './journal/error-log.ts'
 import type { Logger } from './journal/logger.ts'
@@ -18,9 +19,11 @@ import type { ConfigFiles, Valid } from './reload/config-files.ts'
 import { Reloader, watchIntervalMs, type Applied, type ReloaderDeps } from './reload/reloader.ts'
 import { Renewal, renewalIntervalMs } from './reload/renewal.ts'
 import { applicable, clustersOf } from './reload/restart-only.ts'
+import { portRules, rolesText, type Access } from './web/access.ts'
 import { basicAuth } from './web/basic-auth.ts'
 import { startComparer } from './web/bcrypt.ts'
 import type { Authenticate, WebDeps } from './web/contract.ts'
+import { onlyVerifiedCallers } from './web/eviction-callers.ts'
 import { evictionWebhook, fleetEvictionWebhook } from './web/evictions.ts'
 import { fleetRoutes } from './web/fleet-routes.ts'
 import { routes } from './web/routes.ts'
@@ -120,7 +123,7 @@ export function labelWarnings(config: Config, build: BuildInfo): readonly string
 }
 
 interface WebServers extends Pick<WebServer, 'start' | 'stop'> {
-  /** Uses the certificates and users of this configuration from now on. */
+  /** Uses the certificates, users and roles of this configuration from now on. */
   renew(config: Config): void
 }
 
@@ -176,7 +179,7 @@ function fleetWebServers(
   })
 }
 
-type CommonDeps = Pick<WebDeps, 'telemetryPath' | 'contentType' | 'runbook' | 'auth' | 'onError'>
+type CommonDeps = Pick<WebDeps, 'telemetryPath' | 'contentType' | 'runbook' | 'auth' | 'access' | 'onError'>
 
 interface Handlers {
   readonly pages: (common: CommonDeps) => RequestListener
@@ -194,7 +197,10 @@ function listeners(config: Config, logger: Logger, { isFleet = false, ...handler
     return basicAuth(Object.fromEntries(Object.entries(users).map(([user, hash]) => [user, hash.reveal()])), comparer)
   }
   let auth = authOf(config)
+  let inUse = config
+  const access = () => accessOf(config, inUse)
   const common: CommonDeps = {
+    access,
     telemetryPath: web.telemetryPath,
     contentType,
     runbook: readRunbook(),
@@ -215,14 +221,16 @@ function listeners(config: Config, logger: Logger, { isFleet = false, ...handler
       listen: evictions.listen,
       option: 'evictions.listen-address',
       tls: certificates(evictions.tls),
-      handler: handlers.evictions(common),
+      handler: evictions.tls.ca ? onlyVerifiedCallers(handlers.evictions(common)) : handlers.evictions(common),
       onError,
     })
-  let inUse = config
   return {
     async start() {
       await webhook?.start()
-      return server.start()
+      const listening = await server.start()
+      for (const { port, isOpen, text } of portRules(access()))
+        if (isOpen) logger.info({ listener: port, detail: text }, 'a port accepts turns from every client')
+      return listening
     },
     async stop(timeoutMs) {
       await Promise.all([server.stop(timeoutMs), webhook?.stop(timeoutMs)])
@@ -233,9 +241,21 @@ function listeners(config: Config, logger: Logger, { isFleet = false, ...handler
       // The policy for client certificates is fixed at the start, and needs the CA certificates that it began with.
       const { tls } = newest.web
       if (tls && tls.clientAuth === web.tls?.clientAuth) server.renew(certificates(tls))
-      if (newest.evictions) webhook?.renew(certificates(newest.evictions.tls))
+      if (newest.evictions && newest.evictions.tls.clientAuth === evictions?.tls.clientAuth)
+        webhook?.renew(certificates(newest.evictions.tls))
+      if (!isSame(inUse.web.roles, newest.web.roles))
+        logger.info({ detail: rolesText(newest.web.roles) }, 'the roles have changed')
       inUse = newest
     },
+  }
+}
+
+function accessOf({ web, evictions }: Config, newest: Config): Access {
+  return {
+    ...newest.web.roles,
+    checksPasswords: web.users !== undefined,
+    verifiesCertificates: verifiesClients(web),
+    webhook: evictions && (evictions.tls.ca ? 'verified' : 'open'),
   }
 }
 

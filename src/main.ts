@@ -46,6 +46,10 @@ const commands: Readonly<Record<string, () => Promise<number>>> = {
     const { testAlert } = await import('./cli/test-alert.ts')
     process.exit(await testAlert(rest, env, (text) => process.stdout.write(text)))
   },
+  async reload() {
+    const { runReload } = await import('./cli/reload.ts')
+    return runReload(rest, { write: (text) => process.stdout.write(text), env })
+  },
   async analyze() {
     const { runAnalyze } = await import('./analyze/analyze.ts')
     const { versionText } = await import('./config/help.ts')

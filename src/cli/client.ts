@@ -125,6 +125,13 @@ function fileText(path: string, reader = readText): string {
 /** A failure that retrying cannot fix, such as a wrong password. */
 export class PermanentFailure extends Error {}
 
+/** The exporter lets this client only read. `reason` is the exporter's own sentence. */
+export class Forbidden extends PermanentFailure {
+  constructor(origin: string, reason: string) {
+    super(`No permission at ${origin}: ${reason}`)
+  }
+}
+
 /** Node's error codes for a certificate that either side rejects, and for a TLS handshake with a plaintext port. */
 const tlsCodes = /CERT|SELF_SIGNED|UNABLE_TO_(?:VERIFY|GET_ISSUER)|^ERR_(?:SSL|OSSL|TLS)_|^EPROTO$/
 
@@ -154,8 +161,10 @@ export async function requestExporter(
       maxBytes: maxResponseBytes,
       signal,
       agent: false,
-      isAnswer,
+      isAnswer: (status) => status === 403 || isAnswer(status),
     })
+    const forbidden = answer.status === 403 ? parseJsonObject(answer.text ?? '')['forbidden'] : undefined
+    if (typeof forbidden === 'string') throw new Forbidden(url.origin, forbidden)
     if (!isAnswer(answer.status)) {
       const Failure = [401, 403, 405].includes(answer.status) ? PermanentFailure : Error
       throw new Failure(statusMessage(answer.status, url))
@@ -163,6 +172,7 @@ export async function requestExporter(
     if (answer.text === undefined) throw new Error('the response is too long: is this the exporter?')
     return answer.text
   } catch (error) {
+    if (error instanceof Forbidden) throw error
     const reason = signal.aborted
       ? `no response within ${timeoutMs / 1_000} s`
       : error instanceof Error

@@ -244,6 +244,8 @@ class Run {
 
   async #start(): Promise<StartAnswer> {
     const { query, deadlineMs, maxUnavailableMs, targets } = this.#plan
+    const forbidden = await this.#turnsAt(targets.slice(1)).forbidden()
+    if (forbidden !== undefined) return forbidden
     const terms = new URLSearchParams([...query, ['deadline', `${deadlineMs}ms`]])
     if (maxUnavailableMs !== undefined) terms.set('max-unavailable', `${maxUnavailableMs}ms`)
     const reply = await this.#request('POST', terms)

@@ -2,7 +2,7 @@
 import { hostname, userInfo } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connectionHelp, connectionOf, defaultUrl, messageOf, parseFlags } from './client.ts'
-import { Exporters } from './exporters.ts'
+import { Exporters, type ExportersAnswer } from './exporters.ts'
 import { Target } from './target.ts'
 import type { RestartPlan, StopAnswer } from '../may-stop/answers.ts'
 import type { TurnAnswer } from '../may-stop/turn-requests.ts'
@@ -35,7 +35,7 @@ turn (a restart lock): the exporter answers other callers as if these servers we
   --plan               Print an order for a rolling restart of all brokers.
   --url=URL            The exporter (default ${defaultUrl}). If repeated, all exporters must say yes.
 ${connectionHelp}
-Exit code: 0 yes, 1 no, 3 unknown (treat it as no). With --release: 0 no turn is held any more, 3 unknown.
+Exit code: 0 yes, 1 no, 3 unknown or no permission (treat it as no). With --release: 0 no turn is held any more, else 3.
 
   kafka-ha-exporter may-stop 2 --wait=10m && systemctl restart kafka
 `
@@ -130,7 +130,7 @@ async function mayStop(argv: readonly string[], { write, warn = write, env, time
     for (const line of new Set(answers.map((answer) => answer.text))) print(line)
     return answers.some(({ answer }) => answer === 'unknown') ? exitCodes.unknown : exitCodes.yes
   }
-  const run = (flags: Values, ms: number): Promise<number> => {
+  const run = (flags: Values, ms: number): Promise<ExportersAnswer> => {
     const exporters = exportersFor(flags)
     if (values.ask === true) return waitForYes(() => exporters.query(), { waitMs: ms, rereadMs: 0 }, timer, print)
     const call = {
@@ -140,16 +140,17 @@ async function mayStop(argv: readonly string[], { write, warn = write, env, time
       cluster: connection.cluster,
       turn: values.turn,
     }
-    const take = async (): Promise<StopAnswer> => {
+    const take = async (): Promise<ExportersAnswer> => {
       const reply = await exporters.take(timer.now())
       note(turnNotice(reply, call))
       return reply
     }
     return waitForYes(take, { waitMs: ms, rereadMs: maxRereadMs }, timer, print)
   }
-  if (values.force !== true || waitMs === 0) return run(values, waitMs)
-  const code = await run({ ...values, force: false }, waitMs)
-  return code === exitCodes.yes ? code : run(values, 0)
+  if (values.force !== true || waitMs === 0) return exitCodes[(await run(values, waitMs)).answer]
+  const waited = await run({ ...values, force: false }, waitMs)
+  const { answer } = waited.answer === 'yes' || waited.isForbidden === true ? waited : await run(values, 0)
+  return exitCodes[answer]
 }
 
 function checkCombination(values: Values): void {
@@ -208,16 +209,20 @@ export function defaultHolder(): string {
 }
 
 async function waitForYes(
-  request: () => Promise<StopAnswer>,
+  request: () => Promise<ExportersAnswer>,
   { waitMs, rereadMs }: { readonly waitMs: number; readonly rereadMs: number },
   timer: Timer,
   print: (line: string) => void,
-): Promise<number> {
+): Promise<ExportersAnswer> {
   const startedAt = timer.now()
   let printed: { readonly summary: string; readonly at: number } | undefined
   let finalFrom = startedAt
   for (;;) {
     const reply = await request()
+    if (reply.isForbidden === true) {
+      print(`${reply.text} To check without taking a turn, use --ask.`)
+      return reply
+    }
     const { answer, text: line, reasons, canWait, isProvisional } = reply
     const now = timer.now()
     if (answer === 'no' && canWait === true) finalFrom = now + finalAfterMs
@@ -232,7 +237,7 @@ async function waitForYes(
       for (const output of [...assumptionsOf(reply), line]) print(output)
       printed = { summary, at: now }
     }
-    if (isLast) return exitCodes[answer]
+    if (isLast) return reply
     await timer.sleep(retryIntervalMs)
   }
 }

@@ -3,7 +3,7 @@
  * (`--config.check`).
  */
 import { setFlagsFromString } from 'node:v8'
-import { createApp, labelWarnings } from '../app.ts'
+import { createApp, labelWarnings, type App } from '../app.ts'
 import { buildInfo } from './build-info.ts'
 import type { Config } from '../config/config.ts'
 import { destinationsOf } from '../config/destinations.ts'
@@ -12,9 +12,11 @@ import { errorLog } from '../journal/error-log.ts'
 import { createLogger, type Logger } from '../journal/logger.ts'
 import { logStartupMessage } from '../journal/released-wording.ts'
 import { checkOutput } from '../config/redacted.ts'
+import { unknownAdminsProblem } from '../config/roles.ts'
 import { proxyWarnings } from '../net/proxy.ts'
 import { ConfigFiles, type Valid } from '../reload/config-files.ts'
 import { clustersOf } from '../reload/restart-only.ts'
+import { serveReloads } from '../reload/socket.ts'
 import { stopSignal, type OnHangup } from './signals.ts'
 
 const exitCodes = { ok: 0, failed: 1, badConfiguration: 2 } as const
@@ -25,11 +27,10 @@ const shutdownTimeoutMs = 10_000
 export async function run(argv: readonly string[], env: NodeJS.ProcessEnv, onHangup: OnHangup): Promise<number> {
   const files = new ConfigFiles((...disk) => loadConfig(argv, env, ...disk))
   const { loaded } = files
-  if (!loaded.ok) {
-    process.stderr.write(`${loaded.message}\n`)
-    return exitCodes.badConfiguration
-  }
+  if (!loaded.ok) return refuse(loaded.message, ...systemdHints(files, env))
   const { config } = loaded
+  const problem = unknownAdminsProblem(config.web)
+  if (problem !== undefined) return refuse(problem)
   const warningsOf = (valid: Valid): readonly string[] => [
     ...valid.warnings,
     ...perCluster(valid, (cluster) => proxyWarnings(destinationsOf(cluster), env)),
@@ -51,20 +52,42 @@ export async function run(argv: readonly string[], env: NodeJS.ProcessEnv, onHan
   const app = createApp(config, logger, buildInfo, { files, warningsOf })
   if (loaded.clusters !== undefined) surviveErrors(logger)
   const stopRequested = stopSignal(exitCodes.failed)
+  let closeSocket: (() => void) | undefined
   try {
     const { port } = await app.start()
+    closeSocket = await openReloadSocket(app, config)
     logger.info({ version: buildInfo.version, port, path: config.web.telemetryPath }, 'listening')
   } catch (error) {
     logStartupMessage(logger, 'error', error instanceof Error ? error.message : String(error))
-    return exitCodes.failed
+    // The parts that have started would keep the process alive.
+    process.exit(exitCodes.failed)
   }
   onHangup(() => void app.reloader?.reload('SIGHUP'))
   const signal = await stopRequested
   logger.info({ signal }, 'stopping')
   setTimeout(() => process.exit(exitCodes.failed), shutdownTimeoutMs).unref()
+  closeSocket?.()
   await app.stop()
   // Exit explicitly, because pending connection attempts would keep the process alive.
   process.exit(exitCodes.ok)
+}
+
+function refuse(...lines: readonly string[]): number {
+  process.stderr.write(`${lines.join('\n')}\n`)
+  return exitCodes.badConfiguration
+}
+
+/** The unit's user is transient, so the usual remedy, chown, does not work. */
+function systemdHints({ contents }: ConfigFiles, env: NodeJS.ProcessEnv): readonly string[] {
+  const isDenied = [...contents.values()].some((content) => 'code' in content && content.code === 'EACCES')
+  return isDenied && env['SYSTEMD_EXEC_PID'] === String(process.pid)
+    ? ['If only root may read the file, pass it with LoadCredential=: see "Under systemd" in docs/running.md']
+    : []
+}
+
+async function openReloadSocket({ reloader }: App, { reload }: Config): Promise<(() => void) | undefined> {
+  if (reloader === undefined || reload.socket === undefined) return undefined
+  return serveReloads(reload.socket, () => reloader.reload('socket'))
 }
 
 /** Clusters that share a setting give the same warning, which is listed once. */

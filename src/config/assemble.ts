@@ -18,6 +18,7 @@ import type {
 } from './config.ts'
 import type { Validator } from './validator.ts'
 import { optionsWithPrefix, type OptionName } from './options.ts'
+import { rolesConfig } from './roles.ts'
 import { saslConfig } from './sasl.ts'
 import { readCaCertificates, readPair } from './certificates.ts'
 import { directoryInsteadOfLog, directoryInsteadOfFile } from './values.ts'
@@ -26,7 +27,7 @@ import { show } from './invalid.ts'
 import { webAccess } from './web-server.ts'
 
 /** The part of `Config` that all clusters of a process share. */
-export type ProcessConfig = Pick<Config, 'web' | 'evictions' | 'log' | 'reload'>
+export type ProcessConfig = Pick<Config, 'web' | 'kubernetes' | 'evictions' | 'log' | 'reload'>
 
 /** `name` is the cluster's key under `clusters:`. A named cluster takes `shared` from the process. */
 export function assemble(
@@ -77,12 +78,18 @@ export function assemble(
 
 function processConfig(validator: Validator): ProcessConfig {
   const { settings } = validator
+  const access = webAccess(validator)
   return {
     web: {
       listen: settings['web.listen-address'],
       telemetryPath: settings['web.telemetry-path'],
       externalUrl: settings['web.external-url'].replace(/\/+$/, '') || undefined,
-      ...webAccess(validator),
+      ...access,
+      roles: rolesConfig(validator, access),
+    },
+    kubernetes: {
+      lease: settings['kubernetes.lease'] || undefined,
+      podNamespaces: settings['kubernetes.pod-namespace'],
     },
     evictions: evictionsConfig(validator),
     log: { level: settings['log.level'], format: settings['log.format'] },
@@ -90,6 +97,7 @@ function processConfig(validator: Validator): ProcessConfig {
       file: settings['config.file'] || undefined,
       watch: settings['config.watch'],
       lifecycle: settings['web.enable-lifecycle'],
+      socket: settings['config.reload-socket'] || undefined,
     },
   }
 }
@@ -125,9 +133,16 @@ function keyPairOf(validator: Validator, prefix: TlsPrefix | 'evictions.' | 'ale
 
 function evictionsConfig(validator: Validator): EvictionsConfig | undefined {
   const pair = keyPairOf(validator, 'evictions.')
-  if (pair === undefined) validator.warnIfNotDefault(['evictions.listen-address'], '--evictions.cert-file is not set')
-  const listen = validator.settings['evictions.listen-address']
-  return pair && { listen, tls: { pair, ca: undefined, clientAuth: 'none', minVersion: 'TLSv1.2' } }
+  if (pair === undefined)
+    validator.warnIfNotDefault(
+      ['evictions.listen-address', 'evictions.client-ca-file', 'evictions.service'],
+      '--evictions.cert-file is not set',
+    )
+  const { 'evictions.listen-address': listen, 'evictions.service': service } = validator.settings
+  const ca =
+    pair && readCaCertificates(validator, 'evictions.client-ca-file', validator.settings['evictions.client-ca-file'])
+  // The handshake must succeed without a certificate too: see web/eviction-callers.ts.
+  return pair && { listen, service, tls: { pair, ca, clientAuth: ca ? 'request' : 'none', minVersion: 'TLSv1.2' } }
 }
 
 function alertsConfig(validator: Validator): AlertsConfig | undefined {

@@ -4,6 +4,7 @@
  */
 import type { Address } from '../model/address.ts'
 import type { KerberosUser } from '../model/kerberos-user.ts'
+import type { Roles } from '../model/roles.ts'
 import type { FactName } from '../model/sources.ts'
 import type { Pattern } from './go-regex.ts'
 import type { Secret } from './secret.ts'
@@ -27,6 +28,7 @@ export interface Config {
    */
   readonly sources: Readonly<Record<FactName, boolean>>
   readonly web: WebConfig
+  readonly kubernetes: KubernetesConfig
   /** undefined if the Kubernetes eviction webhook is disabled. */
   readonly evictions: EvictionsConfig | undefined
   /** undefined if the exporter does not send alerts itself. */
@@ -44,6 +46,8 @@ export interface ReloadConfig {
   readonly watch: boolean
   /** Whether `POST /-/reload` does. */
   readonly lifecycle: boolean
+  /** Path of the Unix socket for the `reload` command; undefined if there is none. */
+  readonly socket: string | undefined
 }
 
 export interface KafkaConfig {
@@ -117,9 +121,19 @@ export interface WebConfig extends WebAccess {
   readonly telemetryPath: string
   /** Without a trailing slash. */
   readonly externalUrl: string | undefined
+  readonly roles: Roles
+}
+
+export interface KubernetesConfig {
+  /** The name of the Lease; undefined if turns are not shared. */
+  readonly lease: string | undefined
+  /** Empty if no pods are watched. */
+  readonly podNamespaces: readonly string[]
 }
 
 export interface EvictionsConfig {
+  /** The Service in front of the webhook. */
+  readonly service: Address | undefined
   readonly listen: ListenAddress
   readonly tls: WebTls
 }

@@ -34,6 +34,7 @@ const securityOptions = [...optionsWithPrefix('tls.'), ...optionsWithPrefix('sas
 const processSections: Readonly<Record<string, string>> = {
   web: 'one web server serves all clusters',
   server: 'one web server serves all clusters',
+  kubernetes: 'the process runs in one pod',
   evictions: 'one webhook serves all clusters',
   log: 'the process has one log',
   config: 'the process has one configuration file',
@@ -53,7 +54,13 @@ export function assembleFleet(
   checkDefaults(top, createValidator(top, files, findings))
   const ofProcess = only(top, (name) => whyOfProcess(name) !== undefined || name === 'kafka.labels')
   const config = assemble(createValidator(ofProcess, files, findings), env)
-  const shared = { web: config.web, evictions: config.evictions, log: config.log, reload: config.reload }
+  const shared = {
+    web: config.web,
+    kubernetes: config.kubernetes,
+    evictions: config.evictions,
+    log: config.log,
+    reload: config.reload,
+  }
   const defaults = only(top, (name) => !identifyingOptions.includes(name))
   const clusters = new Map<string, Config>()
   const found = new Map<string, Findings>()

@@ -11,6 +11,7 @@ const introduction = `usage: kafka-ha-exporter [<flags>]
        kafka-ha-exporter may-stop [<flags>] BROKER   (is it safe to stop this broker now?)
        kafka-ha-exporter failover-test BROKER        (measure a failover that you cause)
        kafka-ha-exporter test-alert [<flags>]        (send a test alert)
+       kafka-ha-exporter reload [SOCKET]             (reload the exporter on this machine)
 
 Prometheus exporter for Apache Kafka that stays accurate during an outage.
 

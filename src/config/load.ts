@@ -23,7 +23,7 @@ export type Loaded =
       readonly ok: true
       /** `check`: print the configuration and exit. */
       readonly action: 'run' | 'check'
-      /** The process: `web`, `evictions`, `log`, `reload` and `labels`. Without `clusters:`, also the only cluster. */
+      /** The process: `ProcessConfig` and `labels`. Without `clusters:`, also the only cluster. */
       readonly config: Config
       /** The complete configuration of each cluster, by name; undefined without `clusters:`. Never empty. */
       readonly clusters: ReadonlyMap<string, Config> | undefined

@@ -9,6 +9,9 @@ import {
   logPaths,
   checkOutputDirectory,
   checkOutputFile,
+  checkLeaseName,
+  checkNamespace,
+  checkSocketPath,
   checkTimeZone,
   checkCanaryTopic,
   adminServers,
@@ -17,9 +20,11 @@ import {
   alertWaits,
   alwaysOn,
   duration,
+  identities,
   labels,
   listenAddress,
   oneOf,
+  optionalAddress,
   pattern,
   secret,
   text,
@@ -40,6 +45,7 @@ const tls = inGroup('TLS to Kafka')
 const sasl = inGroup('SASL')
 const names = inGroup('Topics and groups')
 const web = inGroup('Web')
+const kubernetes = inGroup('Kubernetes')
 const evictions = inGroup('Evictions in Kubernetes')
 const alerts = inGroup('Alerts without Prometheus')
 const log = inGroup('Logging')
@@ -197,6 +203,11 @@ export const OPTIONS = {
     'URL of the exporter in the links of alerts. Default: its host name and port.',
   ),
   'web.config.file': web(text('FILE'), "TLS and basic auth in exporter-toolkit's format."),
+  'web.admin': web(
+    identities(),
+    'user:NAME or cert:NAME that may take and release turns, run failover tests and reload. All other clients only read.',
+  ),
+  'web.read-only': web(toggle(), 'Refuse these changes from every client.'),
   'web.enable-lifecycle': web(toggle(), 'Reload the configuration on POST /-/reload.'),
   'server.tls.enabled': web(toggle(), 'Serve with TLS.'),
   'server.tls.mutual-auth-enabled': web(toggle(), 'Require client certificates.'),
@@ -204,12 +215,36 @@ export const OPTIONS = {
   'server.tls.cert-file': web(text('FILE'), 'Server certificate (PEM).'),
   'server.tls.key-file': web(text('FILE'), 'Private key (PEM, unencrypted).'),
 
+  // The chart sets the aliases, because an older image exits on an unknown key or KAFKA_HA_ variable.
+  'kubernetes.lease': kubernetes(
+    text('NAME', checkLeaseName),
+    "Name of the Lease, in the pod's namespace, through which replicas share their turns. A fleet adds a suffix for each cluster.",
+    '',
+    { alias: 'EXPORTER_KUBERNETES_LEASE' },
+  ),
+  'kubernetes.pod-namespace': kubernetes(
+    words('NAME', checkNamespace),
+    'Namespace whose pods run Kafka or ZooKeeper servers. A server in a terminating pod counts as down for may-stop.',
+    '',
+    { alias: 'EXPORTER_KUBERNETES_POD_NAMESPACE' },
+  ),
+
   'evictions.cert-file': evictions(
     text('FILE'),
     'Server certificate (PEM). Enables the admission webhook for evictions of Kafka pods.',
   ),
   'evictions.key-file': evictions(text('FILE'), 'Private key (PEM, unencrypted).'),
+  'evictions.client-ca-file': evictions(
+    text('FILE'),
+    'CA certificates (PEM). Refuse all evictions unless the API server sends a client certificate from them.',
+  ),
   'evictions.listen-address': evictions(listenAddress(), 'Address of the webhook.', ':10309'),
+  'evictions.service': evictions(
+    optionalAddress(443),
+    "The webhook's Service. After its own eviction, the exporter keeps running until a successor answers there.",
+    '',
+    { alias: 'EXPORTER_EVICTIONS_SERVICE' },
+  ),
 
   'alertmanager.url': alerts(urls(), 'Alertmanager to send alerts to. List every instance, not a load balancer.'),
   'alertmanager.url-file': alerts(text('FILE'), 'File with these URLs, one per line.'),
@@ -248,6 +283,7 @@ export const OPTIONS = {
 
   'config.file': config(text('FILE'), 'YAML file; environment and flags override it.', '', { notInFile: true }),
   'config.watch': config(toggle(), 'Reload the configuration when its files change.'),
+  'config.reload-socket': config(text('PATH', checkSocketPath), 'Unix socket to create for the reload command.'),
   'config.check': config(toggle(), 'Check the configuration, print it and exit.', 'false', { notInFile: true }),
 
   ...withoutEffect({

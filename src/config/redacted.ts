@@ -62,8 +62,11 @@ export function checkOutput({ file, config, clusters }: Extract<Loaded, { ok: tr
 }
 
 /** Shows the settings of the process once, and not again for each cluster. */
-function describeFleet({ web, evictions, log, reload }: Config, clusters: ReadonlyMap<string, Config>): string {
-  const shared = { web, evictions, log, reload }
+function describeFleet(
+  { web, kubernetes, evictions, log, reload }: Config,
+  clusters: ReadonlyMap<string, Config>,
+): string {
+  const shared = { web, kubernetes, evictions, log, reload }
   const ownOf = (config: Config) => Object.entries(config).filter(([key]) => key !== 'name' && !(key in shared))
   const own = new Map([...clusters].map(([name, config]) => [name, new Map(ownOf(config))]))
   return describeConfig({ ...shared, clusters: own })

@@ -13,6 +13,7 @@ export interface Validator {
   readonly storedTls: StoredTls | undefined
   readonly isDirectory: IsDirectory
   readonly once: Once
+  readonly isGiven: (name: OptionName) => boolean
   readonly isMounted: (path: string) => boolean
   readonly textOfFile: (name: OptionName, path: string) => string | undefined
   readonly problem: (options: readonly [OptionName, ...OptionName[]], text: string) => void
@@ -94,6 +95,7 @@ export function createValidator(
     storedTls,
     isDirectory,
     once,
+    isGiven: (name) => given.has(name),
     warnIfSet,
     problem,
     warn,

@@ -2,6 +2,7 @@
 import { parseDuration } from '../model/instant.ts'
 import { alertNames } from '../verdicts/faults/alerts.ts'
 import { addressText, type Address } from '../model/address.ts'
+import type { Identity } from '../model/roles.ts'
 import { parseGoRegex, type Pattern } from './go-regex.ts'
 import type { ListenAddress } from './config.ts'
 import { Secret } from './secret.ts'
@@ -136,8 +137,27 @@ export function oneOf<const W extends string>(
 }
 
 /** A list from repeated flags or comma-separated values. Duplicates and empty items are dropped. */
-export function words(placeholder: string): ValueType<readonly string[]> {
-  return { placeholder, repeatable: true, parse: fromList(wordsIn, (word) => word, unique) }
+export function words(
+  placeholder: string,
+  check?: (word: string) => Invalid | undefined,
+): ValueType<readonly string[]> {
+  return { placeholder, repeatable: true, parse: fromList(wordsIn, (word) => check?.(word) ?? word, unique) }
+}
+
+/** Errors do not include the value, because `NAME:PASSWORD` is a likely mistake. */
+export function identities(): ValueType<readonly Identity[]> {
+  const isIdentity = (word: string): word is Identity => /^(?:user:[^:\s][^:]*|cert:\S.*)$/.test(word)
+  const parseOne = (word: string): Identity | Invalid => {
+    if (/^(?:cert:)?\/?[A-Z]{1,2} ?=|^cert:(?:DNS|URI|email):/.test(word))
+      return { problem: 'write only the name of a certificate, as in cert:deployer for CN=deployer or DNS:deployer' }
+    if (word.includes('*')) return { problem: 'wildcards are not supported: list each name' }
+    return isIdentity(word)
+      ? word
+      : { problem: 'write each admin as user:NAME or cert:NAME, with no space after the colon' }
+  }
+  const itemsIn = (given: unknown) => wordsIn(given).map((word) => (isInvalid(word) ? '' : word))
+  const parse = fromList(itemsIn, parseOne, (list: readonly Identity[]) => [...new Set(list)])
+  return { placeholder: 'KIND:NAME', repeatable: true, parse }
 }
 
 function unique(list: readonly string[]): readonly string[] {
@@ -247,6 +267,29 @@ function addressesIn(given: unknown): (string | Invalid)[] {
   if (whole.includes('@')) return [{ problem: 'must not contain credentials or an id before an @' }]
   if (/password[\s=]/i.test(whole)) return [{ problem: `${show(whole)} is not a list of addresses` }]
   return wordsIn(given).flatMap((word): (string | Invalid)[] => (isInvalid(word) ? [word] : word.split(/\s+/)))
+}
+
+/** undefined if the value is empty. */
+export function optionalAddress(defaultPort: number): ValueType<Address | undefined> {
+  return {
+    placeholder: 'HOST:PORT',
+    parse: fromText((given) => (given === '' ? undefined : parseAddress(given, defaultPort))),
+  }
+}
+
+const dnsLabel = /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?$/
+
+export function checkNamespace(name: string): Invalid | undefined {
+  if (name.length <= 63 && dnsLabel.test(name)) return undefined
+  return { problem: `${show(name)} is not a namespace: use at most 63 lower-case letters, digits and inner hyphens` }
+}
+
+/** Kubernetes allows 253 characters, and a fleet adds a suffix. */
+export function checkLeaseName(name: string): Invalid | undefined {
+  if (name === '' || (name.length <= 240 && name.split('.').every((label) => dnsLabel.test(label)))) return undefined
+  return {
+    problem: `${show(name)} is not the name of a Lease: use at most 240 lower-case letters, digits, and inner hyphens and dots`,
+  }
 }
 
 export function listenAddress(): ValueType<ListenAddress> {
@@ -394,6 +437,15 @@ export function checkOutputFile(example: string): (path: string) => Invalid | un
       return { problem: `${show(path)} is not a valid path` }
     return path.endsWith('/') ? { problem: directoryInsteadOfFile(path, example) } : undefined
   }
+}
+
+/** The limit of macOS; Linux allows four more. Some versions of Node silently truncate a longer path. */
+const maxSocketPathBytes = 103
+
+export function checkSocketPath(path: string): Invalid | undefined {
+  return Buffer.byteLength(path) > maxSocketPathBytes
+    ? { problem: `${show(path)} is too long for a socket: at most ${maxSocketPathBytes} bytes` }
+    : checkOutputFile('reload.sock')(path)
 }
 
 export function checkOutputDirectory(path: string): Invalid | undefined {

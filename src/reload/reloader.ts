@@ -2,6 +2,7 @@
  * Reloads the configuration: on request, and with `--config.watch` when one of its files has changed. The whole configuration
  * is validated first. After an error, the old one stays in use.
  */
+import { unknownAdminsProblem } from '../config/roles.ts'
 import type { Logger } from '../journal/logger.ts'
 import { logStartupMessage } from '../journal/released-wording.ts'
 import type { ReloadResult } from '../web/fleet-contract.ts'
@@ -32,7 +33,7 @@ export const watchIntervalMs = 1_000
  */
 const pollsOfShorterFile = 10
 
-type Trigger = 'SIGHUP' | 'request' | 'watch'
+type Trigger = 'SIGHUP' | 'request' | 'socket' | 'watch'
 
 export class Reloader {
   /** Unix ms of the last reload, if it failed. */
@@ -107,7 +108,7 @@ export class Reloader {
     }
   }
 
-  /** Why a configuration with which the exporter could start cannot replace the one in use. */
+  /** Why a configuration that has loaded cannot replace the one in use. */
   #refusalOf({ contents }: Attempt, loaded: Valid): string | undefined {
     const { loaded: inUse, contents: before } = this.#files
     const path = this.#path
@@ -119,7 +120,7 @@ export class Reloader {
     }
     if (inUse.ok && (inUse.clusters === undefined) !== (loaded.clusters === undefined))
       return 'adding or removing the key `clusters` needs a restart, because it moves all routes'
-    return undefined
+    return unknownAdminsProblem(loaded.config.web)
   }
 
   async #use(trigger: Trigger, attempt: Attempt, loaded: Valid): Promise<ReloadResult> {

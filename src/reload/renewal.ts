@@ -5,6 +5,7 @@
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { isSame } from '../config/comparison.ts'
 import type { Config, KeyPair, PemFile } from '../config/config.ts'
+import { unknownAdminsProblem } from '../config/roles.ts'
 import {
   changedPaths,
   settingsPaths,
@@ -49,7 +50,7 @@ function fileGroups({ config, clusters }: Valid, all: readonly string[]): readon
     add('token for Alertmanager', alerts?.access.token ? [alerts.access.token.file] : [], name)
   }
   add(webServerGroup, filesOf(config.web.tls?.ca, config.web.tls?.pair))
-  add('TLS for evictions', filesOf(undefined, config.evictions?.tls.pair))
+  add('TLS for evictions', filesOf(config.evictions?.tls.ca, config.evictions?.tls.pair))
   const grouped = new Set([...groups.values()].flatMap(({ paths }) => paths))
   for (const path of all) if (!grouped.has(path)) add(otherGroup, [path])
   return [...groups.values()]
@@ -152,6 +153,9 @@ export class Renewal {
   #reportUsers({ web }: Config, group: Readonly<Record<string, string>>): void {
     const { info, warn } = this.#options
     const fields = { ...group, what: 'users of the pages' }
+    const detail = unknownAdminsProblem(web)
+    if (detail !== undefined)
+      warn('an admin is no longer a user: remove it from --web.admin, or the next start fails', { ...fields, detail })
     const hasUsers = web.users !== undefined
     if (this.#startedWithUsers && hasUsers) {
       info('renewed files are in use', fields)

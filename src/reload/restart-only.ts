@@ -13,7 +13,12 @@ export const restartOnly: Readonly<Record<string, (config: Config) => unknown>> 
     web.tls?.clientAuth,
     web.users === undefined,
   ],
+  'kubernetes.lease': ({ kubernetes }) => kubernetes.lease,
+  'kubernetes.pod-namespace': ({ kubernetes }) => kubernetes.podNamespaces,
+  'evictions.service': ({ evictions }) => evictions?.service,
   'evictions.listen-address': ({ evictions }) => evictions?.listen,
+  'evictions.client-ca-file (whether it is set)': ({ evictions }) => evictions?.tls.ca !== undefined,
+  'config.reload-socket': ({ reload }) => reload.socket,
   'config.watch': ({ reload }) => reload.watch,
   'log.format': ({ log }) => log.format,
 }
@@ -44,7 +49,13 @@ export function applicable(wanted: Valid, started: Config, running: ReadonlyMap<
     if (keepsLogs) needsRestart.push('logs.* (while standard input is followed)')
     const logs = keepsLogs && { logs: before.logs, sources: { ...config.sources, logs: true } }
     // The links in alerts must keep leading to the address on which the process listens.
-    clusters.set(name, { ...config, ...logs, stateFile: before.stateFile, web: started.web })
+    clusters.set(name, {
+      ...config,
+      ...logs,
+      stateFile: before.stateFile,
+      web: started.web,
+      kubernetes: started.kubernetes,
+    })
   }
   return { clusters, needsRestart }
 }

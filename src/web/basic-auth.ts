@@ -59,6 +59,11 @@ function dummyHash(hashes: readonly string[]): string {
   return `$2b$${String(Math.max(4, ...costs)).padStart(2, '0')}$${'.'.repeat(53)}`
 }
 
+/** The user that a header claims to be, without a check of the password. */
+export function userOf(authorization: string | undefined): string | undefined {
+  return parseBasic(authorization)?.[0]
+}
+
 function parseBasic(authorization: string | undefined): readonly [string, string] | undefined {
   const encoded = /^Basic +([A-Za-z0-9+/=_-]+) *$/i.exec(authorization ?? '')?.[1]
   if (encoded === undefined) return undefined

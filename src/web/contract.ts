@@ -10,6 +10,7 @@ import type { Outputs } from '../status/sources.ts'
 import type { Status } from '../status/status-json.ts'
 import type { RestartPlan } from '../may-stop/answers.ts'
 import type { TurnRequests } from '../may-stop/turn-requests.ts'
+import type { Access } from './access.ts'
 
 /**
  * The exposition in pieces, each sent as soon as it is rendered. A chunk should render in well under a millisecond, yet
@@ -62,6 +63,8 @@ export interface WebDeps extends TurnRequests {
   readonly runbook?: string | undefined
   /** undefined if basic authentication is disabled. */
   readonly auth?: Authenticate | undefined
+  /** Which clients may make changes now. If undefined, all may. */
+  readonly access?: (() => Access) | undefined
   /** Logs an error that is reported nowhere else. `what` is the constant log message. */
   onError(what: string, error: unknown): void
   readonly limits?: Partial<WebLimits>

@@ -3,6 +3,7 @@ import { markup, type Html, type HtmlValue } from '../model/html.ts'
 import { capitalize, count, durationText, fullList, truncate } from '../model/text.ts'
 import { sourceReportOf, type Outputs, type SourceDescription, type SourceReport } from '../status/sources.ts'
 import type { LogsStatus, Status } from '../status/status-json.ts'
+import { portRules, type Access } from './access.ts'
 import type { WebDeps } from './contract.ts'
 import { runbookLink, symbolOf, type Level, type Links, type View } from './layout.ts'
 import { dataTable, numberText, tableCss, unknownCell, type Column } from './view-table.ts'
@@ -15,7 +16,7 @@ const css = `${tableCss}
 .label { white-space: nowrap }
 `
 
-type Deps = Pick<WebDeps, 'state' | 'status' | 'outputs'>
+type Deps = Pick<WebDeps, 'state' | 'status' | 'outputs' | 'access'>
 type Fact = readonly [name: string, value: HtmlValue]
 
 export function exporterView(deps: Deps, links: Links): View {
@@ -30,7 +31,7 @@ ${aclCard(report.missingAcls)}
 ${report.disabled.length > 0 && markup`<p class="quiet">Turned off or not configured: ${fullList(report.disabled)}.</p>`}</section>
 ${status.logs && factCard('Logs', logFacts(status.logs))}
 ${factCard('Outputs', outputFacts(deps.outputs()))}
-${factCard('Setup', setupFacts(status, state.bootstrapServers, uptimeSeconds))}`
+${deps.access && factCard('Access', accessFacts(deps.access()))}${factCard('Setup', setupFacts(status, state.bootstrapServers, uptimeSeconds))}`
   return { title: 'Exporter', css, body }
 }
 
@@ -105,6 +106,12 @@ function stateFileState({ isStateKept, stateFileProblem: problem }: Outputs): Ht
   }
   if (isStateKept === undefined) return 'none: a restart of the exporter loses its incidents and the last known ISRs'
   return stateText('ok', 'in use')
+}
+
+const portNames = { web: 'This port', evictions: 'Eviction webhook' } as const
+
+function accessFacts(access: Access): readonly Fact[] {
+  return portRules(access).map(({ port, text }) => [portNames[port], text])
 }
 
 const modeNames = { zookeeper: 'ZooKeeper', kraft: 'KRaft' } as const

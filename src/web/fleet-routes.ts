@@ -10,6 +10,7 @@ import {
   appOf,
   healthPages,
   internalError,
+  isApi,
   pageAt,
   sendJson,
   sendText,
@@ -71,8 +72,8 @@ function rootTable(deps: FleetDeps): readonly Page[] {
 
 /** Each cluster counts its own scrapes, so that the slow ones of one cluster take no slot from another. */
 function memberTable(deps: FleetDeps, cluster: FleetCluster) {
-  const { telemetryPath, contentType, runbook, limits, reloadFailedAt } = deps
-  const ofProcess = { telemetryPath, contentType, runbook, reloadFailedAt }
+  const { telemetryPath, contentType, runbook, limits, reloadFailedAt, access } = deps
+  const ofProcess = { telemetryPath, contentType, runbook, reloadFailedAt, access }
   const ownLimits = { maxScrapes: maxScrapesOfCluster, ...limits }
   return clusterPages({ ...cluster, ...ofProcess, limits: ownLimits, fleetMember: cluster.name })
 }
@@ -157,10 +158,6 @@ function ambiguous(deps: FleetDeps): RequestHandler {
 
 function noSuchCluster(deps: FleetDeps): RequestHandler {
   return (request, response) => refuse(deps, request, response, 404, `There is no such cluster. ${namesText(deps)}`)
-}
-
-function isApi({ path }: Request): boolean {
-  return path.includes('/api/v1/')
 }
 
 /** The API refuses in the form of may-stop, whose callers then get "unknown" and the reason. */

@@ -1,4 +1,4 @@
-/** Serves a table of routes: the lookup, and the middleware for authentication, headers and errors. */
+/** Serves a table of routes: the lookup, and the middleware for authentication, roles, headers and errors. */
 import express, {
   type ErrorRequestHandler,
   type Express,
@@ -7,7 +7,9 @@ import express, {
   type RequestHandler,
   type Response,
 } from 'express'
+import { whyForbidden } from './access.ts'
 import type { Authenticate, WebDeps } from './contract.ts'
+import { refusal } from './may-stop.ts'
 
 /** A route. Express patterns are avoided because the telemetry path is user input. */
 export interface Page {
@@ -15,7 +17,7 @@ export interface Page {
   /** Matches the paths of a route with a parameter. `path` then only names the route. */
   readonly pattern?: RegExp
   readonly handler: RequestHandler
-  /** Default: GET and HEAD. */
+  /** Default: GET and HEAD. Every other method counts as a change, which needs an admin. */
   readonly methods?: readonly string[]
   /**
    * Served without authentication. Kubernetes probes send no password, and a failing liveness probe would restart the
@@ -23,6 +25,8 @@ export interface Page {
    */
   readonly isPublic?: boolean
 }
+
+const readMethods: readonly string[] = ['GET', 'HEAD']
 
 const healthy: RequestHandler = (_, response) => sendText(response, 200, 'healthy\n')
 
@@ -42,7 +46,10 @@ export function pageAt(pages: readonly Page[], path: string): Page | undefined {
 }
 
 /** The Express app is separate from the server, so that tests need no listening port. */
-export function appOf(find: (request: Request) => Page | undefined, deps: Pick<WebDeps, 'auth' | 'onError'>): Express {
+export function appOf(
+  find: (request: Request) => Page | undefined,
+  deps: Pick<WebDeps, 'auth' | 'access' | 'onError'>,
+): Express {
   const app = express()
   app.disable('x-powered-by')
   app.disable('etag')
@@ -59,7 +66,9 @@ export function appOf(find: (request: Request) => Page | undefined, deps: Pick<W
   app.use(async (request, response, next) => {
     // Looked up again, because a reload may have removed the cluster during the password check.
     const page = find(request)
+    const forbidden = isChange(page, request) ? whyForbidden(request, deps.access?.()) : undefined
     if (page === undefined) sendText(response, 404, 'not found\n')
+    else if (forbidden !== undefined) sendForbidden(request, response, forbidden)
     else await serve(page, request, response, next)
   })
   app.use(internalError(deps))
@@ -67,13 +76,27 @@ export function appOf(find: (request: Request) => Page | undefined, deps: Pick<W
 }
 
 async function serve(page: Page, request: Request, response: Response, next: NextFunction): Promise<void> {
-  const { handler, methods = ['GET', 'HEAD'] } = page
+  const { handler, methods = readMethods } = page
   if (methods.includes(request.method)) {
     await handler(request, response, next)
   } else {
     response.set('Allow', methods.join(', '))
     sendText(response, 405, 'method not allowed\n')
   }
+}
+
+function isChange(page: Page | undefined, { method }: Request): boolean {
+  return !readMethods.includes(method) && page?.methods?.includes(method) === true
+}
+
+function sendForbidden(request: Request, response: Response, forbidden: string): void {
+  const text = `Refused: ${forbidden}`
+  if (isApi(request)) sendJson(response, 403, { ...refusal(403, text).body, released: [], forbidden })
+  else sendText(response, 403, `${text}\n`)
+}
+
+export function isApi({ path }: Request): boolean {
+  return path.includes('/api/v1/')
 }
 
 export function queryOf({ url }: Request): URLSearchParams {

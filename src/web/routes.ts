@@ -1,6 +1,7 @@
 /** The routes of one cluster. Without `clusters:` they are at the root; fleet-routes.ts puts them below a name. */
 import type { Express, RequestHandler } from 'express'
 import { incidentListJson } from '../report/json.ts'
+import { whyForbidden } from './access.ts'
 import { defaultLimits, type FailoverList, type WebDeps } from './contract.ts'
 import { failoverTestReply } from './failover-test.ts'
 import { mayStopReply } from './may-stop.ts'
@@ -57,7 +58,9 @@ function restartPlan(deps: WebDeps): RequestHandler {
 function mayStop(deps: WebDeps): RequestHandler {
   return async (request, response) => {
     const { status, body } = await mayStopReply(deps, request, response)
-    sendJson(response, status, body)
+    // Without this, a reader would wait for a yes, only to be refused the turn.
+    const forbidden = request.method === 'GET' ? whyForbidden(request, deps.access?.()) : undefined
+    sendJson(response, status, { ...body, forbidden })
   }
 }
 

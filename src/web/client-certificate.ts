@@ -1,0 +1,23 @@
+/** Identifies a client by its TLS certificate. */
+import type { IncomingMessage } from 'node:http'
+import { TLSSocket, type PeerCertificate } from 'node:tls'
+
+/** Only for a server with its own CA certificates. Any other accepts certificates from all public CAs. */
+export function verifiedCertificate({ socket }: IncomingMessage): PeerCertificate | undefined {
+  if (!(socket instanceof TLSSocket) || !socket.authorized || socket.destroyed) return undefined
+  const certificate = socket.getPeerCertificate()
+  // Node can report a resumed session as authorized even if the client sent no certificate.
+  return Object.keys(certificate).length === 0 ? undefined : certificate
+}
+
+interface Named {
+  readonly subject?: { readonly CN?: string | readonly string[] | undefined } | undefined
+  readonly subjectaltname?: string | undefined
+}
+
+/** The common names, and the alternative names of the types DNS, URI and email. */
+export function namesIn({ subject, subjectaltname = '' }: Named): readonly string[] {
+  // Node quotes a name with special characters, and escapes its commas. Such a name is left out.
+  const alternatives = subjectaltname.split(', ').flatMap((name) => /^(?:DNS|URI|email):([^"]+)$/.exec(name)?.[1] ?? [])
+  return [...new Set([...[subject?.CN ?? []].flat(), ...alternatives])]
+}
