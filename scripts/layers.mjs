@@ -45,7 +45,7 @@ const mayImport = {
   // analyze is not part of the running exporter, but it parses the exporter's log and shares the wording of exit
   // causes.
   'analyze/': ['logs/parse/', 'logs/rules/', 'verdicts/', 'incidents/', 'journal/', 'report/'],
-  'cluster/': ['verdicts/', 'config/', 'net/', 'sources/', 'state/'],
+  'cluster/': ['verdicts/', 'config/', 'net/', 'kubernetes/', 'sources/', 'state/'],
   'cluster.ts': [
     ...judged,
     ...answers,

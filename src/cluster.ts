@@ -6,6 +6,7 @@ import { openIncidentUrl } from './alerts/links.ts'
 import { AlertSender } from './alerts/sender.ts'
 import { reviewOptionsOf } from './cluster/review-options.ts'
 import { RunningSources, type RunningSourcesDeps } from './cluster/running-sources.ts'
+import { turnLease } from './cluster/turn-lease.ts'
 import { isSame } from './config/comparison.ts'
 import type { Config } from './config/config.ts'
 import { FailoverTests, type FailoverTestDeps } from './failover-test/requests.ts'
@@ -37,7 +38,7 @@ import { statusOf } from './status/status.ts'
 import { hostsOfPod, runsServer } from './may-stop/server-names.ts'
 import { SharedTurns } from './may-stop/shared-turns.ts'
 import { restartPlanOf } from './may-stop/answers.ts'
-import { doubts, turnRequests, type TurnEffects } from './may-stop/turn-requests.ts'
+import { doubts, foreignEntries, turnRequests, type EvictionTurns, type TurnEffects } from './may-stop/turn-requests.ts'
 import { turnsOf, type TurnStatus } from './status/turns.ts'
 import { dataLossSection } from './state/data-loss.ts'
 import { StateFile, type Section } from './state/file.ts'
@@ -81,12 +82,14 @@ export interface ClusterView extends Pick<
   readonly runsServer: (pod: string) => boolean | undefined
   readonly hostsOfPod: (pod: string, namespace: string) => readonly string[]
   readonly turns: () => readonly TurnStatus[]
+  readonly endEviction: EvictionTurns['endEviction']
+  readonly sharesTurns: EvictionTurns['sharesTurns']
 }
 
 export interface WatchedCluster {
   readonly view: ClusterView
   /**
-   * Loads the state file. Await this before serving, so that the first response already includes the restored state.
+   * Loads the state file and the Lease. Await this before serving, so that the first response already includes them.
    */
   restore(knownClusterId?: string): Promise<void>
   start(): void
@@ -170,7 +173,13 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     for (const { level, message, fields } of entries) logger[level](fields, message)
   }
   const lagHistory = new LagHistory()
-  const otherTurns = sharedTurns.join(config.labels['kafka_cluster'] ?? '', () => store.state)
+  const lease = turnLease(config, store, {
+    clock,
+    log: (level, message, fields) => logger[level](fields, message),
+    onForeignChange: (taken, released) => record(foreignEntries(taken, released)),
+    onError: (error) => fail('an internal error hides the state of the cluster', error, { step: 'lease' }),
+  })
+  const otherTurns = sharedTurns.join(config.labels['kafka_cluster'] ?? '', () => store.state, lease)
   const warnOfNamesakes = (id: string | undefined): void => {
     const others = otherTurns.namesakes().join(',')
     if (others !== '')
@@ -188,6 +197,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     save: async (deadlineMs) => stateFile?.flush(deadlineMs),
     record,
     otherTurns,
+    lease,
     shortenCanaryInterval: (intervalMs, durationMs) => running.canary?.shortenInterval(intervalMs, durationMs),
     doubt() {
       if (clock().mono - failedAt < distrustMs) return 'error'
@@ -197,6 +207,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
   const exporterState = (): ExporterState => ({
     isStateKept: stateFile?.isKept,
     stateFileProblem: stateFile?.problem,
+    lease: lease?.status,
     receivers: alerts?.receivers,
     incidentUrl: openIncidentUrl(config, incidents),
   })
@@ -205,6 +216,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
       store.tickIfDue()
       if (alerts?.isDue(clock()) === true) store.catchUp()
     })
+    contain('lease', () => lease?.tick())
     contain('incidents', () => incidents.tick(alerts !== undefined))
     contain('alerts', () => alerts?.tick(store.state))
     contain('state file', () => stateFile?.tick())
@@ -217,6 +229,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     view: viewOf(() => config, store, logger, build, changes, exporterState, effects, incidents.recorder, lagHistory),
     async restore(knownClusterId) {
       await stateFile?.load(knownClusterId)
+      await lease?.start()
       otherTurns.adoptRestored()
     },
     start() {
@@ -239,7 +252,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
       otherTurns.leave()
       clearInterval(ticker)
       contain('verdicts', () => store.catchUp())
-      await Promise.all([running.stop(), stateFile?.close()])
+      await Promise.all([running.stop(), stateFile?.close(), lease?.stop()])
     },
     openAlerts: () => alerts?.openAlerts ?? 0,
   }

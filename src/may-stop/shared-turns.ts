@@ -6,15 +6,18 @@ import { parseAddressText } from '../model/address.ts'
 import { list, timeOfDay } from '../model/text.ts'
 import { heldTurns, isPartOfBroker, serversIn, serversText } from '../model/turns.ts'
 import type { ServerName, Stop, Turn } from '../model/turns.ts'
+import type { LeasedTurns } from '../state/leased-turns.ts'
 import type { State } from '../state/store.ts'
 import { releaseTurns } from '../state/turns.ts'
 import { quorumServers } from '../verdicts/servers/quorum-servers.ts'
 import type { StopAnswer } from './answers.ts'
 
-/** What one cluster's may-stop needs from the others. Synchronous, so that no turn is taken between check and take. */
+/** What one cluster's may-stop needs from the others. The check is synchronous, so that no turn slips in after it. */
 export interface OtherTurns {
   /** Why turns under other names forbid this stop. Undefined if they do not. */
   objectionTo(stop: Stop): string | undefined
+  /** Reads the Leases of the clusters whose turns could forbid this stop. False if one cannot be read. */
+  reread(stop: Stop, timeoutMs: number): Promise<boolean>
   /** Releases these servers from the turns that removed clusters have left behind, and returns those turns. */
   release(servers: readonly ServerName[], holder: string | undefined): readonly Turn[]
 }
@@ -41,15 +44,25 @@ interface Holdings {
 const maxTurnsInText = 3
 
 export class SharedTurns {
-  readonly #watched = new Set<() => Holdings>()
+  readonly #watched = new Map<() => Holdings, LeasedTurns | undefined>()
   #removed: readonly Holdings[] = []
 
-  join(name: string, state: () => State): TurnSharing {
+  join(name: string, state: () => State, lease?: LeasedTurns): TurnSharing {
     const own = (): Holdings => holdingsOf(name, state())
-    const others = (): readonly Holdings[] => [...this.#watched].filter((read) => read !== own).map((read) => read())
-    this.#watched.add(own)
+    const others = (): readonly Holdings[] =>
+      [...this.#watched.keys()].filter((read) => read !== own).map((read) => read())
+    this.#watched.set(own, lease)
     return {
       objectionTo: (stop) => objectionTo(stop, own(), [...others(), ...this.#removed], state().at.mono),
+      reread: async (stop, timeoutMs) => {
+        const isRelated = (other: Holdings): boolean =>
+          hasSameId(own(), other) ||
+          (stop.zookeepers.size > 0 && other.ensemble.some((id) => isShared({ kind: 'zookeeper', id }, own(), other)))
+        const reads = [...this.#watched].flatMap(([read, other]) =>
+          read !== own && other?.isUsed === true && isRelated(read()) ? [other.sync(timeoutMs)] : [],
+        )
+        return (await Promise.all(reads)).every(({ ok }) => ok)
+      },
       release: (servers, holder) => {
         const released: Turn[] = []
         this.#updateRemoved(state().at.mono, (other) => {

@@ -4,8 +4,12 @@
 import { entry, type Entry } from '../journal/kinds.ts'
 import { turnFields } from '../journal/turns.ts'
 import { parseDuration } from '../model/instant.ts'
-import { maxTextLength, maxTurnMs, serversIn, serversText, type ServerName, type Turn } from '../model/turns.ts'
+import type { LeaseResult } from '../model/lease.ts'
+import { sharedReadMs } from '../model/refresh.ts'
+import { maxTextLength, maxTurnMs, serversIn, serversText } from '../model/turns.ts'
+import type { ServerName, Turn, TurnEviction } from '../model/turns.ts'
 import { list, truncate, withoutControlCharacters } from '../model/text.ts'
+import type { LeasedTurns, TurnChange } from '../state/leased-turns.ts'
 import type { State, Store } from '../state/store.ts'
 import { releaseTurns, takeTurn } from '../state/turns.ts'
 import { optionKeys } from './server-names.ts'
@@ -20,6 +24,7 @@ export interface Caller {
   readonly signal: AbortSignal
   /** The deadline for the answer. By default, the request takes as long as refreshing the facts does. */
   readonly withinMs?: number | undefined
+  readonly eviction?: TurnEviction | undefined
 }
 
 /** The public answer of `POST /api/v1/may-stop`. */
@@ -30,10 +35,12 @@ export interface TurnAnswer extends StopAnswer {
 
 /** The public answer of `DELETE /api/v1/may-stop`. */
 export interface ReleaseAnswer {
-  /** `none` if these servers had no turn. `unknown` if a name matches no server, in which case nothing is released. */
+  /** `none` if these servers had no turn. `unknown` if a name matches no server, or if the Lease is unavailable. */
   readonly answer: 'released' | 'none' | 'unknown'
   readonly text: string
   readonly released: readonly ServerName[]
+  /** The Lease is unavailable, so the same request may succeed later. */
+  readonly canWait?: true
 }
 
 /** Each method returns undefined if the query is invalid. */
@@ -41,6 +48,13 @@ export interface TurnRequests {
   mayStop(query: URLSearchParams): StopAnswer | undefined
   takeTurn(query: URLSearchParams, caller: Caller): Promise<TurnAnswer | undefined>
   releaseTurn(query: URLSearchParams, caller: Pick<Caller, 'name'>): Promise<ReleaseAnswer | undefined>
+}
+
+export interface EvictionTurns {
+  /** Ends the turn of this admission request, unless a later one has renewed it. It stays if the Lease is unavailable. */
+  readonly endEviction: (review: string, why: string) => Promise<void>
+  /** Whether turns are granted only through a Lease. Undefined until its first read has been tried. */
+  readonly sharesTurns: () => boolean | undefined
 }
 
 export interface TurnEffects {
@@ -54,6 +68,7 @@ export interface TurnEffects {
   /** Why good news from the store cannot be trusted now. */
   readonly doubt?: () => keyof typeof doubts | undefined
   readonly otherTurns?: OtherTurns
+  readonly lease?: LeasedTurns | undefined
 }
 
 export const doubts = {
@@ -64,96 +79,175 @@ export const doubts = {
 const defaultTurn = '5m'
 /** How long may-stop waits for the state file to be written before it answers yes. The caller may reboot this host right afterwards. */
 const saveTimeoutMs = 500
+/** The deadline of a request that needs the Lease, unless the caller sets one. */
+const leaseTimeoutMs = 4_500
 
-export function turnRequests(store: Store, { refresh, save, record, doubt, otherTurns }: TurnEffects): TurnRequests {
+interface Request {
+  readonly query: URLSearchParams
+  readonly caller: Caller
+  readonly durationMs: number
+}
+
+interface Grant extends TurnChange {
+  readonly answer: TurnAnswer | undefined
+  readonly turn?: Turn
+}
+
+export function turnRequests(store: Store, effects: TurnEffects): TurnRequests & EvictionTurns {
+  const { refresh, save, record, doubt, otherTurns, lease } = effects
   const now = (): State => {
     store.tick()
     return store.state
   }
 
-  /** Turns a yes into "not known" while the state is in doubt. A forced yes does not rest on the state. */
-  function unlessInDoubt(answer: StopAnswer | undefined, query: URLSearchParams): StopAnswer | undefined {
+  /** The last word on a stop: a yes must also hold against doubts, and against the other clusters' turns. */
+  function answerTo(
+    decision: StopDecision | undefined,
+    query: URLSearchParams,
+    leaseProblem?: string,
+  ): StopAnswer | undefined {
     const cause = doubt?.()
-    if (cause === undefined || answer?.answer !== 'yes' || answer.isForced === true) return answer
-    if (hasForce(query)) return { answer: 'yes', text: `Forced. ${doubts[cause]}`, reasons: [], isForced: true }
-    return { answer: 'unknown', text: doubts[cause], reasons: [], canWait: true }
-  }
-
-  /** The last word on a stop: a yes must also hold against the other clusters' turns. */
-  function answerTo(decision: StopDecision | undefined, query: URLSearchParams): StopAnswer | undefined {
-    const answer = unlessInDoubt(decision?.answer, query)
+    const text = cause === undefined ? leaseProblem && leaseDoubt(leaseProblem) : doubts[cause]
+    const answer = unlessInDoubt(decision?.answer, query, text)
     if (decision === undefined || answer?.answer !== 'yes') return answer
     const objection = otherTurns?.objectionTo(decision.stop)
     return objection === undefined ? answer : withOtherTurn(answer, objection, hasForce(query))
   }
 
-  /**
-   * Judges the stop, and takes the turn if the answer is yes. Must stay synchronous, so that no other request is judged
-   * between those two steps.
-   */
-  function judgeAndTake(
-    query: URLSearchParams,
-    caller: Caller,
-    requestedAt: number,
-    durationMs: number,
-  ): TurnAnswer | undefined {
+  /** Judges the stop. A yes comes with the new turns, which must be stored before another request is judged. */
+  function judge({ query, caller, durationMs }: Request, requestedAt: number, leaseProblem?: string): Grant {
+    // A caller that has disconnected would never learn of its turn, and the turn would only block others.
+    if (caller.signal.aborted)
+      return { answer: { answer: 'unknown', text: 'Not known: the caller has disconnected.', reasons: [] } }
     const state = now()
     const decision = decideStop(state, query, requestedAt)
-    const answer = answerTo(decision, query)
-    if (decision === undefined || answer?.answer !== 'yes') return answer
-    const { stop } = decision
-    const { isForced = false } = answer
-    const holder = sanitized(query.get('holder')) ?? sanitized(caller.name) ?? 'unknown'
-    const reason = sanitized(query.get('reason'))
-    const { turns, turn, isRenewed } = takeTurn(state, { stop, holder, reason, isForced, durationMs })
-    record([takenEntry(turn, answer, isRenewed)])
-    store.setTurns(turns)
+    const answer = answerTo(decision, query, leaseProblem)
+    if (decision === undefined || answer?.answer !== 'yes') return { answer }
+    const { turns, turn, isRenewed } = takeTurn(state, {
+      stop: decision.stop,
+      holder: sanitized(query.get('holder')) ?? sanitized(caller.name) ?? 'unknown',
+      reason: sanitized(query.get('reason')),
+      isForced: answer.isForced ?? false,
+      eviction: caller.eviction,
+      durationMs,
+    })
     const text = [answer.text, ...sharedTurns(turns, turn)].join(' ')
-    return { ...answer, text, turnUntil: new Date(turn.until.wall).toISOString(), ...(isRenewed && { isRenewed }) }
+    const turnUntil = new Date(turn.until.wall).toISOString()
+    return { answer: { ...answer, text, turnUntil, ...(isRenewed && { isRenewed }) }, turns, turn }
+  }
+
+  function recordGrant({ answer, turn }: Grant): void {
+    if (answer !== undefined && turn !== undefined) record([takenEntry(turn, answer)])
+  }
+
+  /** With a Lease, only a forced turn is granted this way. It is added to the Lease as soon as that is possible. */
+  function grantHere(grant: Grant): TurnAnswer | undefined {
+    recordGrant(grant)
+    if (grant.turns !== undefined) store.setTurns(grant.turns)
+    return grant.answer
+  }
+
+  /** `requestedAt` is the time for which the facts have been refreshed, and `endsAt` is the deadline. */
+  async function grantInLease(
+    shared: LeasedTurns,
+    request: Request,
+    requestedAt: number,
+    endsAt: number,
+  ): Promise<TurnAnswer | undefined> {
+    const result = await shared.change((): Grant & { readonly refreshFor?: number } => {
+      const neededAt = afterLastTurn(requestedAt)
+      const canRefresh = neededAt > requestedAt && neededAt < endsAt - saveTimeoutMs
+      return canRefresh ? { answer: undefined, refreshFor: neededAt } : judge(request, neededAt)
+    }, endsAt - now().at.mono)
+    if (!result.ok) return grantHere(judge(request, requestedAt, result.detail))
+    const { refreshFor, answer, turn } = result.value
+    if (refreshFor !== undefined) {
+      await refresh(refreshFor, endsAt - saveTimeoutMs - refreshFor)
+      return grantInLease(shared, request, refreshFor, endsAt)
+    }
+    if (answer === undefined || turn === undefined) return answer
+    const refusal = hasForce(request.query) ? undefined : await refusalByOtherLeases(answer, turn, endsAt)
+    if (refusal === undefined) recordGrant(result.value)
+    else if (answer.isRenewed !== true)
+      await shared.change(() => releaseTurns(now().turns, turn.servers, turn.holder), saveTimeoutMs)
+    return refusal ?? answer
+  }
+
+  /** Moves a request's time so that only facts count that were read after another replica last ended a turn. */
+  function afterLastTurn(requestedAt: number): number {
+    return Math.max(requestedAt, (lease?.endedAt ?? -Infinity) + sharedReadMs)
+  }
+
+  /**
+   * Two Leases cannot be changed in one step. Each request therefore writes its own and then reads the others, so that
+   * of two requests at once, at least one sees the other.
+   */
+  async function refusalByOtherLeases(
+    yes: StopAnswer,
+    { stop }: Turn,
+    endsAt: number,
+  ): Promise<StopAnswer | undefined> {
+    if (otherTurns === undefined) return undefined
+    const isRead = await otherTurns.reread(stop, endsAt - saveTimeoutMs - store.state.at.mono)
+    const objection = otherTurns.objectionTo(stop)
+    if (objection !== undefined) return withOtherTurn(yes, objection, false)
+    return isRead ? undefined : notKnown('Not known: the Lease of a cluster that shares these servers is unavailable.')
+  }
+
+  /** Stores a change in the Lease, or else at once. */
+  function change<Change extends TurnChange>(decide: () => Change): Promise<LeaseResult<Change>> {
+    if (lease?.isUsed === true) return lease.change(decide, leaseTimeoutMs)
+    const value = decide()
+    if (value.turns !== undefined) store.setTurns(value.turns)
+    return Promise.resolve({ ok: true, value })
+  }
+
+  async function recordRelease(released: readonly Turn[], by: string): Promise<void> {
+    record(released.map((turn) => entry('turn_released', { ...turnFields(turn), by })))
+    await save(saveTimeoutMs)
   }
 
   return {
-    mayStop: (query) => (durationOf(query) === undefined ? undefined : answerTo(decideStop(now(), query), query)),
+    mayStop(query) {
+      if (durationOf(query) === undefined) return undefined
+      const isUnknown = lease?.isUsed === true && lease.status.state !== 'shared'
+      const problem = isUnknown ? (lease.status.problem ?? 'it has not been read yet') : undefined
+      return answerTo(decideStop(now(), query), query, problem)
+    },
 
     async takeTurn(query, caller) {
-      const state = now()
+      const arrivedAt = now().at.mono
       const durationMs = durationOf(query)
       if (durationMs === undefined || namesIn(query).length === 0) return undefined
-      await refresh(
-        state.at.mono,
-        caller.withinMs === undefined ? undefined : Math.max(1, caller.withinMs - saveTimeoutMs),
-      )
-      // A caller that has disconnected would never learn of its turn, and the turn would only block others.
-      if (caller.signal.aborted)
-        return { answer: 'unknown', text: 'Not known: the caller has disconnected.', reasons: [] }
-      const answer = judgeAndTake(query, caller, state.at.mono, durationMs)
+      const request = { query, caller, durationMs }
+      const requestedAt = afterLastTurn(arrivedAt)
+      const withinMs = caller.withinMs ?? (lease && leaseTimeoutMs)
+      const refreshMs = withinMs === undefined ? undefined : withinMs - saveTimeoutMs - (requestedAt - arrivedAt)
+      await refresh(requestedAt, refreshMs === undefined ? undefined : Math.max(1, refreshMs))
+      if (lease?.isUsed === true)
+        return grantInLease(lease, request, requestedAt, arrivedAt + (withinMs ?? leaseTimeoutMs))
+      const answer = grantHere(judge(request, requestedAt))
       if (answer?.answer === 'yes') await save(saveTimeoutMs)
       return answer
     },
 
     async releaseTurn(query, caller) {
-      const state = now()
-      const named = namesIn(query).map(([kind, value]) => ({ kind, value, servers: serversNamed(state, kind, value) }))
-      if (named.length === 0) return undefined
-      const missing = named.filter(({ servers }) => servers.length === 0)
-      if (missing.length > 0) {
-        const names = missing.map(({ kind, value }) => truncate(`${kind} ${value}`, 60))
-        return {
-          answer: 'unknown',
-          text: `Nothing was released: the exporter knows no ${list(names, 'or')}.`,
-          released: [],
-        }
-      }
-      const servers = named.flatMap((name) => name.servers)
+      if (namesIn(query).length === 0) return undefined
       const holder = sanitized(query.get('holder'))
-      const { turns, released: own, remaining } = releaseTurns(state.turns, servers, holder)
+      const result = await change(() => releaseOf(now(), query, holder))
+      if (!result.ok) {
+        const text = `The turn may still be held: the Lease is unavailable (${result.detail}). Try again.`
+        return { answer: 'unknown', text, released: [], canWait: true }
+      }
+      const { missing, servers, released: own, remaining } = result.value
+      if (missing.length > 0) {
+        const text = `Nothing was released: the exporter knows no ${list(missing, 'or')}.`
+        return { answer: 'unknown', text, released: [] }
+      }
       const released = [...own, ...(otherTurns?.release(servers, holder) ?? [])]
       if (released.length === 0)
         return { answer: 'none', text: `No turn to release for ${serversText(servers)}.`, released: [] }
-      const by = sanitized(caller.name) ?? 'unknown'
-      record(released.map((turn) => entry('turn_released', { ...turnFields(turn), by })))
-      store.setTurns(turns)
-      await save(saveTimeoutMs)
+      await recordRelease(released, sanitized(caller.name) ?? 'unknown')
       const still = remaining.length === 0 ? '' : ` Still held: ${turnsText(remaining)}.`
       return {
         answer: 'released',
@@ -161,7 +255,53 @@ export function turnRequests(store: Store, { refresh, save, record, doubt, other
         released: released.flatMap(({ stop }) => serversIn(stop)),
       }
     },
+
+    async endEviction(review, why) {
+      const result = await change(() => {
+        const { turns } = now()
+        const ended = turns.filter(({ eviction }) => eviction?.review === review)
+        return { ended, turns: ended.length === 0 ? undefined : turns.filter((turn) => !ended.includes(turn)) }
+      })
+      if (result.ok && result.value.ended.length > 0) await recordRelease(result.value.ended, why)
+    },
+
+    sharesTurns: () => (lease?.status.state === 'starting' ? undefined : lease?.isUsed === true),
   }
+}
+
+/** The journal's entries for the turns that another replica has granted or released. */
+export function foreignEntries(taken: readonly Turn[], released: readonly Turn[]): readonly Entry[] {
+  return [
+    ...released.map((turn) => entry('turn_released', { ...turnFields(turn), by: 'another replica' })),
+    ...taken.map((turn) => {
+      const fields = { ...turnFields(turn), source: 'lease' }
+      if (!turn.isForced) return entry('turn_taken', fields)
+      return entry('turn_forced', { ...fields, cost: 'see the log of the replica that granted the turn' })
+    }),
+  ]
+}
+
+function leaseDoubt(problem: string): string {
+  return `Not known: another replica may have granted a turn, and the Lease is unavailable (${problem}).`
+}
+
+function notKnown(text: string): StopAnswer {
+  return { answer: 'unknown', text, reasons: [], canWait: true }
+}
+
+/** Turns a yes into "not known" if there is a doubt. A forced yes does not rest on the state. */
+function unlessInDoubt(answer: StopAnswer | undefined, query: URLSearchParams, doubt?: string): StopAnswer | undefined {
+  if (doubt === undefined || answer?.answer !== 'yes' || answer.isForced === true) return answer
+  return hasForce(query) ? { answer: 'yes', text: `Forced. ${doubt}`, reasons: [], isForced: true } : notKnown(doubt)
+}
+
+/** Releases nothing if a name is `missing`. */
+function releaseOf(state: State, query: URLSearchParams, holder: string | undefined) {
+  const named = namesIn(query).map(([kind, value]) => ({ kind, value, found: serversNamed(state, kind, value) }))
+  const missing = named.flatMap(({ kind, value, found }) => (found.length > 0 ? [] : truncate(`${kind} ${value}`, 60)))
+  const servers = missing.length > 0 ? [] : named.flatMap(({ found }) => found)
+  const { turns, released, remaining } = releaseTurns(state.turns, servers, holder)
+  return { missing, servers, released, remaining, turns: released.length === 0 ? undefined : turns }
 }
 
 function durationOf(query: URLSearchParams): number | undefined {
@@ -189,7 +329,7 @@ function sanitized(text: string | null): string | undefined {
   return shown === '' ? undefined : shown
 }
 
-function takenEntry(turn: Turn, { reasons }: StopAnswer, isRenewed: boolean): Entry {
+function takenEntry(turn: Turn, { reasons, isRenewed = false }: TurnAnswer): Entry {
   const accepted = reasons.filter(({ isAccepted }) => isAccepted).map(({ reason }) => reason)
   const fields = { ...turnFields(turn), ...(accepted.length > 0 && { accepted: accepted.join(',') }) }
   if (!turn.isForced) return entry(isRenewed ? 'turn_renewed' : 'turn_taken', fields)

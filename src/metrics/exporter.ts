@@ -1,6 +1,7 @@
 /**
  * Families about the exporter itself: the health of its sources, its requests, its state file and its alert receivers.
  */
+import type { LeaseStatus } from '../model/lease.ts'
 import type { SourceStatus } from '../model/source-status.ts'
 import type { StateFileProblem } from '../model/state-file.ts'
 import { aggregation, counter, gauge, series, perKey, type Family, type Row } from './family.ts'
@@ -15,6 +16,8 @@ export interface ExporterState {
   /** Whether the state file is being saved. Undefined if no state file is configured. */
   readonly isStateKept?: boolean | undefined
   readonly stateFileProblem?: StateFileProblem | undefined
+  /** Undefined if no Lease is configured. */
+  readonly lease?: LeaseStatus | undefined
   /** The report of the incident that is open now. */
   readonly incidentUrl?: string | undefined
   /** The Alertmanagers and webhooks that get direct alerts. */

@@ -8,7 +8,7 @@ import type { Configs } from './configs.ts'
  * A may-stop request also accepts data from a read that started up to this long before the request arrived. Concurrent
  * requests can therefore share one read.
  */
-const sharedReadMs = 500
+export const sharedReadMs = 500
 
 /** If reading the configs of all topics takes at most this long, a may-stop request can wait for the read. */
 const maxQuickReadMs = 2_000

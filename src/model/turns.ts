@@ -121,6 +121,16 @@ export interface LedPartition {
   readonly leaderEpoch: number
 }
 
+/** The eviction for which a turn was taken. */
+export interface TurnEviction {
+  readonly namespace: string
+  readonly pod: string
+  /** The pod's UID. */
+  readonly uid: string
+  /** The UID of the admission request. */
+  readonly review: string
+}
+
 export interface Turn {
   readonly stop: Stop
   /** The servers of `stop`, each with its phase. */
@@ -136,6 +146,9 @@ export interface Turn {
    * as maintenance.
    */
   readonly isForced: boolean
+  readonly eviction?: TurnEviction | undefined
+  /** Identifies the turn in the Lease, and changes with each renewal. Undefined if the turn is in no Lease. */
+  readonly grant?: string | undefined
 }
 
 /** Limits the duration of a turn, so that a typo cannot block other callers for years. */
@@ -144,15 +157,19 @@ export const maxTurns = 1_000
 /** The maximum length of a holder's name and of a reason. */
 export const maxTextLength = 200
 
+interface Phases {
+  readonly servers: readonly Pick<TurnServer, 'phase'>[]
+}
+
 /**
  * A turn is held until all of its servers have restarted. The turn then no longer blocks other callers, but it is still
  * listed as maintenance while the servers catch up.
  */
-export function isHeld({ servers }: Turn): boolean {
+export function isHeld({ servers }: Phases): boolean {
   return servers.some(({ phase }) => phase === 'running' || phase === 'down')
 }
 
-export function isComplete({ servers }: Turn): boolean {
+export function isComplete({ servers }: Phases): boolean {
   return servers.every(({ phase }) => phase === 'back')
 }
 

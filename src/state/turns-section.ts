@@ -40,13 +40,15 @@ const savedServer = z.object({
   led: listOf(z.object({ topic: z.string(), partition: z.int().min(0), leaderEpoch: z.int() }), 100).optional(),
 })
 
-const savedTurn = z.object({
+export const savedTurn = z.object({
   servers: listOf(savedServer, maxServers),
   holder: text,
   reason: text.optional(),
   takenAt: time,
   until: time,
   isForced: z.boolean(),
+  eviction: z.object({ namespace: text, pod: text, uid: text, review: text }).optional().catch(undefined),
+  grant: text.optional(),
 })
 
 const savedParts = z.object({ turns: listOf(savedTurn, maxTurns).default([]) })
@@ -57,29 +59,34 @@ export function turnSection(store: Store, clock: Clock): Section {
     write() {
       const { state } = store
       const open = state.turns.filter((turn) => !isComplete(turn))
-      const progress = open.map(({ servers, until, isForced, reason }) => {
+      const progress = open.map(({ servers, until, isForced, reason, grant }) => {
         return [
           until.mono,
           isForced,
           reason,
+          grant,
           servers.map((server) => [server.id, server.phase, server.exit, hasStopped(server.seen)]),
         ]
       })
-      const turns = open.length === 0 ? undefined : open.map((turn) => save(turn, state))
+      const turns = open.length === 0 ? undefined : open.map((turn) => saveTurn(turn, state))
       return { parts: { turns }, changes: [JSON.stringify(progress)] }
     },
     read(found, writtenAt) {
       // `read` is called a second time if the file turns out to belong to another cluster. That call must drop only the
       // restored turns, so keep the turns that were taken in this process.
       const takenHere = store.state.turns.filter((turn) => !restored.some((other) => isSameTurn(other, turn)))
-      restored = savedParts.parse(found).turns.map((turn) => restore(turn, writtenAt, clock()))
+      const now = clock()
+      // A system clock that was set back must not prolong a turn.
+      const from = Math.max(now.wall, writtenAt)
+      restored = savedParts.parse(found).turns.map((turn) => restoreTurn(turn, from, now))
       if (restored.length > 0 || takenHere.length < store.state.turns.length)
         store.setTurns([...restored, ...takenHere])
     },
   }
 }
 
-function save({ servers, holder, reason, takenAt, until, isForced }: Turn, state: State): z.infer<typeof savedTurn> {
+export function saveTurn(turn: Turn, state: State): z.infer<typeof savedTurn> {
+  const { servers, holder, reason, takenAt, until, isForced, eviction, grant } = turn
   const { at, history } = state
   const ledBy = ({ kind, id, phase, seen }: TurnServer): z.infer<typeof savedServer>['led'] => {
     if (kind !== 'broker' || (phase !== 'running' && phase !== 'down')) return undefined
@@ -98,12 +105,14 @@ function save({ servers, holder, reason, takenAt, until, isForced }: Turn, state
     // taken.
     until: Math.round(at.wall + until.mono - at.mono),
     isForced,
+    eviction,
+    grant,
   }
 }
 
-function restore(saved: z.infer<typeof savedTurn>, writtenAt: number, now: Instant): Turn {
-  // A system clock that was set back must not prolong a turn.
-  const remainingMs = Math.min(saved.until - Math.max(now.wall, writtenAt), maxTurnMs)
+/** `from` is the present on the clock of `saved.until`. */
+export function restoreTurn(saved: z.infer<typeof savedTurn>, from: number, now: Instant): Turn {
+  const remainingMs = Math.min(saved.until - from, maxTurnMs)
   const servers = saved.servers.map(({ kind, id, phase, exit, hasStopped: hasLeft, led }): TurnServer => {
     return { kind, id, phase, exit, since: now.mono, seen: { hasLeft, ledBefore: led } }
   })
@@ -115,5 +124,7 @@ function restore(saved: z.infer<typeof savedTurn>, writtenAt: number, now: Insta
     takenAt: { mono: now.mono - (now.wall - saved.takenAt), wall: saved.takenAt },
     until: { mono: now.mono + remainingMs, wall: now.wall + remainingMs },
     isForced: saved.isForced,
+    ...(saved.eviction && { eviction: saved.eviction }),
+    ...(saved.grant !== undefined && { grant: saved.grant }),
   }
 }

@@ -14,7 +14,7 @@ import {
 import { enterTurn } from '../verdicts/turn-phases.ts'
 import type { State } from './store.ts'
 
-export interface TurnRequest extends Pick<Turn, 'stop' | 'holder' | 'reason' | 'isForced'> {
+export interface TurnRequest extends Pick<Turn, 'stop' | 'holder' | 'reason' | 'isForced' | 'eviction'> {
   readonly durationMs: number
 }
 
@@ -29,7 +29,8 @@ export interface TakenTurn {
  * Takes a turn. If the holder already has a turn for these servers, that turn is renewed. This happens when a caller
  * retries after a lost response. Renewal never shortens a turn.
  */
-export function takeTurn(state: State, { stop, holder, reason, isForced, durationMs }: TurnRequest): TakenTurn {
+export function takeTurn(state: State, request: TurnRequest): TakenTurn {
+  const { stop, holder, reason, isForced, eviction, durationMs } = request
   const { at, turns } = state
   const earlier = turns.find((turn) => isHeld(turn) && turn.holder === holder && isSameStop(turn.stop, stop))
   const remainingMs = Math.max(durationMs, earlier === undefined ? 0 : earlier.until.mono - at.mono)
@@ -46,6 +47,7 @@ export function takeTurn(state: State, { stop, holder, reason, isForced, duratio
     takenAt: earlier?.takenAt ?? { ...at },
     until: { mono: at.mono + remainingMs, wall: at.wall + remainingMs },
     isForced,
+    ...(eviction && { eviction }),
   }
   const others = turns.filter((other) => other !== earlier)
   return { turns: [...others, turn].slice(-maxTurns), turn, isRenewed: earlier !== undefined }

@@ -1,5 +1,6 @@
 /** Describes the exporter's own sources for people: whether the data of each is current, and if not, why. */
 import { missingAclTexts } from '../advice/setup-text.ts'
+import type { LeaseStatus } from '../model/lease.ts'
 import type { SourceStatus } from '../model/source-status.ts'
 import { factNames, sources, type FactName } from '../model/sources.ts'
 import type { StateFileProblem } from '../model/state-file.ts'
@@ -12,6 +13,8 @@ export interface Outputs {
   /** undefined if no state file is configured. */
   readonly isStateKept?: boolean | undefined
   readonly stateFileProblem?: StateFileProblem | undefined
+  /** Undefined if no Lease is configured. */
+  readonly lease?: LeaseStatus | undefined
   readonly receivers?: readonly { readonly name: string; readonly isUp: boolean | undefined }[] | undefined
 }
 

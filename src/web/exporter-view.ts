@@ -94,6 +94,7 @@ function outputFacts(outputs: Outputs): readonly Fact[] {
   }
   return [
     ['State file', stateFileState(outputs)],
+    ...(outputs.lease === undefined ? [] : [['Turns', leaseState(outputs.lease)] as const]),
     ...(receivers.length === 0 ? [['Direct alerts', 'not configured'] as const] : []),
     ...receivers.map(({ name, isUp }): Fact => [`Alerts to ${truncate(name)}`, receiverState(isUp)]),
   ]
@@ -112,6 +113,13 @@ const portNames = { web: 'This port', evictions: 'Eviction webhook' } as const
 
 function accessFacts(access: Access): readonly Fact[] {
   return portRules(access).map(({ port, text }) => [portNames[port], text])
+}
+
+function leaseState({ name, state, problem = '', todo = '' }: NonNullable<Outputs['lease']>): HtmlValue {
+  if (state === 'starting') return stateText('unknown', 'not read yet', `Lease ${name}.`)
+  if (state === 'shared') return stateText('ok', 'shared', `Lease ${name}.`)
+  const label = state === 'unused' ? 'not shared with other replicas' : 'not known, so none is granted'
+  return stateText('warning', label, `Lease ${name}: ${problem}. ${capitalize(todo)}.`)
 }
 
 const modeNames = { zookeeper: 'ZooKeeper', kraft: 'KRaft' } as const
