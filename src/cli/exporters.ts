@@ -110,7 +110,7 @@ export class Exporters {
       released: [],
     })
     try {
-      const reply = await target.request('DELETE', page, query, [200, 400, 404])
+      const reply = await target.request('DELETE', page, query, [200, 400, 404, 503])
       const isAnswer =
         ['released', 'none', 'unknown'].includes(String(reply['answer'])) && typeof reply['text'] === 'string'
       return isAnswer

@@ -28,6 +28,11 @@ const VALUES: Partial<Record<OptionName, string>> = {
   'web.telemetry-path': '/m',
   'web.external-url': 'https://ops/kafka',
   'evictions.listen-address': '127.0.0.1:2',
+  'evictions.service': 'webhook.monitoring.svc:443',
+  'kubernetes.lease': 'turns',
+  'kubernetes.pod-namespace': 'kafka,zookeeper',
+  'web.admin': 'user:alice',
+  'config.reload-socket': '/run/reload.sock',
   'alertmanager.url': 'http://a:9093,http://b:9093',
   'alert.peer': 'http://exporter-2:10308',
   'alert.webhook': 'https://hooks.slack.com/services/x',
@@ -61,6 +66,7 @@ const VALUES: Partial<Record<OptionName, string>> = {
   'sasl.kerberos-config-path': '/etc/other/krb5.conf',
 }
 const FILE_OPTIONS = OPTION_NAMES.filter((name) => name.endsWith('-file') || name.endsWith('.file'))
+const WEB_FILE = { basic_auth_users: { alice: `$2b$04$${'.'.repeat(53)}` } }
 const ALWAYS_ON = ['source.liveness', 'source.topology']
 
 function valueOf(name: OptionName): string {
@@ -71,7 +77,7 @@ function valueOf(name: OptionName): string {
 
 function load(argv: string[], env: Record<string, string> = {}, content: object = {}) {
   const files = { ...env, KAFKA_HA_CONFIG_FILE: 'c.yml' }
-  return loadConfig(argv, files, () => Buffer.from(stringify(content)))
+  return loadConfig(argv, files, (path) => Buffer.from(stringify(path === 'web.yml' ? WEB_FILE : content)))
 }
 
 function nested(name: string, value: unknown): object {
@@ -83,6 +89,7 @@ const RECEIVER = ['--alert.webhook=http://a']
 /** The flags that each of these options needs to have an effect. */
 const COMPANIONS: Partial<Record<OptionName, string[]>> = {
   'command-config': ['--kafka.server=b'],
+  'web.admin': ['--web.config.file=web.yml'],
   'tls.server-name': ['--tls.enabled'],
   'tls.insecure-skip-tls-verify': ['--tls.enabled'],
   'zookeeper.tls.server-name': ['--zookeeper.server=z', '--zookeeper.tls.enabled'],

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { FakeCluster } from '../../bench/fake-cluster/cluster.ts'
@@ -38,6 +38,18 @@ function passed(what: string): void {
   process.stdout.write(`ok: ${what}\n`)
 }
 
+function lastDescendantOf(pid: number): number {
+  const child = readdirSync('/proc').find((entry) => {
+    try {
+      return readFileSync(`/proc/${entry}/status`, 'utf8').includes(`\nPPid:\t${pid}\n`)
+    } catch {
+      // Not a process, or one that has just exited.
+      return false
+    }
+  })
+  return child === undefined ? pid : lastDescendantOf(Number(child))
+}
+
 async function checkContents(container: string, { Labels, Entrypoint }: ImageConfig): Promise<void> {
   for (const [name, value] of Object.entries({ version, revision, source }))
     assert.equal(Labels[`org.opencontainers.image.${name}`], value)
@@ -68,7 +80,9 @@ async function checkExporter(container: string, { Entrypoint, Healthcheck }: Ima
     assert.equal((await get('/runbook')).status, 200)
     await healthCheck()
     passed('the runbook and the health check')
-    exporter.kill('SIGTERM')
+    assert.ok(exporter.pid !== undefined)
+    // buildah would turn the signal into SIGKILL.
+    process.kill(lastDescendantOf(exporter.pid), 'SIGTERM')
     await once(exporter, 'close', { signal: AbortSignal.timeout(timeoutMs) })
     assert.equal(exporter.exitCode, 0)
     assert.ok(readFileSync(`${await buildah('mount', container)}${stateFile}`).length > 0)
@@ -78,7 +92,7 @@ async function checkExporter(container: string, { Entrypoint, Healthcheck }: Ima
     process.stderr.write(log)
     throw error
   } finally {
-    exporter.kill('SIGKILL')
+    exporter.kill()
   }
 }
 
