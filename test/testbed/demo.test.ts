@@ -80,6 +80,15 @@ test.each([
   expect(parseCommandLine(args, 'main.js')?.cluster).toEqual(cluster)
 })
 
+test('takes a webhook from the flag or the environment, and does not print an invalid one', () => {
+  const webhookOf = (...args: string[]) => parseCommandLine(args, 'main.js')?.webhook
+  vi.stubEnv('KAFKA_HA_ALERT_WEBHOOK', 'http://127.0.0.1/a')
+  expect(webhookOf()).toBe('http://127.0.0.1/a')
+  expect(webhookOf('--webhook=http://127.0.0.1/b')).toBe('http://127.0.0.1/b')
+  expect(webhookOf('--webhook=')).toBeUndefined()
+  expect(() => webhookOf('--webhook=secret')).toThrow(/^the webhook must be an http or https URL$/)
+})
+
 test('units are those of the cluster', () => {
   const script = ['--script', 'kill controller1']
   expect(parseCommandLine([...script, '--separate-controllers'], 'main.js')?.script).toHaveLength(1)

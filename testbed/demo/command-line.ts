@@ -10,7 +10,7 @@ import { HELP as COMMANDS } from './session.ts'
 export const HELP = `Starts a real cluster on 127.0.0.1 (3 Kafka brokers, and 3 ZooKeeper servers or KRaft controllers) and the exporter.
 You break the cluster with the commands below, and the demo prints every change on /metrics.
 
-npm run demo -- [--kafka VERSION] [--kraft | --separate-controllers] [--with-monitoring]
+npm run demo -- [--kafka VERSION] [--kraft | --separate-controllers] [--with-monitoring] [--webhook URL]
                 [--canary] [--freezable-disks] [--namespaces] [--script "COMMAND; COMMAND; ..."]
 
   --kafka VERSION         For example 2.6.0, 3.9.1 or 4.4.0. Default: the version in KAFKA_HOME,
@@ -18,10 +18,13 @@ npm run demo -- [--kafka VERSION] [--kraft | --separate-controllers] [--with-mon
   --kraft                 Use KRaft with combined brokers and controllers. This is the default on Kafka 4.
   --separate-controllers  Use KRaft with separate controllers, so that the quorum survives two broker failures.
   --with-monitoring       Also start Prometheus and Alertmanager, if they are installed, and print their alerts.
+  --webhook URL           Send the exporter's alerts to this webhook. Default: KAFKA_HA_ALERT_WEBHOOK. The exporter
+                          gets no other KAFKA_HA_* variable.
   --canary                Run the exporter's canary, which writes through every broker.
   --freezable-disks       Give each broker a disk that "freeze" can hang. Needs root on Linux.
   --namespaces            Give each node a network namespace, for "block". Needs root on Linux and nftables.
-                          The status page is then reachable only from the demo's own namespace.
+                          The status page is then reachable only from the demo's own namespace,
+                          and a webhook must be reachable from there.
   --script TEXT           Run these commands and exit, without a prompt.
   --exporter FILE         Run this build of the exporter instead of dist/main.js.
   --help                  Show this text.
@@ -38,6 +41,7 @@ export interface DemoOptions {
   readonly exporter: string
   readonly withMonitoring: boolean
   readonly withCanary: boolean
+  readonly webhook: string | undefined
 }
 
 /** Returns undefined for --help. Throws on an unknown flag or an invalid script. */
@@ -50,6 +54,7 @@ export function parseCommandLine(args: readonly string[], exporter: string): Dem
       kraft: { type: 'boolean' },
       'separate-controllers': { type: 'boolean', default: false },
       script: text,
+      webhook: { ...text, default: process.env['KAFKA_HA_ALERT_WEBHOOK'] ?? '' },
       exporter: { ...text, default: exporter },
       'with-monitoring': { type: 'boolean', default: false },
       canary: { type: 'boolean', default: false },
@@ -59,6 +64,10 @@ export function parseCommandLine(args: readonly string[], exporter: string): Dem
     },
   })
   if (values.help === true) return undefined
+  const webhook = values.webhook === '' ? undefined : values.webhook
+  // The exporter would reject it too, but only after the cluster has started.
+  if (webhook !== undefined && !/^https?:\/\/\S/.test(webhook))
+    throw new Error('the webhook must be an http or https URL')
   const isSeparate = values['separate-controllers']
   const isKraft = values.kraft === true || isSeparate
   const kafka = values.kafka ?? defaultVersion(isKraft ? 'kraft' : 'zookeeper')
@@ -77,5 +86,6 @@ export function parseCommandLine(args: readonly string[], exporter: string): Dem
     exporter: values.exporter,
     withMonitoring: values['with-monitoring'],
     withCanary: values.canary,
+    webhook,
   }
 }

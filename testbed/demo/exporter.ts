@@ -30,6 +30,7 @@ export async function startExporter(
   cluster: Cluster,
   program: string,
   further: readonly string[] = [],
+  webhook?: string,
 ): Promise<Exporter> {
   const port = (await isFree(DEFAULT_PORT)) ? DEFAULT_PORT : ((await freePorts(1))[0] ?? 0)
   const servers = [
@@ -51,7 +52,8 @@ export async function startExporter(
   const child = spawn(process.execPath, [program, ...flags], {
     detached: true,
     stdio: ['ignore', output, output],
-    env,
+    // A webhook's URL is a secret, and other users can read a command line.
+    env: { ...env, KAFKA_HA_ALERT_WEBHOOK: webhook },
   })
   closeSync(output)
   if (child.pid !== undefined) recordProcess(cluster.directory, child.pid)

@@ -44,10 +44,16 @@ async function main(): Promise<number> {
     if (code !== undefined) return code
   }
   console.log(`Starting ${serversOf(options.cluster)}, Kafka ${options.cluster.kafka} ...`)
+  if (options.webhook !== undefined) console.log('The alerts of this demo will be sent to your webhook.')
   const cluster = await startCluster({ ...options.cluster, interBrokerListener: true })
   try {
     await createTestTopic(cluster)
-    const exporter = await startExporter(cluster, options.exporter, options.withCanary ? CANARY_FLAGS : [])
+    const exporter = await startExporter(
+      cluster,
+      options.exporter,
+      options.withCanary ? CANARY_FLAGS : [],
+      options.webhook,
+    )
     try {
       const monitoring = options.withMonitoring ? await monitor(cluster, exporter) : undefined
       try {
