@@ -12,6 +12,7 @@ import { isSessionEnding } from '../verdicts/brokers/failover-timing.ts'
 import { presenceOf } from '../verdicts/brokers/presence.ts'
 import { isOutageInMetadata, shownFaults, type ShownFault } from '../verdicts/faults/faults.ts'
 import type { KindWith } from '../verdicts/faults/kinds.ts'
+import { awaitingCatchUp } from '../verdicts/faults/min-isr-recovery.ts'
 import { haveSessionsExpired, isElecting, type StalledElections } from '../verdicts/faults/outages.ts'
 import { outOfSyncBrokers } from '../verdicts/faults/replicas.ts'
 import { offlinePartitions } from '../verdicts/data-loss/offline-partitions.ts'
@@ -413,7 +414,7 @@ function underMinIsr(situation: Situation): readonly Plan[] {
   const repairs = offline.flatMap(({ steps }) => steps)
   const returns =
     brokers.length > 0
-      ? recoverBrokers(situation, brokers, 'min_isr')
+      ? [...recoverBrokers(situation, brokers, 'min_isr'), ...catchUpBesideStarts(situation, offline)]
       : [
           ...repairs,
           ...isrExpansionSteps(situation),
@@ -423,16 +424,27 @@ function underMinIsr(situation: Situation): readonly Plan[] {
   return [{ brokers, steps: [...quorumFirst(situation), ...causeSteps(situation), ...returns] }]
 }
 
-/**
- * Waits only for replicas that can catch up: not those in an offline log directory or on an unregistered broker, and
- * not those that are known to fetch nothing.
- */
-function waitForCatchUp(situation: Situation, offline: OfflineDirs): readonly Step[] {
-  const stuck = [
+/** The steps for partitions that can reach min ISR without the brokers that are down. No ISR grows without a quorum. */
+function catchUpBesideStarts(situation: Situation, offline: OfflineDirs): readonly Step[] {
+  if (lostQuorum(situation) !== undefined) return []
+  const stuck = unableToCatchUp(situation, offline)
+  return catchUpSteps(
+    situation,
+    awaitingCatchUp(situation).followers.filter((id) => !stuck.includes(id)),
+  )
+}
+
+/** The brokers that have an offline log directory, are unregistered, or are known to fetch nothing. */
+function unableToCatchUp(situation: Situation, offline: OfflineDirs): Brokers {
+  return [
     ...offline.map(({ disk }) => disk.broker),
     ...situation.judgement.registrations.lost,
     ...blockedFollowers(situation),
   ]
+}
+
+function waitForCatchUp(situation: Situation, offline: OfflineDirs): readonly Step[] {
+  const stuck = unableToCatchUp(situation, offline)
   const ids = outOfSyncBrokers(situation).filter((id) => !stuck.includes(id))
   return ids.length === 0 && stuck.length === 0 ? [brokerStep('wait', [], 'out_of_sync')] : catchUpSteps(situation, ids)
 }

@@ -16,6 +16,7 @@ import {
   maxIsrShrinkMs,
 } from '../verdicts/brokers/failover-timing.ts'
 import type { CanaryFailure } from '../verdicts/canary/canary.ts'
+import { mayPredateIsrChange } from '../verdicts/canary/recovery.ts'
 import type { LagTrend } from '../verdicts/partitions/replica-lag.ts'
 import { stallCauses } from '../verdicts/partitions/stall-causes.ts'
 import { downReasonOf, isPortClosed, type Situation } from '../verdicts/situation.ts'
@@ -203,9 +204,6 @@ export function throttleSteps(situation: Situation): readonly Step[] {
   return [brokerStep(stallCauses(situation).isThrottled ? 'raise_throttle' : 'wait', ids, 'throttled')]
 }
 
-/** A canary's last result can be this much older than the metadata. */
-const canaryRetryMs = 4_000
-
 /**
  * The steps for failing writes whose cause is not known yet. A leader that waits for a follower is usually healthy, so
  * it is checked only if no follower is suspected, and the stall has outlasted the time in which Kafka shrinks an ISR.
@@ -215,9 +213,7 @@ export function stepsWithoutCause(
   leaders: readonly number[],
   failures: readonly (readonly [leader: number, failure: CanaryFailure])[],
 ): readonly Step[] {
-  // A leader that rejects writes for want of followers works. The metadata can show its ISR complete a moment earlier.
-  const isRecovering = situation.at.mono - situation.history.changedAt.topology < canaryRetryMs
-  if (isRecovering && failures.length > 0 && failures.every(([, { cause }]) => cause === 'under_min_isr'))
+  if (failures.length > 0 && failures.every(([, failure]) => mayPredateIsrChange(situation, failure)))
     return [brokerStep('wait', leaders, 'out_of_sync')]
   const suspects = new Set(
     failures.flatMap(([leader, { cause, followers }]) => (cause === 'waiting_for_follower' ? followers : [leader])),

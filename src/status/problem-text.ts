@@ -3,7 +3,7 @@ import { soonUnderMinIsr } from '../verdicts/what-if/pending-failover.ts'
 import { cautionOf, obstaclesOf } from '../advice/cautions.ts'
 import { offlinePartitions } from '../verdicts/data-loss/offline-partitions.ts'
 import type { Problem, ProblemKind } from '../advice/next-steps.ts'
-import { downBrokers, type Step } from '../advice/recovery.ts'
+import { downBrokers, idsOf, type Step } from '../advice/recovery.ts'
 import { awaitingCatchUp } from '../verdicts/faults/min-isr-recovery.ts'
 import { degradedAdvice, maxNamedFaults } from '../advice/replication-faults.ts'
 import { canaryFailures, unexplainedStalls } from '../verdicts/partitions/stalled-writes.ts'
@@ -136,11 +136,11 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const text = `Writes with acks=all to ${topics} are rejected because ${since}.`
     return { text }
   },
-  under_min_isr: (situation) => {
+  under_min_isr: (situation, { steps }) => {
     const { text } = partitionsIn(situation, states.underMinIsr)
     const refused = `Writes with acks=all are rejected by ${text}: too few replicas are in sync (under min ISR).`
     return {
-      text: `${refused}${causeSuffix(situation) || catchUpSuffix(situation)}${replicaLagSuffix(situation)}${unreadable(situation)}`,
+      text: `${refused}${causeSuffix(situation) || catchUpSuffix(situation, steps)}${replicaLagSuffix(situation)}${unreadable(situation)}`,
     }
   },
   unreachable_isr: (situation, { brokers: ids, isInMessage }) => {
@@ -270,11 +270,12 @@ export function partitionsIn(
   return subjectIn(health, state)
 }
 
-/** The step is to start the brokers that are down, which alone would suggest that every partition waits for them. */
-function catchUpSuffix(situation: Situation): string {
+/** The first step is to start the brokers that are down, which alone would suggest that every partition waits for them. */
+function catchUpSuffix(situation: Situation, steps: readonly Step[]): string {
   if (downBrokers(situation).length === 0) return ''
   const { partitions, followers } = awaitingCatchUp(situation)
-  if (partitions === 0) return ''
+  const awaited = steps.filter(({ action, kind }) => action === 'wait' && kind === 'broker').flatMap(idsOf)
+  if (partitions === 0 || !followers.every((id) => awaited.includes(id))) return ''
   return ` For ${count(partitions, 'partition')}, it is enough if running ${brokers(followers)} ${followers.length === 1 ? 'catches' : 'catch'} up.`
 }
 
