@@ -63,7 +63,7 @@ const mayImport = {
     'web/fleet-contract.ts',
   ],
   'reload/': ['config/', 'journal/', 'net/', 'web/fleet-contract.ts'],
-  'app.ts': ['cluster.ts', 'fleet.ts', 'reload/', 'config/', 'journal/', 'metrics/', 'web/'],
+  'app.ts': ['cluster.ts', 'kubernetes/pods.ts', 'fleet.ts', 'reload/', 'config/', 'journal/', 'metrics/', 'web/'],
   'check/': [...judged, 'risks/', 'cluster/', 'config/', 'net/', 'state/', 'status/', 'report/markdown-text.ts'],
   'cli/': [
     'app.ts',

@@ -11,6 +11,7 @@ import { verifiesClients } from './config/roles.ts'
 import { Fleet } from './fleet.ts'
 import { errorLog } from './journal/error-log.ts'
 import type { Logger } from './journal/logger.ts'
+import { PodWatch } from './kubernetes/pods.ts'
 import { collisionsOf } from './metrics/constant-labels.ts'
 import { buildFamily, fleetFamilies, reloadFamilies, type BuildInfo } from './metrics/exporter.ts'
 import { processMetrics } from './metrics/process.ts'
@@ -24,10 +25,12 @@ import { basicAuth } from './web/basic-auth.ts'
 import { startComparer } from './web/bcrypt.ts'
 import type { Authenticate, WebDeps } from './web/contract.ts'
 import { onlyVerifiedCallers } from './web/eviction-callers.ts'
-import { evictionWebhook, fleetEvictionWebhook } from './web/evictions.ts'
+import { evictionWebhook, fleetEvictionWebhook, type WebhookDeps } from './web/evictions.ts'
 import { fleetRoutes } from './web/fleet-routes.ts'
+import { canJudge } from './web/pod-judges.ts'
 import { routes } from './web/routes.ts'
 import { createWebServer, type ServerTls, type WebServer } from './web/server.ts'
+import { WebhookService } from './web/webhook-service.ts'
 
 /** How long in-flight responses may continue during shutdown. */
 const drainMs = 3_000
@@ -35,6 +38,8 @@ const drainMs = 3_000
 export interface App {
   /** Resolves with the port once the exporter listens. Rejects with an error that is fit to show to the user. */
   start(): Promise<{ readonly port: number }>
+  /** Call before `stop`. After the exporter's own eviction, waits up to a minute for its successor. */
+  handOver(): Promise<void>
   stop(): Promise<void>
   /** Undefined if the app has no `ConfigSource`. */
   readonly reloader: Reloader | undefined
@@ -47,7 +52,10 @@ export interface ConfigSource extends Pick<ReloaderDeps, 'warningsOf'> {
 
 export function createApp(config: Config, logger: Logger, build: BuildInfo, source?: ConfigSource): App {
   const clusters = source?.files.loaded.ok === true ? source.files.loaded.clusters : undefined
-  const fleet = new Fleet(clustersOf({ config, clusters }), logger, build)
+  const { podNamespaces } = config.kubernetes
+  const podReader = podNamespaces.length === 0 ? undefined : new PodWatch(podNamespaces, logger)
+  const fleet = new Fleet(clustersOf({ config, clusters }), logger, build, podReader)
+  const service = config.evictions && new WebhookService(() => canJudge(podReader, [...fleet.clusters.values()]))
   let newest = config
   const apply = async (loaded: Valid): Promise<Applied> => {
     const { clusters: wanted, needsRestart } = applicable(loaded, config, fleet.configs)
@@ -74,6 +82,8 @@ export function createApp(config: Config, logger: Logger, build: BuildInfo, sour
     ),
     reload: reloader && config.reload.lifecycle ? () => reloader.reload('request') : undefined,
     reloadFailedAt: () => reloader?.failedAt,
+    podReader,
+    service,
   }
   const only = fleet.clusters.get('')
   const web: WebServers = only
@@ -85,6 +95,7 @@ export function createApp(config: Config, logger: Logger, build: BuildInfo, sour
   return {
     reloader,
     async start() {
+      podReader?.run().catch((error: unknown) => logError('the pods could not be watched', error))
       // A fleet does not wait for its state files, because one of them may hang.
       if (only) await fleet.restore()
       const listening = await web.start()
@@ -93,7 +104,14 @@ export function createApp(config: Config, logger: Logger, build: BuildInfo, sour
       if (reloader && config.reload.watch) polls.push(repeat(() => reloader.watch(), watchIntervalMs, onPollError))
       return listening
     },
+    async handOver() {
+      const address = config.evictions?.service
+      if (address === undefined || service?.isEvicted !== true) return
+      logger.info({}, 'judging evictions until a successor is ready')
+      if (!(await service.awaitSuccessor(address))) logger.warn({}, 'no successor is ready: evictions are not judged')
+    },
     async stop() {
+      podReader?.stop()
       for (const cancel of polls) cancel()
       await Promise.all([reloader?.stop(), fleet.stop(), web.stop(drainMs)])
     },
@@ -127,7 +145,8 @@ interface WebServers extends Pick<WebServer, 'start' | 'stop'> {
   renew(config: Config): void
 }
 
-interface ProcessDeps extends Pick<WebDeps, 'reload' | 'reloadFailedAt'> {
+interface ProcessDeps extends Pick<WebDeps, 'reload' | 'reloadFailedAt'>, Pick<WebhookDeps, 'podReader'> {
+  readonly service?: WebhookService | undefined
   readonly renderProcessMetrics: () => Promise<string>
 }
 
@@ -136,7 +155,7 @@ export function webServers(
   config: Config,
   cluster: ClusterView,
   logger: Logger,
-  { renderProcessMetrics, reload, reloadFailedAt }: ProcessDeps = {
+  { renderProcessMetrics, reload, reloadFailedAt, podReader, service }: ProcessDeps = {
     renderProcessMetrics: processMetrics(config.labels),
   },
 ): WebServers {
@@ -146,7 +165,8 @@ export function webServers(
   }
   return listeners(config, logger, {
     pages: (common) => routes({ ...cluster, ...common, render, reload, reloadFailedAt }),
-    evictions: ({ onError }) => evictionWebhook({ ...cluster, onError }),
+    evictions: ({ onError }) => evictionWebhook({ ...cluster, onError, podReader, service }),
+    service,
   })
 }
 
@@ -155,7 +175,7 @@ function fleetWebServers(
   fleet: Fleet,
   logger: Logger,
   { version }: BuildInfo,
-  { renderProcessMetrics, reload, reloadFailedAt }: ProcessDeps,
+  { renderProcessMetrics, reload, reloadFailedAt, podReader, service }: ProcessDeps,
 ): WebServers {
   const { externalUrl, tls } = config.web
   const clusters = () => fleet.clusters
@@ -174,7 +194,8 @@ function fleetWebServers(
         externalUrl,
         isTls: tls !== undefined,
       }),
-    evictions: ({ onError }) => fleetEvictionWebhook({ clusters, onError }),
+    evictions: ({ onError }) => fleetEvictionWebhook({ clusters, onError, podReader, service }),
+    service,
     isFleet: true,
   })
 }
@@ -184,13 +205,15 @@ type CommonDeps = Pick<WebDeps, 'telemetryPath' | 'contentType' | 'runbook' | 'a
 interface Handlers {
   readonly pages: (common: CommonDeps) => RequestListener
   readonly evictions: Handlers['pages']
+  readonly service: WebhookService | undefined
   readonly isFleet?: boolean
 }
 
 /** The main web server, plus a separate server for the eviction webhook if that is configured. */
-function listeners(config: Config, logger: Logger, { isFleet = false, ...handlers }: Handlers): WebServers {
+function listeners(config: Config, logger: Logger, { isFleet = false, service, ...handlers }: Handlers): WebServers {
   const { web, evictions } = config
   const onError = errorLog(logger)
+  const gated = (listener: RequestListener): RequestListener => service?.gate(listener) ?? listener
   const comparer = web.users && startComparer()
   const authOf = ({ web: { users } }: Config): Authenticate | undefined => {
     if (users === undefined || comparer === undefined) return undefined
@@ -207,7 +230,7 @@ function listeners(config: Config, logger: Logger, { isFleet = false, ...handler
     auth: auth && ((authorization) => auth?.(authorization) ?? Promise.resolve('denied')),
     onError,
   }
-  const handler = handlers.pages(common)
+  const handler = gated(handlers.pages(common))
   const server = createWebServer({
     listen: web.listen,
     tls: web.tls && certificates(web.tls),
@@ -221,7 +244,7 @@ function listeners(config: Config, logger: Logger, { isFleet = false, ...handler
       listen: evictions.listen,
       option: 'evictions.listen-address',
       tls: certificates(evictions.tls),
-      handler: evictions.tls.ca ? onlyVerifiedCallers(handlers.evictions(common)) : handlers.evictions(common),
+      handler: gated(evictions.tls.ca ? onlyVerifiedCallers(handlers.evictions(common)) : handlers.evictions(common)),
       onError,
     })
   return {

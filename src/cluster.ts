@@ -25,6 +25,7 @@ import { addressText } from './model/address.ts'
 import { systemClock as clock } from './model/instant.ts'
 import { memoize } from './model/memoize.ts'
 import { selectorOf } from './model/name-filter.ts'
+import type { PodReader } from './model/pods.ts'
 import { machineZone } from './model/time-zone.ts'
 import { sources } from './model/sources.ts'
 import { availabilitySection } from './state/availability-section.ts'
@@ -35,6 +36,7 @@ import { ChangeLog } from './status/changes.ts'
 import { failoversOf } from './status/failovers.ts'
 import { LagHistory } from './status/lag-history.ts'
 import { statusOf } from './status/status.ts'
+import { ClusterPods, type PodQuestions } from './may-stop/cluster-pods.ts'
 import { hostsOfPod, runsServer } from './may-stop/server-names.ts'
 import { SharedTurns } from './may-stop/shared-turns.ts'
 import { restartPlanOf } from './may-stop/answers.ts'
@@ -81,6 +83,7 @@ export interface ClusterView extends Pick<
   /** Whether a server of this cluster runs in the pod. Undefined while no server is known. */
   readonly runsServer: (pod: string) => boolean | undefined
   readonly hostsOfPod: (pod: string, namespace: string) => readonly string[]
+  readonly pods: () => PodQuestions | undefined
   readonly turns: () => readonly TurnStatus[]
   readonly endEviction: EvictionTurns['endEviction']
   readonly sharesTurns: EvictionTurns['sharesTurns']
@@ -107,6 +110,7 @@ export interface ClusterDeps extends Pick<RunningSourcesDeps, 'onOtherCluster'> 
   readonly disk?: DiskSlots | undefined
   /** The turns of all clusters of the process. */
   readonly sharedTurns?: SharedTurns | undefined
+  readonly podReader?: PodReader | undefined
 }
 
 /**
@@ -117,7 +121,7 @@ export interface ClusterDeps extends Pick<RunningSourcesDeps, 'onOtherCluster'> 
  * - whether ZooKeeper has lost its quorum
  */
 export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluster {
-  const { logger, build, disk, onOtherCluster, sharedTurns = new SharedTurns() } = deps
+  const { logger, build, disk, onOtherCluster, podReader, sharedTurns = new SharedTurns() } = deps
   let config = initial
   let isStopped = false
   let failedAt = -Infinity
@@ -192,8 +196,12 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     running.pollOnChanges(before, after)
     record(journal.entries(before, after))
   })
+  const pods = podReader && new ClusterPods(store, podReader, clock, (review, why) => view.endEviction(review, why))
+  const unsubscribe = podReader?.subscribe(() => contain('pods', () => pods?.update()))
   const effects: Effects = {
-    refresh: (requestedAt, deadlineMs) => running.refresh(requestedAt, deadlineMs),
+    refresh: (requestedAt, deadlineMs) =>
+      Promise.all([running.refresh(requestedAt, deadlineMs), pods?.refresh(requestedAt, deadlineMs)]),
+    pods,
     save: async (deadlineMs) => stateFile?.flush(deadlineMs),
     record,
     otherTurns,
@@ -217,6 +225,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
       if (alerts?.isDue(clock()) === true) store.catchUp()
     })
     contain('lease', () => lease?.tick())
+    contain('pods', () => pods?.tick())
     contain('incidents', () => incidents.tick(alerts !== undefined))
     contain('alerts', () => alerts?.tick(store.state))
     contain('state file', () => stateFile?.tick())
@@ -225,8 +234,19 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     if (config.sources.logs) logger.info(followedLogs(config.logs), 'following logs')
   }
   let ticker: NodeJS.Timeout | undefined
+  const view: ClusterView = viewOf(
+    () => config,
+    store,
+    logger,
+    build,
+    changes,
+    exporterState,
+    effects,
+    incidents.recorder,
+    lagHistory,
+  )
   return {
-    view: viewOf(() => config, store, logger, build, changes, exporterState, effects, incidents.recorder, lagHistory),
+    view,
     async restore(knownClusterId) {
       await stateFile?.load(knownClusterId)
       await lease?.start()
@@ -250,6 +270,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     async stop() {
       isStopped = true
       otherTurns.leave()
+      unsubscribe?.()
       clearInterval(ticker)
       contain('verdicts', () => store.catchUp())
       await Promise.all([running.stop(), stateFile?.close(), lease?.stop()])
@@ -292,7 +313,8 @@ export function familiesOf(
 }
 
 /** The side effects of turns and failover tests. */
-type Effects = TurnEffects & Pick<FailoverTestDeps, 'shortenCanaryInterval'>
+type Effects = TurnEffects &
+  Pick<FailoverTestDeps, 'shortenCanaryInterval'> & { readonly pods?: PodQuestions | undefined }
 
 /** No-op versions of the side effects, for use without sources, a journal or a state file. */
 const noEffects: Effects = {
@@ -418,6 +440,7 @@ export function viewOf(
     state: trustedState,
     runsServer: (pod) => runsServer(currentState(), pod),
     hostsOfPod: (pod, namespace) => hostsOfPod(store.state, pod, namespace),
+    pods: () => effects.pods,
     turns: () => turnsOf(currentState()),
   }
 }

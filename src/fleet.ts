@@ -39,11 +39,18 @@ export class Fleet {
   readonly #disk = new DiskSlots(stateFileSlots.total)
   readonly #directories = new Map<string, DiskSlots>()
   readonly #sharedTurns = new SharedTurns()
+  readonly #podReader: ClusterDeps['podReader']
   #members: ReadonlyMap<string, Member> = new Map()
   #clusters: ReadonlyMap<string, FleetCluster> = new Map()
   #isStopped = false
 
-  constructor(configs: ReadonlyMap<string, Config>, logger: Logger, build: BuildInfo) {
+  constructor(
+    configs: ReadonlyMap<string, Config>,
+    logger: Logger,
+    build: BuildInfo,
+    podReader?: ClusterDeps['podReader'],
+  ) {
+    this.#podReader = podReader
     this.#logger = logger
     this.#build = build
     this.#setMembers(configs)
@@ -102,6 +109,7 @@ export class Fleet {
         build: this.#build,
         disk: this.#slotsFor(config),
         sharedTurns: this.#sharedTurns,
+        podReader: this.#podReader,
       })
     this.#members = new Map([...configs].map(([name, config]) => [name, memberOf(name, config)]))
     this.#clusters = new Map([...this.#members].map(([name, { view }]) => [name, view]))
@@ -135,7 +143,7 @@ class Member {
     name: string,
     config: Config,
     processLogger: Logger,
-    shared: Pick<ClusterDeps, 'build' | 'disk' | 'sharedTurns'>,
+    shared: Pick<ClusterDeps, 'build' | 'disk' | 'sharedTurns' | 'podReader'>,
   ) {
     const logger = name === '' ? processLogger : processLogger.child({ kafka_cluster: name })
     this.name = name
@@ -256,6 +264,7 @@ function forwardingView(current: () => ClusterView): ClusterView {
     restartPlan: () => current().restartPlan(),
     runsServer: (pod) => current().runsServer(pod),
     hostsOfPod: (pod, namespace) => current().hostsOfPod(pod, namespace),
+    pods: () => current().pods(),
     turns: () => current().turns(),
   }
 }

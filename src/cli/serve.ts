@@ -65,6 +65,7 @@ export async function run(argv: readonly string[], env: NodeJS.ProcessEnv, onHan
   onHangup(() => void app.reloader?.reload('SIGHUP'))
   const signal = await stopRequested
   logger.info({ signal }, 'stopping')
+  await app.handOver()
   setTimeout(() => process.exit(exitCodes.failed), shutdownTimeoutMs).unref()
   closeSocket?.()
   await app.stop()

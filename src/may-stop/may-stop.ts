@@ -6,13 +6,16 @@
  */
 import { listHas } from '../model/int-lists.ts'
 import { memoize } from '../model/memoize.ts'
-import type { Stop } from '../model/turns.ts'
+import { podText } from '../model/pods.ts'
+import { isSameServer, serversIn, stopOf, type Stop } from '../model/turns.ts'
 import { presenceOf } from '../verdicts/brokers/presence.ts'
 import { isImpaired } from '../verdicts/brokers/standing.ts'
 import { areLogEndsWithheld } from '../verdicts/partitions/stalled-writes.ts'
 import { isCanary } from '../verdicts/partitions/table.ts'
+import { terminatingServers } from '../verdicts/servers/pods.ts'
 import { hasLastedAMinute, type Situation } from '../verdicts/situation.ts'
 import {
+  arePodsCurrent,
   hasStaleMinIsr,
   isTopologyCurrent,
   unloadedCoordinators,
@@ -22,7 +25,7 @@ import { nextSteps } from '../advice/next-steps.ts'
 import { idsOf, type Step } from '../advice/recovery.ts'
 import { degradedAdvice, stopsBroker } from '../advice/replication-faults.ts'
 import { hasOfflineReplicas, noEffects, without, type Effects } from '../verdicts/what-if/without.ts'
-import { exceptServers, isEmpty, noServers, serversWithTurn, withAllNames } from '../verdicts/what-if/processes.ts'
+import { exceptServers, isEmpty, noServers, leavingServers, withAllNames } from '../verdicts/what-if/processes.ts'
 import { areBrokerConfigsKnown, canFailOver, keepsConnections, keepsMajority } from '../verdicts/what-if/quorums.ts'
 import {
   acceptableReasons,
@@ -107,15 +110,18 @@ const premises: readonly (readonly [PremiseName, Check])[] = [
 
 export function judgeStop(situation: GateSituation, named: Stop, request: StopRequest = {}): StopVerdict {
   const stop = withAllNames(situation, named)
-  const held = exceptServers(serversWithTurn(situation), stop)
+  const held = exceptServers(leavingServers(situation), stop)
   const isAccepted = (objection: Objection): boolean => request.accepted?.includes(ruleOf(objection).reason) === true
   const judge = (others: Stop): readonly Premise[] => judgePremises(situation, stop, others, request.takenAt)
 
   const found = judge(noServers)
   const restart = isEmpty(held) && objectionsOf(found).length > 0 ? advisedRestart(situation, stop) : undefined
   const alone = restart !== undefined || mayNeedNewAddress(situation, stop) ? found.map(withOnlyCopy) : found
-  const turn = isEmpty(held) ? holds : judgeTurns(alone, judge(held), held, isAccepted)
-  const all: readonly Premise[] = [...alone, { name: 'turn', ...turn }]
+  // The leaving servers block the stop if their absence adds an objection that the caller has not accepted.
+  const isBlocked = !isEmpty(held) && !addedObjections(alone, judge(held)).every(isAccepted)
+  const overlaps = isBlocked ? whyLeaving(situation, held) : []
+  const unread: readonly Objection[] = arePodsCurrent(situation, request.takenAt) ? [] : [{ cause: 'pods_unread' }]
+  const all: readonly Premise[] = [...alone, { name: 'turn', objections: [...overlaps, ...unread] }]
 
   const objections = objectionsOf(all)
   const unaccepted = objections.filter((objection) => !isAccepted(objection))
@@ -200,19 +206,17 @@ function addedObjections(before: readonly Premise[], after: readonly Premise[]):
   )
 }
 
-/**
- * Checks whether other callers' turns block this stop. Compares two judgements of the stop: one ignores those turns,
- * and one assumes that their servers are down. The turns block the stop if the second judgement has a new objection
- * that the caller has not accepted.
- */
-function judgeTurns(
-  alone: readonly Premise[],
-  together: readonly Premise[],
-  held: Stop,
-  isAccepted: (objection: Objection) => boolean,
-): Evidence {
-  const isBlocking = !addedObjections(alone, together).every(isAccepted)
-  return isBlocking ? fails({ cause: 'turn', brokers: [...held.brokers] }) : holds
+/** A server with both a turn and a terminating pod is named for its pod, because releasing the turn would not help. */
+function whyLeaving(situation: Situation, leaving: Stop): readonly Objection[] {
+  const terminating = terminatingServers(situation).filter(({ server }) =>
+    serversIn(leaving).some((other) => isSameServer(other, server)),
+  )
+  const pods = [...new Set(terminating.map(({ pod }) => podText(pod)))]
+  const withTurn = exceptServers(leaving, withAllNames(situation, stopOf(terminating.map(({ server }) => server))))
+  return [
+    ...(isEmpty(withTurn) ? [] : [{ cause: 'turn' as const, brokers: [...withTurn.brokers] }]),
+    ...(pods.length === 0 ? [] : [{ cause: 'terminating' as const, pods }]),
+  ]
 }
 
 const stepsOf = memoize(nextSteps)

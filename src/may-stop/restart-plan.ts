@@ -8,7 +8,7 @@ import { isCanary, type PartitionTable } from '../verdicts/partitions/table.ts'
 import type { Situation } from '../verdicts/situation.ts'
 import { judgeStop, type StopVerdict } from './may-stop.ts'
 import { causeWhenInSync } from '../verdicts/what-if/without.ts'
-import { serversWithTurn, mayVote, noServers } from '../verdicts/what-if/processes.ts'
+import { leavingServers, mayVote, noServers } from '../verdicts/what-if/processes.ts'
 import { acceptableReasons, ruleOf, type GateSituation, type StopReason } from '../verdicts/what-if/objections.ts'
 
 export interface Round {
@@ -81,10 +81,10 @@ function groupBrokers(
 ): readonly (readonly number[])[] {
   const { judgement } = situation
   const ids = [...rowsOf.keys()]
-  // Brokers that have a turn, cannot take over, or have offline replicas go first, because all other restarts have
+  // Brokers that are leaving, cannot take over, or have offline replicas go first, because all other restarts have
   // to wait for them anyway.
   const isDue = (id: number): boolean =>
-    serversWithTurn(situation).brokers.has(id) ||
+    leavingServers(situation).brokers.has(id) ||
     isInDoubt(judgement.brokers.get(id)) ||
     table.offline.values.includes(id)
   const due = ids.filter(isDue)

@@ -3,6 +3,7 @@
  * to the servers of the cluster.
  */
 import { parseAddressText } from '../model/address.ts'
+import { namespaceIn } from '../model/pod-hosts.ts'
 import { stopOf, type Stop } from '../model/turns.ts'
 import type { State } from '../state/store.ts'
 import {
@@ -60,35 +61,18 @@ export function namedServers(
   }
 }
 
-/**
- * Top-level domains, which must never be read as a Kubernetes namespace. With a wrong namespace, a host would not match
- * its pod, and the pod's eviction would be allowed without a check.
- */
-const topLevelDomains = new Set([
-  'internal',
-  'local',
-  'localdomain',
-  'lan',
-  'corp',
-  'intranet',
-  'com',
-  'net',
-  'org',
-  'io',
-])
-
 /** The cluster's hosts that belong to a pod. A host name without a namespace matches the pod in any namespace. */
 export function hostsOfPod(state: State, pod: string, namespace: string): readonly string[] {
   const isOfPod = (host: string): boolean => {
     const labels = host.toLowerCase().split('.')
-    return labels[0] === pod && (namespaceIn(labels) ?? namespace) === namespace
+    return labels[0] === pod && (namespaceIn(host) ?? namespace) === namespace
   }
   return serverHosts(state).filter(isOfPod)
 }
 
 /** Whether the host name says in which Kubernetes namespace the host is. */
 export function namesNamespace(host: string): boolean {
-  return namespaceIn(host.toLowerCase().split('.')) !== undefined
+  return namespaceIn(host) !== undefined
 }
 
 /**
@@ -98,20 +82,5 @@ export function namesNamespace(host: string): boolean {
 export function mayRunIn(state: State, namespace: string): boolean {
   if (lacksQuorumAddresses(state)) return true
   const hosts = [...state.bootstrapServers.map((address) => parseAddressText(address).host), ...serverHosts(state)]
-  return (
-    hosts.length === 0 || hosts.some((host) => (namespaceIn(host.toLowerCase().split('.')) ?? namespace) === namespace)
-  )
-}
-
-/**
- * Finds the namespace in `POD.SERVICE.NAMESPACE.svc` or `SERVICE.NAMESPACE.svc`. A name without `.svc` could be an
- * ordinary host such as `kafka-1.example.com`. Such a name is read as `POD.SERVICE.NAMESPACE` only if its second part
- * is named like a headless Service.
- */
-function namespaceIn(labels: readonly string[]): string | undefined {
-  if (labels[3] === 'svc') return labels[2]
-  if (labels[2] === 'svc') return labels[1]
-  const [, service = '', last = ''] = labels
-  const isHeadless = labels.length === 3 && /(?:^|-)headless$|-brokers$/.test(service)
-  return isHeadless && !topLevelDomains.has(last) ? last : undefined
+  return hosts.length === 0 || hosts.some((host) => (namespaceIn(host) ?? namespace) === namespace)
 }

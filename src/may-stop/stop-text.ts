@@ -243,6 +243,13 @@ const sentences: Readonly<Record<Cause, (phrases: Phrases) => Sentence>> = {
     text: `a turn (restart lock) is held for ${phrases.objection.brokers?.length ? phrases.brokers : 'another server'}, and the two stops must not overlap`,
     todo: holders(phrases.state),
   }),
+  terminating: ({ objection: { pods = [] } }) => ({
+    text: `${pods.length === 1 ? `pod ${list(pods)} is` : `pods ${list(pods)} are`} terminating, and the stops must not overlap`,
+  }),
+  pods_unread: () => ({
+    text: "the servers' pods cannot be read from Kubernetes, so one of them may be terminating",
+    todo: 'Check that the exporter reaches the API server, and may get, list and watch pods.',
+  }),
 }
 
 function coordinators({ objection, brokers: names }: Phrases): string {

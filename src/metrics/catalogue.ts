@@ -14,6 +14,7 @@ import { dataLossTimestamps, truncatedRecords } from './data-loss.ts'
 import { diskFamilies } from './disks.ts'
 import { logFamilies, omittedFiles } from './logs.ts'
 import { maintenanceFamily } from './maintenance.ts'
+import { podFamilies } from './pods.ts'
 import { quorumFamilies } from './quorum.ts'
 import { failoverFamilies } from './failovers.ts'
 import { sessionFamilies } from './sessions.ts'
@@ -54,6 +55,7 @@ export function catalogue({
     nextStepFamily,
     adviceFamily,
     maintenanceFamily,
+    ...podFamilies,
     ...marginFamilies,
     ...movementFamilies,
     ...impactFamilies(labels),

@@ -7,6 +7,7 @@
  * going stale. So a change is judged as promptly, and from the same state, as if every repeat had been judged.
  */
 import type { Clock, Instant } from '../model/instant.ts'
+import type { ServerPods } from '../model/pods.ts'
 import type { SourceStatus } from '../model/source-status.ts'
 import type { ClockStep, WithClockSteps } from '../model/time-shift.ts'
 import type { Topology } from '../model/topology.ts'
@@ -42,6 +43,7 @@ export interface State extends WithClockSteps {
   readonly judgement: Judgement
   readonly conditions: readonly ConditionState[]
   readonly turns: readonly Turn[]
+  readonly pods?: ServerPods | undefined
   readonly failovers: FailoverHistory
   readonly ledger: Ledger
   /** The configured bootstrap servers, as `host:port`. */
@@ -240,6 +242,11 @@ export class Store {
   /** Replaces the turns with a list that state/turns.ts has computed. */
   setTurns(turns: readonly Turn[]): void {
     this.#change((state) => state, turns)
+  }
+
+  setPods(pods: ServerPods | undefined): void {
+    this.#restore({ pods })
+    this.tick()
   }
 
   subscribe(listener: Listener): void {

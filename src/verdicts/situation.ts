@@ -4,6 +4,7 @@
  */
 import { addressText } from '../model/address.ts'
 import type { Instant } from '../model/instant.ts'
+import type { ServerPods } from '../model/pods.ts'
 import type { Failure, FailureReason } from '../model/result.ts'
 import type { Turn } from '../model/turns.ts'
 import type { View } from '../model/view.ts'
@@ -20,6 +21,8 @@ export interface Situation {
   readonly conditions: readonly ConditionState[]
   /** The turns that have not expired, oldest first. `heldTurns` selects those that can block a new may-stop request. */
   readonly turns: readonly Turn[]
+  /** Undefined unless the exporter watches Kubernetes pods. */
+  readonly pods?: ServerPods | undefined
 }
 
 /**

@@ -129,7 +129,7 @@ function followStoppedBroker(broker: TurnServer, moment: Moment): TurnServer {
   return followBroker({ ...enterPhase(broker, 'running', moment), seen: { ledBefore: seen.ledBefore } }, moment)
 }
 
-function isDown(server: ServerName, moment: Moment): boolean {
+export function isDown(server: ServerName, moment: Moment): boolean {
   return reachOf(server, moment).state === 'down'
 }
 

@@ -11,6 +11,7 @@ import express, {
 } from 'express'
 import * as z from 'zod'
 import { parseDuration, systemClock, type Clock } from '../model/instant.ts'
+import { podText, type Pod, type PodReader } from '../model/pods.ts'
 import { list } from '../model/text.ts'
 import type { StopAnswer } from '../may-stop/answers.ts'
 import type { TurnStatus } from '../status/turns.ts'
@@ -19,10 +20,17 @@ import { DrainOrder, evictionReason, isEvictedServerRunning, isPodOf } from './d
 import type { FleetDeps } from './fleet-contract.ts'
 import { disconnection } from './may-stop.ts'
 import { clusterJudges, failureMessage, fleetJudges, guarded, type JudgeOf, type PodCluster } from './pod-judges.ts'
+import { readyPath, type WebhookService } from './webhook-service.ts'
 
-export interface EvictionDeps extends PodCluster, Pick<WebDeps, 'onError'> {
-  turns(): readonly TurnStatus[]
+/** What the webhook needs of the process, whichever clusters it watches. */
+export interface WebhookDeps extends Pick<WebDeps, 'onError'> {
+  readonly podReader?: PodReader | undefined
+  readonly service?: Pick<WebhookService, 'noteOwnEviction'> | undefined
   readonly clock?: Clock
+}
+
+export interface EvictionDeps extends PodCluster, WebhookDeps {
+  turns(): readonly TurnStatus[]
 }
 
 /**
@@ -30,6 +38,8 @@ export interface EvictionDeps extends PodCluster, Pick<WebDeps, 'onError'> {
  * a webhook's URL cannot have a query.
  */
 const serverPath = /^\/api\/v1\/evictions(?:\/([a-z.-]+))?$/
+/** For one webhook in front of several replicas. */
+const sharedPath = /^\/api\/v1\/shared-evictions(?:\/([a-z.-]+))?$/
 /** The last path segment is the name of the exporter's Deployment. */
 const exporterPath = /^\/api\/v1\/evictions\/exporter\/([a-z0-9.-]+)$/
 /** Far larger than any real AdmissionReview for an eviction. */
@@ -39,7 +49,7 @@ const reviewSchema = z.object({
   apiVersion: z.literal('admission.k8s.io/v1'),
   kind: z.literal('AdmissionReview'),
   request: z.object({
-    uid: z.string(),
+    uid: z.string().max(200),
     resource: z.object({ resource: z.literal('pods') }),
     subResource: z.literal('eviction'),
     name: z.string().min(1),
@@ -51,12 +61,20 @@ const reviewSchema = z.object({
 })
 
 interface Eviction {
+  /** The UID of the admission review. */
+  readonly review: string
   readonly pod: string
   readonly namespace: string
   readonly user: string
   readonly isDryRun: boolean
   /** The route's variable path segment. */
   readonly parameter: string | undefined
+}
+
+interface Call {
+  readonly isShared: boolean
+  readonly signal: AbortSignal
+  readonly withinMs: number
 }
 
 type Admission =
@@ -73,39 +91,65 @@ const refuse = (message: string): Admission => ({
   status: { code: 429, reason: 'TooManyRequests', message },
 })
 
+const unreadPod =
+  'Not known: kafka-ha-exporter cannot read this pod. Check that it reaches the API server, and may get, list and watch pods.'
+
 export function evictionWebhook(deps: EvictionDeps): Express {
   return webhook(clusterJudges(deps), deps)
 }
 
-export function fleetEvictionWebhook(deps: Pick<FleetDeps, 'clusters' | 'onError' | 'clock'>): Express {
+export function fleetEvictionWebhook(deps: Pick<FleetDeps, 'clusters'> & WebhookDeps): Express {
   const clusters = () => [...deps.clusters().values()]
   const turns = () => clusters().flatMap((cluster) => guarded(cluster, () => cluster.turns()) ?? [])
   return webhook(fleetJudges(clusters), { ...deps, turns })
 }
 
-function webhook(judgeOf: JudgeOf, deps: Pick<EvictionDeps, 'turns' | 'clock' | 'onError'>): Express {
-  const { clock = systemClock } = deps
+function webhook(judgeOf: JudgeOf, deps: Pick<EvictionDeps, 'turns'> & WebhookDeps): Express {
+  const { clock = systemClock, podReader } = deps
   const order = new DrainOrder()
 
   /** Returns undefined if it is unknown whether the pod runs a server. */
   async function admitServer(eviction: Eviction, request: Request, response: Response): Promise<Admission | undefined> {
-    const { pod, namespace, user, isDryRun, parameter: accept } = eviction
-    const judge = judgeOf(pod, namespace)
+    const { pod: name, namespace } = eviction
+    const withinMs = budgetMs(request)
+    const call = { isShared: sharedPath.test(request.path), signal: disconnection(response), withinMs }
+    if (podReader === undefined || podReader.access(namespace) === 'denied') return judgePod(eviction, undefined, call)
+    try {
+      const startedAt = clock().mono
+      const isRead = await podReader.read({ namespace, name }, withinMs / 2)
+      const pod = podReader.get({ namespace, name })
+      // This eviction stops nothing: Kubernetes answers "not found", or is deleting the pod anyway.
+      if (isRead && (pod === undefined || pod.isTerminating)) return allow()
+      if (!isRead && (pod === undefined || pod.workload === 'stateful')) return refuse(unreadPod)
+      return await judgePod(eviction, pod, { ...call, withinMs: withinMs - (clock().mono - startedAt) })
+    } catch (error) {
+      // With `failurePolicy: Ignore`, an HTTP error would allow the eviction.
+      deps.onError(failureMessage, error)
+      return admissionOf(undefined)
+    }
+  }
+
+  async function judgePod(eviction: Eviction, pod: Pod | undefined, call: Call): Promise<Admission | undefined> {
+    const { review, pod: name, namespace, user, isDryRun, parameter: accept } = eviction
+    const { isShared, ...caller } = call
+    const judge = judgeOf({ name, namespace, pod, isShared })
     if (judge === 'unknown') return undefined
-    if (judge === 'no-server') return allow([`kafka-ha-exporter knows of no Kafka or ZooKeeper server in ${pod}`])
+    if (judge === 'unrelated') return allow()
+    if (judge === 'no-server') return allow([`kafka-ha-exporter knows of no Kafka or ZooKeeper server in ${name}`])
     if (judge === 'elsewhere')
-      return allow([`kafka-ha-exporter monitors ${pod} in a different namespace, not in ${namespace}`])
+      return allow([`kafka-ha-exporter monitors ${name} in a different namespace, not in ${namespace}`])
     const query = new URLSearchParams()
     if (accept !== undefined) query.append('accept', accept)
     if (isDryRun) return admissionOf(judge.mayStop(query))
-    const name = `${namespace}/${pod}`
-    query.append('reason', `${evictionReason} ${name}`)
+    const fullName = podText({ namespace, name })
+    query.append('reason', `${evictionReason} ${fullName}`)
+    const ofPod = pod && { eviction: { namespace, pod: name, uid: pod.uid, review } }
     let answer: StopAnswer | undefined
-    order.judging(name)
+    order.judging(fullName)
     try {
-      answer = await judge.takeTurn(query, { name: user, signal: disconnection(response), withinMs: budgetMs(request) })
+      answer = await judge.takeTurn(query, { ...caller, ...ofPod, name: user })
     } finally {
-      order.judged(name, answer?.answer === 'yes', clock().mono)
+      order.judged(fullName, answer?.answer === 'yes', clock().mono)
     }
     return admissionOf(answer)
   }
@@ -118,14 +162,18 @@ function webhook(judgeOf: JudgeOf, deps: Pick<EvictionDeps, 'turns' | 'clock' | 
     const lead = 'Not yet: kafka-ha-exporter is evicted last'
     if (waiting.length > 0) return refuse(`${lead}, and the eviction of ${list(waiting)} has not been allowed yet.`)
     if (isEvictedServerRunning(deps.turns())) return refuse(`${lead}, and an evicted server has not stopped yet.`)
-    return hasSettled ? allow() : refuse(`${lead}, and waits a few seconds for the other evictions of this drain.`)
+    if (!hasSettled) return refuse(`${lead}, and waits a few seconds for the other evictions of this drain.`)
+    deps.service?.noteOwnEviction()
+    return allow()
   }
 
   const app = express()
   app.disable('x-powered-by')
   const json = express.json({ limit: maxBodySize })
   app.post(serverPath, json, reviewing(admitServer))
+  app.post(sharedPath, json, reviewing(admitServer))
   app.post(exporterPath, json, reviewing(admitExporter))
+  app.get(readyPath, (_, response) => void response.type('text').send('ready\n'))
   const failed: ErrorRequestHandler = (error: unknown, _request, response, next) => {
     const isBadRequest = error instanceof z.ZodError || (error instanceof Error && 'status' in error)
     if (!isBadRequest) deps.onError(failureMessage, error)
@@ -141,6 +189,7 @@ function reviewing(admit: Admit): RequestHandler {
   return async (request, response) => {
     const { apiVersion, kind, request: review } = reviewSchema.parse(request.body)
     const eviction: Eviction = {
+      review: review.uid,
       pod: review.name,
       namespace: review.namespace,
       user: review.userInfo?.username ?? 'Kubernetes',
@@ -149,6 +198,8 @@ function reviewing(admit: Admit): RequestHandler {
       parameter: request.params[0],
     }
     const admission = await admit(eviction, request, response)
+    // Over a kept connection, every retry would reach this replica, even if only another one can judge.
+    response.set('Connection', 'close')
     // Respond with an HTTP error, so that the webhook's failurePolicy decides.
     if (admission === undefined) response.sendStatus(503)
     else response.json({ apiVersion, kind, response: { uid: review.uid, ...admission } })

@@ -10,7 +10,7 @@ type OfProcess = 'telemetryPath' | 'contentType' | 'runbook' | 'auth' | 'access'
 export interface FleetCluster
   extends
     Omit<WebDeps, OfProcess | 'reload' | 'fleetMember'>,
-    Pick<EvictionDeps, 'runsServer' | 'hostsOfPod' | 'turns'> {
+    Pick<EvictionDeps, 'runsServer' | 'hostsOfPod' | 'turns' | 'pods' | 'endEviction' | 'sharesTurns'> {
   readonly name: string
 }
 

@@ -2,53 +2,103 @@
  * Finds who judges the eviction of a pod: the only cluster, or every cluster of a fleet that has a server in the pod.
  * A ZooKeeper ensemble can serve several clusters, and a host name without a namespace can match in several.
  */
+import type { Pod, PodName, PodReader } from '../model/pods.ts'
 import { list } from '../model/text.ts'
+import type { PodQuestions } from '../may-stop/cluster-pods.ts'
 import { mayRunIn, namesNamespace } from '../may-stop/server-names.ts'
 import type { StopAnswer } from '../may-stop/answers.ts'
-import type { Caller, TurnAnswer, TurnRequests } from '../may-stop/turn-requests.ts'
+import type { Caller, EvictionTurns, TurnAnswer, TurnRequests } from '../may-stop/turn-requests.ts'
 import type { FleetCluster } from './fleet-contract.ts'
 
-export interface PodCluster extends Pick<TurnRequests, 'mayStop' | 'takeTurn'> {
+export interface PodCluster extends Pick<TurnRequests, 'mayStop' | 'takeTurn'>, EvictionTurns {
   /** Whether a Kafka or ZooKeeper server runs in a pod of this name; undefined if that is unknown. */
   runsServer(pod: string): boolean | undefined
   /** The host names of the servers in this pod. Servers in a pod of the same name in another namespace are excluded. */
   hostsOfPod(pod: string, namespace: string): readonly string[]
+  /** Undefined unless pods are watched. */
+  pods(): PodQuestions | undefined
 }
 
 /** may-stop for the servers of one pod. `options` are those of may-stop's query, such as `accept`. */
 export type PodJudge = Pick<TurnRequests, 'mayStop' | 'takeTurn'>
 
-/** Why a pod has no judge. `elsewhere`: only a pod of that name in another namespace runs a server. */
-export type NoJudge = 'unknown' | 'no-server' | 'elsewhere'
+/**
+ * Why a pod has no judge.
+ * - `no-server`: no server is known to run in it.
+ * - `unrelated`: every server is known to run in another pod.
+ * - `elsewhere`: only a pod of that name in another namespace runs a server.
+ */
+export type NoJudge = 'unknown' | 'no-server' | 'unrelated' | 'elsewhere'
 
-export type JudgeOf = (pod: string, namespace: string) => PodJudge | NoJudge
-
-function hostsIn(cluster: PodCluster, pod: string, namespace: string): readonly string[] | NoJudge {
-  const isServer = cluster.runsServer(pod)
-  if (isServer === undefined) return 'unknown'
-  if (!isServer) return 'no-server'
-  const hosts = cluster.hostsOfPod(pod, namespace)
-  return hosts.length === 0 ? 'elsewhere' : hosts
+export interface Target extends PodName {
+  /** Undefined unless the pod has been read from Kubernetes. */
+  readonly pod: Pod | undefined
+  /** One webhook calls any of several replicas, so a turn is worthless unless all of them know it. */
+  readonly isShared: boolean
 }
 
-function queryOf(hosts: readonly string[], options: Iterable<[string, string]>): URLSearchParams {
-  return new URLSearchParams([...hosts.map((host): [string, string] => ['host', host]), ...options])
+export type JudgeOf = (target: Target) => PodJudge | NoJudge
+
+/** Servers as the entries of a may-stop query. */
+type Names = readonly [key: string, value: string][]
+
+function namesIn(cluster: PodCluster, { name, namespace, pod }: Target): Names | NoJudge {
+  const isServer = cluster.runsServer(name)
+  const pods = cluster.pods()
+  const hosts = isServer === true ? cluster.hostsOfPod(name, namespace) : []
+  const names: Names = [
+    ...hosts.map((host): Names[number] => ['host', host]),
+    ...((pod && pods?.serversIn(pod)) ?? []).map(({ kind, id }): Names[number] => [kind, id]),
+  ]
+  if (names.length > 0) return names
+  if (pod !== undefined && pods?.areAllPlaced() === true) return 'unrelated'
+  if (isServer !== undefined) return isServer ? 'elsewhere' : 'no-server'
+  // The host of a stopped broker may be unknown until the drain is over, so the node's applications must not wait for it.
+  const isApplication = pod !== undefined && pod.workload !== 'stateful' && pods?.hasFoundServers() === true
+  return isApplication ? 'no-server' : 'unknown'
+}
+
+function queryOf(names: Names, options: Iterable<[string, string]>): URLSearchParams {
+  return new URLSearchParams([...names, ...options])
+}
+
+/** Why the pod gets no turn in this cluster now, whatever the state of Kafka. */
+function objectionOf(cluster: PodCluster, { pod, isShared }: Target): StopAnswer | undefined {
+  if (isShared && cluster.sharesTurns() !== true)
+    return notKnown(
+      "Not known: this replica of kafka-ha-exporter cannot use its Lease, so it does not know the other replicas' turns. See its log.",
+    )
+  const why = pod && cluster.pods()?.whyYield(pod)
+  return why === undefined ? undefined : { answer: 'no', text: `Not yet: ${why}.`, reasons: [] }
 }
 
 export function clusterJudges(cluster: PodCluster): JudgeOf {
-  return (pod, namespace) => {
-    const hosts = hostsIn(cluster, pod, namespace)
-    if (typeof hosts === 'string') return hosts
+  return (target) => {
+    const names = namesIn(cluster, target)
+    if (names === 'unknown' && (target.isShared || mayBeServing(cluster, target))) return refusing(unknownServers)
+    if (typeof names === 'string') return names
+    const objection = objectionOf(cluster, target)
+    if (objection !== undefined) return refusing(objection)
     return {
-      mayStop: (options) => cluster.mayStop(queryOf(hosts, options)),
-      takeTurn: (options, caller) => cluster.takeTurn(queryOf(hosts, options), caller),
+      mayStop: (options) => cluster.mayStop(queryOf(names, options)),
+      takeTurn: (options, caller) => cluster.takeTurn(queryOf(names, options), caller),
     }
   }
 }
 
+/** Whether the pod looks like a working server of a cluster that this process has not reached yet. */
+function mayBeServing(cluster: PodCluster, { pod }: Target): boolean {
+  return pod?.workload === 'stateful' && pod.isReady && cluster.pods()?.hasFoundServers() === false
+}
+
+const unknownServersAdvice = 'See its status page. Before Kafka 3.9, list every controller in kafka.controller.'
+const unknownServers = notKnown(
+  `Not known: kafka-ha-exporter has not found all servers of the cluster, and this pod may run one. ${unknownServersAdvice}`,
+)
+
 interface Owner {
   readonly cluster: FleetCluster
-  readonly hosts: readonly string[]
+  readonly names: Names
 }
 
 /**
@@ -58,21 +108,41 @@ interface Owner {
 export function fleetJudges(clusters: () => Iterable<FleetCluster>): JudgeOf {
   /** The clusters for which an eviction that needs several turns is in progress. */
   const negotiating = new Set<FleetCluster>()
-  return (pod, namespace) => {
+  return (target) => {
     const claims = [...clusters()].map((cluster) => ({
       cluster,
-      hosts: guarded(cluster, () => hostsIn(cluster, pod, namespace)) ?? 'unknown',
+      names: guarded(cluster, () => namesIn(cluster, target)) ?? 'unknown',
     }))
-    const owners = claims.filter((claim): claim is Owner => typeof claim.hosts !== 'string')
+    const owners = claims.filter((claim): claim is Owner => typeof claim.names !== 'string')
     // A namespace and a name identify a pod, so it is then no pod of an unknown cluster that happens to have its name.
-    const isIdentified = owners.some(({ hosts }) => hosts.some(namesNamespace))
+    const isIdentified = owners.some(({ names }) => identifiesPod(names))
     const candidates = claims
-      .filter(({ hosts }) => hosts === 'unknown' && !isIdentified)
-      .filter(({ cluster }) => guarded(cluster, () => mayRunIn(cluster.state(), namespace)) ?? true)
+      .filter(({ names }) => names === 'unknown' && !isIdentified)
+      .filter(({ cluster }) => guarded(cluster, () => mayRunIn(cluster.state(), target.namespace)) ?? true)
     if (candidates.length > 0) return refusing(unknownOwner(candidates.map(({ cluster }) => cluster.name)))
+    const [objection] = owners.flatMap(({ cluster }) => objectionOf(cluster, target) ?? [])
+    if (objection !== undefined) return refusing(objection)
     if (owners.length > 0) return jointJudge(owners, negotiating)
-    return claims.some(({ hosts }) => hosts === 'elsewhere') ? 'elsewhere' : 'no-server'
+    if (claims.length > 0 && claims.every(({ names }) => names === 'unrelated')) return 'unrelated'
+    return claims.some(({ names }) => names === 'elsewhere') ? 'elsewhere' : 'no-server'
   }
+}
+
+/** Whether the servers were found by a host name with a namespace, or by the pod's address. */
+function identifiesPod(names: Names): boolean {
+  const hosts = names.flatMap(([key, value]) => (key === 'host' ? [value] : []))
+  return hosts.length === 0 || hosts.some(namesNamespace)
+}
+
+/** Whether a process that has just started knows enough for evictions. Without pods, its first polls are enough. */
+export function canJudge(reader: PodReader | undefined, clusters: readonly FleetCluster[]): boolean {
+  const access = reader?.access() ?? 'denied'
+  const polled = clusters.filter((cluster) =>
+    guarded(cluster, () => cluster.readiness().ready && cluster.sharesTurns() !== undefined),
+  )
+  if (access === 'denied') return clusters.length === 0 || polled.length > 0
+  const found = polled.filter((cluster) => guarded(cluster, () => cluster.pods()?.hasFoundServers()))
+  return access === 'watching' && found.length === clusters.length
 }
 
 /** Keeps one cluster's error from deciding about the pods of the others. */
@@ -94,7 +164,7 @@ function notKnown(text: string): StopAnswer {
 function unknownOwner(names: readonly string[]): StopAnswer {
   return notKnown(
     `Not known: this pod may belong to cluster ${list(names, 'or')}, whose servers kafka-ha-exporter does not all know. ` +
-      'See its status page. Before Kafka 3.9, list every controller in kafka.controller.',
+      unknownServersAdvice,
   )
 }
 
@@ -104,7 +174,7 @@ function refusing(answer: StopAnswer): PodJudge {
 
 function jointJudge(owners: readonly Owner[], negotiating: Set<FleetCluster>): PodJudge {
   const ask = (options: URLSearchParams): readonly (StopAnswer | undefined)[] =>
-    owners.map(({ cluster, hosts }) => guarded(cluster, () => cluster.mayStop(queryOf(hosts, options))))
+    owners.map(({ cluster, names }) => guarded(cluster, () => cluster.mayStop(queryOf(names, options))))
   return {
     mayStop: (options) => jointAnswer(owners, ask(options)),
     async takeTurn(options, caller) {
@@ -131,9 +201,9 @@ function isFinalNo(answer: StopAnswer | undefined): boolean {
 }
 
 async function takeAllOrNone(owners: readonly Owner[], options: URLSearchParams, caller: Caller): Promise<StopAnswer> {
-  const take = async ({ cluster, hosts }: Owner): Promise<TurnAnswer | undefined> => {
+  const take = async ({ cluster, names }: Owner): Promise<TurnAnswer | undefined> => {
     try {
-      return await cluster.takeTurn(queryOf(hosts, options), caller)
+      return await cluster.takeTurn(queryOf(names, options), caller)
     } catch (error) {
       cluster.onError(failureMessage, error)
       return undefined
@@ -144,14 +214,15 @@ async function takeAllOrNone(owners: readonly Owner[], options: URLSearchParams,
   if (answer.answer === 'yes') return answer
   // A renewed turn stays: it is that of an earlier eviction of this pod, which was allowed.
   const taken = owners.filter((_, index) => answers[index]?.answer === 'yes' && answers[index].isRenewed !== true)
-  // A release takes effect at once. Waiting for the state file could pass the API server's deadline.
+  // Waiting for the state file or the Lease could pass the API server's deadline.
   for (const owner of taken) void release(owner, caller)
   return answer
 }
 
-async function release({ cluster, hosts }: Owner, caller: Caller): Promise<void> {
+async function release({ cluster, names }: Owner, caller: Caller): Promise<void> {
   try {
-    await cluster.releaseTurn(queryOf(hosts, [['holder', caller.name]]), caller)
+    if (caller.eviction !== undefined) await cluster.endEviction(caller.eviction.review, caller.name)
+    else await cluster.releaseTurn(queryOf(names, [['holder', caller.name]]), caller)
   } catch (error) {
     cluster.onError(failureMessage, error)
   }

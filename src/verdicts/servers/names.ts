@@ -57,6 +57,12 @@ export function lacksQuorumAddresses(known: Known): boolean {
   return lacksZooKeeper(known) || (quorum !== undefined && quorum.up === undefined)
 }
 
+/** Whether the first polls have named the servers. Some hosts may never become known: see `areAllHostsKnown`. */
+export function hasFoundServers(known: Known): boolean {
+  if (known.history.topology === undefined || lacksQuorumAddresses(known)) return false
+  return areAllServersKnown(known) || !known.sources.has('quorum') || known.view.quorum !== undefined
+}
+
 function areAllServersKnown(known: Known): boolean {
   const { history } = known
   if (history.topology === undefined || lacksZooKeeper(known)) return false

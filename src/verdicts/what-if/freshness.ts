@@ -16,6 +16,11 @@ export function isTopologyCurrent({ situation: { view }, takenAt }: Question): b
   return takenAt === undefined ? view.topology !== undefined : isTopologyFresh(view, takenAt)
 }
 
+/** Whether a terminating pod would be known. Also true where pods are not watched at all. */
+export function arePodsCurrent({ pods }: Situation, takenAt: number | undefined): boolean {
+  return pods === undefined || (pods.isWatched && (takenAt === undefined || pods.readAt >= freshSince(takenAt)))
+}
+
 export function whyMinIsrIsUnread({ view, history, sources }: GateSituation, { partitions }: Objection): Cause {
   if (!sources.has('configs')) return 'min_isr_not_watched'
   const layout = history.partitions?.partitions.layout

@@ -59,6 +59,7 @@ export type StopReason =
   | 'unreachable'
   | 'unknown'
   | 'turn'
+  | 'terminating'
 
 /**
  * The reasons that `--accept` can override. These are states that can last for days. The caller can never accept an
@@ -140,6 +141,8 @@ const rules = {
   moving: { reason: 'moving', answer: 'no' },
   starting: { reason: 'starting', answer: 'no' },
   turn: { reason: 'turn', answer: 'no' },
+  terminating: { reason: 'terminating', answer: 'no' },
+  pods_unread: { reason: 'unknown', answer: 'unknown' },
 } as const satisfies Record<string, CauseRule>
 
 /**
@@ -164,6 +167,8 @@ export interface Objection {
    * Brokers whose replicas of these partitions are already missing. The broker with the most missing replicas is first.
    */
   readonly missing?: readonly number[] | undefined
+  /** The terminating pods, as `NAMESPACE/NAME`. */
+  readonly pods?: readonly string[] | undefined
   readonly quorum?: QuorumKind | undefined
   /** The number of consumer groups that could not commit offsets after the stop. */
   readonly groups?: number | undefined
@@ -219,7 +224,7 @@ export interface Question {
    * in-sync replica.
    */
   readonly running: ReadonlySet<number>
-  /** Other servers that have a turn, and are therefore treated as already stopped. */
+  /** Other servers that have a turn or a terminating pod, and are therefore treated as already stopped. */
   readonly held: Stop
   /** The monotonic arrival time (ms) of a request that takes a turn. undefined if the request takes no turn. */
   readonly takenAt: number | undefined

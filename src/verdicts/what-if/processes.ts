@@ -3,7 +3,8 @@
  * and stopping it under either name stops both.
  */
 import { memoize } from '../../model/memoize.ts'
-import { heldServers, type Stop } from '../../model/turns.ts'
+import { heldServers, mergeStops, stopOf, type Stop } from '../../model/turns.ts'
+import { terminatingServers } from '../servers/pods.ts'
 import type { Situation } from '../situation.ts'
 
 export const noServers: Stop = { brokers: new Set(), controllers: new Set(), zookeepers: new Set() }
@@ -23,10 +24,14 @@ export function withAllNames({ history, view }: Situation, stop: Stop): Stop {
   }
 }
 
-/** The servers that have a turn. A combined node is listed both as a broker and as a controller. */
-export const serversWithTurn = memoize((situation: Situation): Stop =>
-  withAllNames(situation, heldServers(situation.turns)),
-)
+/**
+ * The servers that may stop at any moment, because they have a turn or their pod is terminating. A combined node is
+ * listed both as a broker and as a controller.
+ */
+export const leavingServers = memoize((situation: Situation): Stop => {
+  const terminating = stopOf(terminatingServers(situation).map(({ server }) => server))
+  return withAllNames(situation, mergeStops([heldServers(situation.turns), terminating]))
+})
 
 export function exceptServers(stop: Stop, others: Stop): Stop {
   const less = <Name>(names: ReadonlySet<Name>, taken: ReadonlySet<Name>): ReadonlySet<Name> =>

@@ -19,7 +19,7 @@ import {
 } from '../quorum/quorum.ts'
 import { weightedMargin } from '../quorum/weighted-quorum.ts'
 import type { Situation } from '../situation.ts'
-import { exceptServers, mayVote, noServers, serversWithTurn, withAllNames } from './processes.ts'
+import { exceptServers, mayVote, noServers, leavingServers, withAllNames } from './processes.ts'
 import { assumes, fails, holds, type Cause, type Evidence, type Objection, type Question } from './objections.ts'
 
 /** Checks that a quorum exists. Without a quorum, a controlled shutdown hangs and no other broker takes over. */
@@ -62,7 +62,7 @@ export function canFailOverWithout(situation: Situation, broker: number): boolea
   if (isInDoubt || isZookeeperUnproven || judgement.stalledElections !== undefined) return false
   const stop = withAllNames(situation, { ...noServers, brokers: new Set([broker]) })
   if (lacksController(situation, stop)) return false
-  const held = exceptServers(serversWithTurn(situation), stop)
+  const held = exceptServers(leavingServers(situation), stop)
   return !withoutVoters(situation, stop, held).objections.some(({ cause }) => cause === 'quorum_loss')
 }
 

@@ -13,7 +13,7 @@ import { countedReplicas } from '../partitions/reassignments.ts'
 import { isCanary, type PartitionTable } from '../partitions/table.ts'
 import type { Situation } from '../situation.ts'
 import { groupPartitions, type PartitionGroup } from './partition-groups.ts'
-import { exceptServers, noServers, serversWithTurn } from './processes.ts'
+import { exceptServers, noServers, leavingServers } from './processes.ts'
 import type { Cause, Objection, Question } from './objections.ts'
 import { countAtLevel, levelOf, reliability, type Replicas } from './replicas.ts'
 import { faultyPeer, unnamedFaultyPeer } from './shared-isrs.ts'
@@ -72,7 +72,7 @@ export function without(situation: Situation, whatIf: WhatIf): Effects {
   const { replicas } = situation.judgement
   if (replicas === undefined) return noEffects
   const { stop, running, held } = whatIf
-  const survey = takeSurvey(replicas, serversWithTurn(situation).brokers)
+  const survey = takeSurvey(replicas, leavingServers(situation).brokers)
   const needsRestart = [...running].some(
     (id) => survey.withOfflineReplicas.has(id) || isImpaired(situation.judgement.brokers.get(id)?.degraded),
   )
@@ -93,7 +93,7 @@ export function without(situation: Situation, whatIf: WhatIf): Effects {
 export function costsOfStopping(situation: Situation, broker: number): readonly Objection[] {
   const brokers = new Set([broker])
   const stop = { ...noServers, brokers }
-  const held = exceptServers(serversWithTurn(situation), stop)
+  const held = exceptServers(leavingServers(situation), stop)
   const { partitions, faultyReplica } = without(situation, { stop, running: brokers, held })
   return faultyReplica === undefined ? partitions : [...partitions, faultyReplica]
 }
@@ -113,7 +113,7 @@ function isLasting({ judgement }: Situation, running: ReadonlySet<number>, effec
 /** Whether a running broker has replicas in an offline log directory. */
 export function hasOfflineReplicas(situation: Situation): boolean {
   const { replicas } = situation.judgement
-  return replicas !== undefined && takeSurvey(replicas, serversWithTurn(situation).brokers).withOfflineReplicas.size > 0
+  return replicas !== undefined && takeSurvey(replicas, leavingServers(situation).brokers).withOfflineReplicas.size > 0
 }
 
 /**

@@ -1,0 +1,99 @@
+/** Keeps the pods of one cluster's servers up to date in its store, and answers the webhook's questions about them. */
+import type { Clock } from '../model/instant.ts'
+import { isSameInput } from '../model/memoize.ts'
+import { podText, type Pod, type PodReader, type ServerPods } from '../model/pods.ts'
+import { freshSince } from '../model/refresh.ts'
+import type { ServerName } from '../model/turns.ts'
+import type { Store } from '../state/store.ts'
+import { areAllHostsKnown, hasFoundServers } from '../verdicts/servers/names.ts'
+import { placeServers } from '../verdicts/servers/pods.ts'
+import { UnusedTurns, type EndEviction } from './unused-turns.ts'
+
+export interface PodQuestions {
+  serversIn(pod: Pod): readonly ServerName[]
+  /** Why this pod has to let other callers take a turn first. */
+  whyYield(pod: Pod): string | undefined
+  /** Whether the cluster has responded since the start, so that its servers have names. */
+  hasFoundServers(): boolean
+  /** Whether the pod of every server is known, which proves that no other pod runs one. */
+  areAllPlaced(): boolean
+}
+
+const readTimeoutMs = 3_000
+
+export class ClusterPods implements PodQuestions {
+  readonly #store: Store
+  readonly #reader: PodReader
+  readonly #clock: Clock
+  readonly #unusedTurns: UnusedTurns
+  #readAt = -Infinity
+  #lastRead: { readonly startedAt: number; readonly done: Promise<void> } | undefined
+
+  constructor(store: Store, reader: PodReader, clock: Clock, endEviction: EndEviction) {
+    this.#store = store
+    this.#reader = reader
+    this.#clock = clock
+    this.#unusedTurns = new UnusedTurns(() => store.state, reader, clock, endEviction)
+    this.update()
+  }
+
+  /** Causes a judgement only if the pod of a server has changed. */
+  update(): void {
+    const { state } = this.#store
+    const access = this.#reader.access()
+    const placements = placeServers({ ...state, at: this.#clock() }, this.#reader)
+    const pods =
+      access === 'denied' ? undefined : { placements, isWatched: access === 'watching', readAt: this.#readAt }
+    if (!isSameInput(partsOf(pods), partsOf(state.pods))) this.#store.setPods(pods)
+  }
+
+  /** Call once a second. */
+  tick(): Promise<void> {
+    this.update()
+    return this.#unusedTurns.tick()
+  }
+
+  /** Reads the servers' pods again for a request that arrived at `requestedAt`. Concurrent requests share one read. */
+  refresh(requestedAt: number, deadlineMs = readTimeoutMs): Promise<void> {
+    if (this.#lastRead === undefined || this.#lastRead.startedAt < freshSince(requestedAt)) {
+      const startedAt = this.#clock().mono
+      this.#lastRead = { startedAt, done: this.#read(startedAt, Math.min(deadlineMs, readTimeoutMs)) }
+    }
+    return this.#lastRead.done
+  }
+
+  async #read(startedAt: number, timeoutMs: number): Promise<void> {
+    const names = this.#placements().flatMap(({ pods, home }) => (home === undefined ? pods : [home, ...pods]))
+    const distinct = new Map(names.map((name) => [podText(name), name]))
+    const results = await Promise.all([...distinct.values()].map((name) => this.#reader.read(name, timeoutMs)))
+    if (!results.includes(false)) this.#readAt = Math.max(this.#readAt, startedAt)
+    this.update()
+  }
+
+  serversIn({ uid }: Pod): readonly ServerName[] {
+    return this.#placements().flatMap(({ server, pods }) => (pods.some((pod) => pod.uid === uid) ? [server] : []))
+  }
+
+  whyYield(pod: Pod): string | undefined {
+    return this.#unusedTurns.whyYield(pod)
+  }
+
+  hasFoundServers(): boolean {
+    return hasFoundServers(this.#store.state)
+  }
+
+  areAllPlaced(): boolean {
+    return areAllHostsKnown(this.#store.state) && this.#placements().every(({ home }) => home !== undefined)
+  }
+
+  #placements(): ServerPods['placements'] {
+    this.update()
+    return this.#store.state.pods?.placements ?? []
+  }
+}
+
+function partsOf(known: ServerPods | undefined): readonly unknown[] {
+  if (known === undefined) return []
+  const placed = known.placements.flatMap(({ server, pods, home, deleted }) => [server.id, home, deleted, ...pods])
+  return [known.isWatched, known.readAt, ...placed]
+}
