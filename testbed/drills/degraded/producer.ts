@@ -32,14 +32,14 @@ function producerOf(bootstrap: readonly string[], rhythm = USUAL): Producer {
   return clientOf(bootstrap, 0, rhythm).producer({ createPartitioner, allowAutoTopicCreation: false })
 }
 
-/** Returns whether the record was acknowledged. */
-async function write(producer: Producer, partition: number, value: string): Promise<boolean> {
+/** Returns the error's message, or undefined if the record was acknowledged. */
+async function write(producer: Producer, partition: number, value: string): Promise<string | undefined> {
   try {
     await producer.connect()
     await producer.send({ topic: TOPIC, acks: -1, timeout: USUAL.writeDeadlineMs, messages: [{ partition, value }] })
-    return true
-  } catch {
-    return false
+    return undefined
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error)
   }
 }
 
@@ -53,6 +53,8 @@ export async function writeOnce(bootstrap: readonly string[], partition: number)
 export class NumberedProducer {
   /** The longest time between two acknowledgements in one partition. */
   longestStallMs = 0
+  /** The writes that Kafka answered with NOT_ENOUGH_REPLICAS or NOT_ENOUGH_REPLICAS_AFTER_APPEND. */
+  underMinIsr = 0
   readonly #bootstrap: readonly string[]
   readonly #rhythm: Rhythm
   /** Distinguishes this producer's records from those of earlier producers. */
@@ -88,7 +90,7 @@ export class NumberedProducer {
   }
 
   /** Reads the topic to its end, and returns how many acknowledged records are not in it. */
-  async countLost(cluster: Cluster): Promise<number> {
+  async countLost(cluster: Pick<Cluster, 'bootstrap'>): Promise<number> {
     const client = clientOf(cluster.bootstrap, 8)
     const consumer = client.consumer({ groupId: `drill-${Date.now()}`, maxWaitTimeInMs: 100 })
     const missing = new Set(this.#acknowledged)
@@ -119,12 +121,14 @@ export class NumberedProducer {
     let producer = producerOf(this.#bootstrap, this.#rhythm)
     for (let number = 0; this.#isRunning; number++) {
       const value = `${this.#name}:${partition}:${number}`
-      if (await write(producer, partition, value)) {
+      const error = await write(producer, partition, value)
+      if (error === undefined) {
         this.#acknowledged.add(value)
         const now = performance.now()
         this.longestStallMs = Math.max(this.longestStallMs, now - (this.#acknowledgedAt.get(partition) ?? now))
         this.#acknowledgedAt.set(partition, now)
       } else {
+        if (error.includes('fewer in-sync replicas')) this.underMinIsr++
         // kafkajs does not refresh its metadata after a timeout, so only a new client finds the new leader.
         await producer.disconnect()
         producer = producerOf(this.#bootstrap, this.#rhythm)

@@ -1,0 +1,75 @@
+/** An upgrade of all nodes under real Kafka, judged by a producer with acks=all and no retries. */
+import { expect, it } from 'vitest'
+import { createTopic } from '../../../testbed/client.ts'
+import { PARTITIONS, TOPIC } from '../../../testbed/drills/degraded/outage.ts'
+import { NumberedProducer } from '../../../testbed/drills/degraded/producer.ts'
+import { isTerminating } from '../../../testbed/kubernetes/objects.ts'
+import { RealKafka } from '../../../testbed/kubernetes/real-kafka.ts'
+import { at, drainPastDeadReplica, onNodes, protect, scenarioOptions, turnsAt, until, useWorlds } from './scenario.ts'
+
+const createWorld = useWorlds()
+/** The default request timeout of Kafka's Java client. */
+const MAX_STALL_MS = 30_000
+
+// Controllers need a check of their own, because they are in no ISR: https://github.com/adobe/koperator/pull/310
+it.for([
+  { layout: 'separate controllers', voters: 'controller' },
+  { layout: 'combined controllers', voters: 'kafka' },
+  { layout: 'ZooKeeper', voters: 'zookeeper' },
+] as const)(
+  'all nodes are drained at once while an exporter is killed, with $layout',
+  scenarioOptions,
+  async ({ voters }, context) => {
+    const world = await createWorld(context, `real-${voters}`, 6)
+    const kafka = await onNodes(world, [0, 1, 2], () => RealKafka.start(world, voters))
+    await createTopic(kafka.addressesOf('kafka'), {
+      name: TOPIC,
+      partitions: PARTITIONS.length,
+      replicationFactor: 3,
+      config: { 'min.insync.replicas': '2' },
+    })
+    const config = voters === 'zookeeper' ? { zookeeper: { server: kafka.addressesOf(voters) } } : {}
+    await onNodes(world, [0, 1, 2], () => protect(world, kafka, { config }))
+    const producer = new NumberedProducer(kafka.bootstrap)
+    context.onTestFinished(() => producer.stop())
+    await producer.start()
+
+    const old = world.nodes.slice(0, 3)
+    const startedAt = performance.now()
+    const killExporter = async (): Promise<void> => {
+      await until('a server is stopping', () => world.pods().some(isTerminating))
+      // The worst choice: the replica that its budget keeps while the other one moves.
+      const staying = world.exporters().filter((pod) => old.includes(pod.spec.nodeName ?? '') && !isTerminating(pod))
+      world.plane.kubelet.signal(at([...staying, ...world.exporters()], 0), 'SIGKILL')
+    }
+    for (const node of old) await world.cordon(node)
+    await Promise.all([killExporter(), ...old.map((node) => drainPastDeadReplica(world, node))])
+    const drainSeconds = Math.round((performance.now() - startedAt) / 1_000)
+    await world.waitForExporters()
+    await until(
+      'all servers are back in sync',
+      async () => (await Promise.all(world.exporters().map(turnsAt))).flat().length === 0,
+    )
+    await until('every partition takes writes', () =>
+      PARTITIONS.every((partition) => producer.silentSeconds(partition) < 1),
+    )
+    await producer.stop()
+
+    await context.annotate(
+      `drained in ${drainSeconds} s, ${producer.acknowledged} records, longest stall ${Math.round(producer.longestStallMs)} ms`,
+    )
+    expect(world.pods().filter(({ spec }) => old.includes(spec.nodeName ?? ''))).toEqual([])
+    expect(producer.underMinIsr).toBe(0)
+    expect(kafka.fewestVoters).toBe(2)
+    expect(producer.longestStallMs).toBeLessThan(MAX_STALL_MS)
+    expect(await producer.countLost(kafka)).toBe(0)
+
+    // The producer must notice the same stops without the webhook. Combined, they would cost the quorum that shrinks the ISR.
+    if (voters === 'kafka') return
+    const control = new NumberedProducer(kafka.bootstrap)
+    context.onTestFinished(() => control.stop())
+    await control.start()
+    await world.kubectl('scale', 'statefulset/kafka', '--replicas=1')
+    await until('writes are refused', () => control.underMinIsr > 0)
+  },
+)

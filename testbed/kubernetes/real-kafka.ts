@@ -1,0 +1,176 @@
+/** Real Kafka behind StatefulSets: three brokers and a quorum of three. A server's data follows its pod to a new address. */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { waitForBrokers } from '../client.ts'
+import { brokerSettings, propertiesOf, type Settings } from '../config-files.ts'
+import { defaultVersion, getDistribution, loggingOf, type Distribution } from '../distribution.ts'
+import { javaCommand } from '../java.ts'
+import { formatAndCopyStorage } from '../kraft.ts'
+import { brokerResponds, zookeeperServes } from '../probes.ts'
+import { Tools } from '../tools.ts'
+import type { PodProcess } from './pod-worker.ts'
+import { startChild } from './processes.ts'
+import type { ServerPod, World } from './world.ts'
+
+/** The StatefulSet whose pods vote. With `kafka`, each broker is also a controller. */
+export type Voters = 'controller' | 'kafka' | 'zookeeper'
+
+const ORDINALS = [0, 1, 2]
+const PORTS: Readonly<Record<Voters, number>> = { kafka: 9092, controller: 9093, zookeeper: 2181 }
+const JVM = [
+  '-Xmx400m',
+  '-XX:+UseSerialGC',
+  '-XX:TieredStopAtLevel=1',
+  // By default the JVM would use a pod's old address for 30 s.
+  '-Dsun.net.inetaddr.ttl=1',
+  '-Dsun.net.inetaddr.negative.ttl=0',
+]
+
+export class RealKafka {
+  /** A Service in front of the ready brokers, as operators create it. */
+  readonly bootstrap: readonly string[]
+  /** The fewest voters that have been running at once. A voter counts from its first response until it is signalled. */
+  fewestVoters = ORDINALS.length
+  readonly #world: World
+  readonly #voters: Voters
+  readonly #distribution: Distribution
+  readonly #runningVoters = new Set<PodProcess>()
+
+  private constructor(world: World, voters: Voters, distribution: Distribution) {
+    this.#world = world
+    this.#voters = voters
+    this.#distribution = distribution
+    this.bootstrap = [`kafka-bootstrap.${world.namespace}.svc:${PORTS.kafka}`]
+  }
+
+  static async start(world: World, voters: Voters): Promise<RealKafka> {
+    const distribution = await getDistribution(defaultVersion(voters === 'zookeeper' ? 'zookeeper' : 'kraft'))
+    const kafka = new RealKafka(world, voters, distribution)
+    const sets = [...new Set<Voters>([voters, 'kafka'])]
+    if (voters !== 'zookeeper') {
+      const files = sets.flatMap((set) => ORDINALS.map((ordinal) => kafka.#configure(set, ordinal, '127.0.0.1')))
+      await formatAndCopyStorage(new Tools(distribution, world.plane.directory), files, {})
+    }
+    await world.plane.api.create(`/api/v1/namespaces/${world.namespace}/services`, {
+      metadata: { name: 'kafka-bootstrap' },
+      spec: { selector: { app: 'kafka' }, ports: [{ port: PORTS.kafka }] },
+    })
+    for (const name of sets)
+      await world.startServers({ name, replicas: ORDINALS.length, start: (pod) => kafka.#run(name, pod) })
+    await waitForBrokers(kafka.addressesOf('kafka'))
+    return kafka
+  }
+
+  addressesOf(set: Voters): readonly string[] {
+    return ORDINALS.map((ordinal) => `${this.#world.hostOf(set, ordinal)}:${PORTS[set]}`)
+  }
+
+  #run(set: Voters, { ordinal, ip }: ServerPod): PodProcess {
+    const directory = this.#directoryOf(set, ordinal)
+    const isZookeeper = set === 'zookeeper'
+    const logging = [
+      `-Dtestbed.logs=${directory}`,
+      ...loggingOf(this.#distribution, isZookeeper ? 'zookeeper' : 'kafka'),
+    ]
+    const main = isZookeeper ? 'org.apache.zookeeper.server.quorum.QuorumPeerMain' : 'kafka.Kafka'
+    const command = [
+      javaCommand(),
+      ...JVM,
+      ...logging,
+      '-cp',
+      join(this.#distribution.libs, '*'),
+      main,
+      this.#configure(set, ordinal, ip),
+    ]
+    const child = startChild(command, join(directory, 'output.txt'), directory, { PATH: process.env['PATH'] ?? '' })
+    let hasResponded = false
+    let isStopping = false
+    const noteStop = (): void => {
+      isStopping = true
+      if (this.#runningVoters.delete(server)) this.fewestVoters = Math.min(this.fewestVoters, this.#runningVoters.size)
+    }
+    const server: PodProcess = {
+      pid: child.pid,
+      exited: child.exited.finally(noteStop),
+      // Like the probes of most charts, this knows nothing about the ISR.
+      isReady: async () => {
+        hasResponded ||= await (isZookeeper ? zookeeperServes : brokerResponds)(ip, PORTS[set])
+        if (hasResponded && !isStopping && set === this.#voters) this.#runningVoters.add(server)
+        return hasResponded
+      },
+      signal(signal) {
+        noteStop()
+        child.signal(signal)
+      },
+    }
+    return server
+  }
+
+  #directoryOf(set: Voters, ordinal: number): string {
+    return join(this.#world.plane.directory, this.#world.namespace, `${set}-${ordinal}`)
+  }
+
+  /** Returns the path of the configuration file. */
+  #configure(set: Voters, ordinal: number, ip: string): string {
+    const directory = this.#directoryOf(set, ordinal)
+    const [data, file] = [join(directory, 'data'), join(directory, 'server.properties')]
+    mkdirSync(data, { recursive: true })
+    if (set === 'zookeeper') writeFileSync(join(data, 'myid'), `${idOf(set, ordinal)}\n`)
+    const settings =
+      set === 'zookeeper'
+        ? { dataDir: data, ...this.#zookeeperSettings(ip) }
+        : { 'log.dirs': data, ...this.#kafkaSettings(set, ordinal, ip) }
+    writeFileSync(file, propertiesOf(settings))
+    return file
+  }
+
+  #zookeeperSettings(ip: string): Settings {
+    const servers = ORDINALS.map(
+      (ordinal) =>
+        [`server.${idOf('zookeeper', ordinal)}`, `${this.#world.hostOf('zookeeper', ordinal)}:2888:3888`] as const,
+    )
+    return {
+      clientPort: `${PORTS.zookeeper}`,
+      clientPortAddress: ip,
+      initLimit: '5',
+      syncLimit: '2',
+      'admin.enableServer': 'false',
+      '4lw.commands.whitelist': '*',
+      ...Object.fromEntries(servers),
+    }
+  }
+
+  #kafkaSettings(set: Voters, ordinal: number, ip: string): Settings {
+    const roles = [...(set === 'kafka' ? ['broker'] : []), ...(set === this.#voters ? ['controller'] : [])]
+    const listenersAt = (host: string): string =>
+      roles
+        .map((role) =>
+          role === 'broker' ? `PLAINTEXT://${host}:${PORTS.kafka}` : `CONTROLLER://${host}:${PORTS.controller}`,
+        )
+        .join(',')
+    const id = `${idOf(set, ordinal)}`
+    const common = {
+      ...brokerSettings,
+      'offsets.topic.replication.factor': '3',
+      'offsets.topic.num.partitions': '3',
+      listeners: listenersAt(ip),
+      'advertised.listeners': listenersAt(this.#world.hostOf(set, ordinal)),
+    }
+    if (this.#voters === 'zookeeper')
+      return { ...common, 'broker.id': id, 'zookeeper.connect': this.addressesOf('zookeeper').join(',') }
+    const voters = ORDINALS.map(
+      (voter) => `${idOf(this.#voters, voter)}@${this.#world.hostOf(this.#voters, voter)}:${PORTS.controller}`,
+    )
+    return {
+      ...common,
+      'node.id': id,
+      'process.roles': roles.join(','),
+      'controller.quorum.voters': voters.join(','),
+      'controller.listener.names': 'CONTROLLER',
+    }
+  }
+}
+
+function idOf(set: Voters, ordinal: number): number {
+  return ordinal + (set === 'controller' ? 101 : 1)
+}
