@@ -5,7 +5,7 @@ import { podText, type Pod, type PodReader, type ServerPods } from '../model/pod
 import { freshSince } from '../model/refresh.ts'
 import type { ServerName } from '../model/turns.ts'
 import type { Store } from '../state/store.ts'
-import { areAllHostsKnown, hasFoundServers } from '../verdicts/servers/names.ts'
+import { areAllHostsKnown, brokersWithoutHost, hasFoundServers } from '../verdicts/servers/names.ts'
 import { placeServers } from '../verdicts/servers/pods.ts'
 import { UnusedTurns, type EndEviction } from './unused-turns.ts'
 
@@ -17,6 +17,8 @@ export interface PodQuestions {
   hasFoundServers(): boolean
   /** Whether the pod of every server is known, which proves that no other pod runs one. */
   areAllPlaced(): boolean
+  /** The stopped brokers that could be in any pod. Empty unless the hosts of all other servers are known. */
+  brokersWithoutHost(): readonly number[]
 }
 
 const readTimeoutMs = 3_000
@@ -84,6 +86,10 @@ export class ClusterPods implements PodQuestions {
 
   areAllPlaced(): boolean {
     return areAllHostsKnown(this.#store.state) && this.#placements().every(({ home }) => home !== undefined)
+  }
+
+  brokersWithoutHost(): readonly number[] {
+    return brokersWithoutHost(this.#store.state)
   }
 
   #placements(): ServerPods['placements'] {

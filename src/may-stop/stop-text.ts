@@ -275,7 +275,11 @@ function lagging({ state, objection }: Phrases): string {
 }
 
 function holders({ turns }: State): string {
-  return `Held: ${list(heldTurns(turns).map(turnText))}. If a turn was abandoned, release it with may-stop --release SERVER.`
+  const held = heldTurns(turns)
+  const remedy = held.every(({ eviction }) => eviction !== undefined)
+    ? 'If the pod is not evicted, its turn ends within seconds.'
+    : 'If a turn was abandoned, release it with may-stop --release SERVER.'
+  return `Held: ${list(held.map(turnText))}. ${remedy}`
 }
 
 function turnText({ servers, holder, reason, until }: Turn): string {

@@ -53,9 +53,12 @@ function namesIn(cluster: PodCluster, { name, namespace, pod }: Target): Names |
   if (names.length > 0) return names
   if (pod !== undefined && pods?.areAllPlaced() === true) return 'unrelated'
   if (isServer !== undefined) return isServer ? 'elsewhere' : 'no-server'
-  // The host of a stopped broker may be unknown until the drain is over, so the node's applications must not wait for it.
-  const isApplication = pod !== undefined && pod.workload !== 'stateful' && pods?.hasFoundServers() === true
-  return isApplication ? 'no-server' : 'unknown'
+  if (pod === undefined || pods?.hasFoundServers() !== true) return 'unknown'
+  // The host of a stopped broker may stay unknown until the drain is over, so the drain must not wait for it. The pod
+  // may go if it is an application, or if that would be safe even with those brokers in it.
+  if (pod.workload !== 'stateful') return 'no-server'
+  const stopped: Names = pods.brokersWithoutHost().map((id) => ['broker', String(id)])
+  return stopped.length > 0 && cluster.mayStop(queryOf(stopped, []))?.answer === 'yes' ? 'no-server' : 'unknown'
 }
 
 function queryOf(names: Names, options: Iterable<[string, string]>): URLSearchParams {

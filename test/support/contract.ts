@@ -51,6 +51,8 @@ export const contract: readonly string[] = `
   kafka_ha_trouble_overdue gauge trouble broker kind
   kafka_ha_trouble_planned gauge trouble broker kind
   kafka_ha_maintenance gauge kind member
+  kafka_ha_server_pod_found gauge kind member
+  kafka_ha_pods_readable gauge
   kafka_ha_under_min_isr_partitions gauge
   kafka_ha_at_min_isr_partitions gauge
   kafka_ha_single_isr_partitions gauge

@@ -162,6 +162,15 @@ describe('missing knowledge', () => {
     expect(await evict('web')).toBe('503')
   })
 
+  it.each([
+    ['lets a pod go that may hold only a stopped broker', [[1, 2, 3]], /^allowed/],
+    ['keeps a pod that may hold the only copy', [[1, 2, 3], [3]], /^Not known/],
+  ])('%s', async (_, replicas, expected) => {
+    const look = { silent: { 3: 'refused' as const }, unlisted: [3], replicas }
+    const { evict } = scene(new Restarts().poll(500, look).poll(500, look))
+    expect(await evict('kafka3', '/api/v1/shared-evictions')).toMatch(expected)
+  })
+
   it('takes a turn behind a shared webhook only with a Lease', async () => {
     const path = '/api/v1/shared-evictions/moving'
     expect(await scene().evict('kafka1', path)).toContain('cannot use its Lease')

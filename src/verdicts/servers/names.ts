@@ -69,13 +69,25 @@ function areAllServersKnown(known: Known): boolean {
   return history.mode !== 'kraft' || kraftVoters(known) !== undefined
 }
 
-export function areAllHostsKnown(known: Known): boolean {
+/** `except` lists node ids whose hosts do not matter. */
+export function areAllHostsKnown(known: Known, except: readonly number[] = []): boolean {
   if (!areAllServersKnown(known)) return false
   const servers = serverNames(known)
-  const hidden = servers.filter(({ host }) => host === '')
+  const hidden = servers.filter(({ id, host }) => host === '' && !except.includes(Number(id)))
   // Before Kafka 3.9, the hosts of separate controllers are known only if --kafka.controller lists them all.
   const given = servers.filter(({ kind, id }) => kind === 'controller' && id.includes(':'))
   return hidden.length <= given.length
+}
+
+/**
+ * The brokers that have been down since the exporter started, so that it has never seen their hosts. Empty if any other
+ * host is unknown, too.
+ */
+export function brokersWithoutHost(known: Known): readonly number[] {
+  const ids = [...known.judgement.brokers].flatMap(([id, { address, presence }]) =>
+    address === undefined && presence === 'down' ? [id] : [],
+  )
+  return areAllHostsKnown(known, ids) ? ids : []
 }
 
 /** Whether no further name can appear. A server that is down may report its host, rack or id when it returns. */
