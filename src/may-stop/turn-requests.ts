@@ -166,10 +166,15 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
       return grantInLease(shared, request, refreshFor, endsAt)
     }
     if (answer === undefined || turn === undefined) return answer
+    // Only this very grant may be withdrawn: a renewal at another replica may have been answered with yes.
+    const { grant = '' } =
+      store.state.turns.findLast(
+        ({ holder, takenAt }) => holder === turn.holder && takenAt.wall === turn.takenAt.wall,
+      ) ?? {}
     const refusal = hasForce(request.query) ? undefined : await refusalByOtherLeases(answer, turn, endsAt)
     if (refusal === undefined) recordGrant(result.value)
-    else if (answer.isRenewed !== true)
-      await shared.change(() => releaseTurns(now().turns, turn.servers, turn.holder), saveTimeoutMs)
+    // The answer cannot wait for this. If it fails, the turn expires.
+    else if (answer.isRenewed !== true) endTurns((stored) => stored.grant === grant).catch(() => undefined)
     return refusal ?? answer
   }
 
@@ -188,7 +193,7 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
     endsAt: number,
   ): Promise<StopAnswer | undefined> {
     if (otherTurns === undefined) return undefined
-    const isRead = await otherTurns.reread(stop, endsAt - saveTimeoutMs - store.state.at.mono)
+    const isRead = await otherTurns.reread(stop, endsAt - store.state.at.mono)
     const objection = otherTurns.objectionTo(stop)
     if (objection !== undefined) return withOtherTurn(yes, objection, false)
     return isRead ? undefined : notKnown('Not known: the Lease of a cluster that shares these servers is unavailable.')
@@ -200,6 +205,16 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
     const value = decide()
     if (value.turns !== undefined) store.setTurns(value.turns)
     return Promise.resolve({ ok: true, value })
+  }
+
+  /** Returns the turns that were ended: none if the Lease is unavailable. */
+  async function endTurns(isEnded: (turn: Turn) => boolean): Promise<readonly Turn[]> {
+    const result = await change(() => {
+      const { turns } = now()
+      const ended = turns.filter(isEnded)
+      return { ended, turns: ended.length === 0 ? undefined : turns.filter((turn) => !isEnded(turn)) }
+    })
+    return result.ok ? result.value.ended : []
   }
 
   async function recordRelease(released: readonly Turn[], by: string): Promise<void> {
@@ -257,12 +272,8 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
     },
 
     async endEviction(review, why) {
-      const result = await change(() => {
-        const { turns } = now()
-        const ended = turns.filter(({ eviction }) => eviction?.review === review)
-        return { ended, turns: ended.length === 0 ? undefined : turns.filter((turn) => !ended.includes(turn)) }
-      })
-      if (result.ok && result.value.ended.length > 0) await recordRelease(result.value.ended, why)
+      const ended = await endTurns(({ eviction }) => eviction?.review === review)
+      if (ended.length > 0) await recordRelease(ended, why)
     },
 
     sharesTurns: () => (lease?.status.state === 'starting' ? undefined : lease?.isUsed === true),

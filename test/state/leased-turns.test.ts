@@ -82,7 +82,9 @@ describe('granting', () => {
     const [first, second] = [{ fleet: new SharedTurns() }, { fleet: new SharedTurns() }]
     const [a, b] = await Promise.all([east.start(first), west.start(second), east.start(second), west.start(first)])
     await Promise.all([east.show({}), west.show({})])
-    expect([await a.take('broker=1'), await b.take('broker=2'), b.cluster.phases]).toEqual(['yes', 'no', []])
+    expect([await a.take('broker=1'), await b.take('broker=2')]).toEqual(['yes', 'no'])
+    await west.show({})
+    expect(b.cluster.phases).toEqual([])
   })
 
   it.each([-3_600_000, 3_600_000])('expires a turn on time at a replica whose clock is off by %d ms', async (ms) => {
@@ -193,6 +195,13 @@ describe('failures', () => {
     b.fault = undefined
     await world.show({})
     expect([await a.take('broker=1'), b.cluster.phases]).toEqual(['no', ['running']])
+  })
+
+  it("answers by the caller's deadline while an earlier exchange hangs", async () => {
+    const { world, a } = await pair()
+    world.travel = () => new Promise(() => undefined)
+    const results = await Promise.all([a.lease.sync(1), a.lease.sync(1)])
+    expect(results).toMatchObject([{ kind: 'unreachable' }, { kind: 'unreachable' }])
   })
 
   it('renews the turn of a write whose response was lost', async () => {
