@@ -107,6 +107,7 @@ const runners: Readonly<Record<string, Runner | undefined>> = {
   'failover-test': (argv, out) =>
     runFailoverTest(argv, { write: (text) => void out.write(text), warn: () => undefined, env: {} }),
   'test-alert': undefined,
+  reload: undefined,
   '/opt/kafka-exporter/kafka_exporter_run.sh': undefined,
 }
 
