@@ -48,13 +48,17 @@ export function drawSequence(seed: number, brokers: number): Sequence {
     { do: 'cut-exporter', index, forMs: seconds(3, 15) },
   ]
   sometimes(0.85, dice.pick(mishaps))
-  return {
-    seed,
-    timing: {
-      startMs: dice.pick([200, 1_000, 3_000]),
-      catchUpMs: dice.pick([500, 2_000, 6_000]),
-      shutdownMs: dice.pick([200, 2_000, 7_000]),
-    },
-    steps: dice.shuffled(acts).map((act) => ({ ...act, afterMs: dice.pick([0, 0, 100, 500, 1_500, 4_000]) })),
+  const timing = {
+    startMs: dice.pick([200, 1_000, 3_000]),
+    catchUpMs: dice.pick([500, 2_000, 6_000]),
+    shutdownMs: dice.pick([200, 2_000, 7_000]),
   }
+  const steps = dice.shuffled(acts).map((act): Step => ({ ...act, afterMs: dice.pick([0, 0, 100, 500, 1_500, 4_000]) }))
+  // Shuffling rarely gives this case: a pod is terminating, Kafka still looks healthy, and nobody holds a turn.
+  if (dice.chance(0.25))
+    steps.unshift(
+      { do: 'delete-broker', index: broker(), afterMs: 0 },
+      { do: 'evict-all', afterMs: dice.pick([0, 100]) },
+    )
+  return { seed, timing, steps }
 }
