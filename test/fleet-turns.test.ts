@@ -52,13 +52,14 @@ describe('one cluster under two names', () => {
         name,
         runsServer: () => true,
         hostsOfPod: (pod: string) => [pod],
+        pods: () => undefined,
         mayStop: () => undefined,
         takeTurn: (query: URLSearchParams) => exporter.json(ask(query), 'POST'),
       } as unknown as FleetCluster
     })
     const judgeOf = fleetJudges(() => clusters)
     const evict = async (pod: string) => {
-      const judge = judgeOf(pod, 'kafka')
+      const judge = judgeOf({ name: pod, namespace: 'kafka', pod: undefined, isShared: false })
       const caller = { name: 'drain', signal: new AbortController().signal }
       return typeof judge === 'string' ? judge : (await judge.takeTurn(new URLSearchParams(), caller))?.answer
     }

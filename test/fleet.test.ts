@@ -47,7 +47,9 @@ describe('a fleet', () => {
       ['b', 'http://exporter.test/clusters/b'],
     ])
     expect(new Set(messages.flatMap(({ groupKey, alerts }) => [groupKey, alerts[0]?.fingerprint])).size).toBe(4)
-    expect(exporter.lines.filter((line) => line['kafka_cluster'] === undefined)).toEqual([])
+    expect(exporter.lines.filter((line) => line['kafka_cluster'] === undefined)).toMatchObject([
+      { msg: 'a port accepts turns from every client' },
+    ])
     await exporter.app.stop()
     const saved = ['a', 'b'].map((name) => JSON.parse(readFileSync(join(directory, `${name}.json`), 'utf8')) as object)
     expect(saved).toMatchObject([{ clusterId: one.id }, { clusterId: two.id }])
