@@ -125,7 +125,7 @@ function fileText(path: string, reader = readText): string {
 /** A failure that retrying cannot fix, such as a wrong password. */
 export class PermanentFailure extends Error {}
 
-/** The exporter lets this client only read. `reason` is the exporter's own sentence. */
+/** The exporter lets this client only read, or rejects its certificate. */
 export class Forbidden extends PermanentFailure {
   constructor(origin: string, reason: string) {
     super(`No permission at ${origin}: ${reason}`)
@@ -178,9 +178,34 @@ export async function requestExporter(
       : error instanceof Error
         ? error.message
         : ''
+    if (isReset(error) && (await rejectsCertificate(url, tls, signal))) {
+      throw new Forbidden(
+        url.origin,
+        'it closes connections that use this --cert-file. Check that the certificate has not expired, and that the exporter trusts its CA.',
+      )
+    }
     const Failure = isPermanent(error) ? PermanentFailure : Error
     throw new Failure(`request to the exporter at ${url.origin} failed: ${reason}`, { cause: error })
   }
+}
+
+function isReset(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && error.code === 'ECONNRESET'
+}
+
+/**
+ * Node's server closes the connection of a client with an invalid certificate, and sends no alert. An exporter that is
+ * restarting looks the same, but would also do that to a client without a certificate.
+ */
+async function rejectsCertificate(url: URL, tls: RequestOptions, signal: AbortSignal): Promise<boolean> {
+  if (url.protocol !== 'https:' || tls.cert === undefined) return false
+  const errorWith = (options: RequestOptions): Promise<unknown> =>
+    httpText(`${url.origin}/-/healthy`, { tls: options, maxBytes: 1_000, signal, agent: false }).then(
+      () => undefined,
+      (error: unknown) => error,
+    )
+  const without = await errorWith({ ...tls, cert: undefined, key: undefined })
+  return (without === undefined || isPermanent(without)) && isReset(await errorWith(tls))
 }
 
 function statusMessage(status: number, { pathname }: URL): string {

@@ -16,7 +16,7 @@ const page = '/api/v1/may-stop'
 const confirmedForMs = 15_000
 
 export interface ExportersAnswer extends TurnAnswer {
-  /** An exporter lets this client only read. Neither waiting nor force can change that. */
+  /** This client has no permission at an exporter. Neither waiting nor force can change that. */
   readonly isForbidden?: true
 }
 

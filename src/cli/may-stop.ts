@@ -220,7 +220,7 @@ async function waitForYes(
   for (;;) {
     const reply = await request()
     if (reply.isForbidden === true) {
-      print(`${reply.text} To check without taking a turn, use --ask.`)
+      print(reply.text)
       return reply
     }
     const { answer, text: line, reasons, canWait, isProvisional } = reply

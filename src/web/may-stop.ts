@@ -28,7 +28,7 @@ export async function mayStopReply(deps: TurnRequests, request: Request, respons
   if (request.method === 'DELETE') {
     const released = await deps.releaseTurn(query, { name })
     if (released === undefined) return refusal(400, 'Nothing was released: specify a server, as in ?broker=2.')
-    return { status: 'canWait' in released ? 503 : releaseStatus[released.answer], body: released }
+    return { status: released.canWait === true ? 503 : releaseStatus[released.answer], body: released }
   }
   const answer = isChange ? await deps.takeTurn(query, { name, signal: disconnection(response) }) : deps.mayStop(query)
   if (answer !== undefined) return { status: stopStatus[answer.answer], body: answer }

@@ -38,6 +38,7 @@ describe('loadConfig', () => {
     expect(loaded).toMatchObject({ ok: true, action: 'run', warnings: [] })
     expect(configOf(loaded)).toEqual({
       reload: { watch: false, lifecycle: false },
+      kubernetes: { podNamespaces: [] },
       kafka: {
         servers: [{ host: 'kafka', port: 9092 }],
         clientId: 'kafka-ha-exporter',
@@ -72,7 +73,13 @@ describe('loadConfig', () => {
         logs: false,
         canary: false,
       },
-      web: { listen: { host: undefined, port: 10308 }, telemetryPath: '/metrics', tls: undefined, users: undefined },
+      web: {
+        listen: { host: undefined, port: 10308 },
+        telemetryPath: '/metrics',
+        roles: { isReadOnly: false },
+        tls: undefined,
+        users: undefined,
+      },
       log: { level: 'info', format: 'logfmt' },
     })
   })

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { hashSync } from 'bcryptjs'
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
+import { Forbidden, PermanentFailure, requestExporter } from '../../src/cli/client.ts'
 import { runFailoverTest } from '../../src/cli/failover-test.ts'
 import { runMayStop } from '../../src/cli/may-stop.ts'
 import { loadConfig } from '../../src/config/load.ts'
@@ -200,6 +201,24 @@ describe('a command without permission', () => {
     expect(rest).toEqual({ code: 3, waitedMs: 0, turns: 0 })
     expect(text.match(/No permission at .*--web\.read-only/g)).toHaveLength(1)
   })
+
+  it.each(['verify_if_given', 'require_and_verify'] as const)(
+    'tells a rejected certificate from a lost connection: %s',
+    async (clientAuth) => {
+      const web = createWebServer({
+        listen: { host: '127.0.0.1', port: 0 },
+        tls: { ...pem(server), ca, clientAuth },
+        handler: ({ url }, response) => (url === '/-/healthy' ? response.end() : response.destroy()),
+        onError: () => undefined,
+      })
+      const url = new URL(`https://127.0.0.1:${(await web.start()).port}/api/v1/may-stop`)
+      onTestFinished(() => web.stop(0))
+      const request = (pair: typeof deployer) =>
+        requestExporter(url, { cluster: undefined, timeoutMs: 10_000, headers: {}, tls: { ca, ...pair } })
+      await expect(request(deployerOfOtherCa)).rejects.toBeInstanceOf(Forbidden)
+      await expect(request(deployer)).rejects.not.toBeInstanceOf(PermanentFailure)
+    },
+  )
 
   it('can still ask', async () => {
     expect(await run(runMayStop, 'yes', '--ask')).toMatchObject({ code: 0, text: 'yes\n' })
