@@ -92,3 +92,20 @@ it('begins with a summary of one screen, also with 100 incidents', async () => {
   expect((await run(['-'], log)).out.slice(0, out.length)).toBe(out)
   expect((await run(['--summary', '--format=json', '-'], log)).code).toBe(2)
 })
+
+it('does not call a controlled shutdown a loss of contact', async () => {
+  const { out } = await run([join(stories, '../logs/3.9.1/B')])
+  expect(out).toContain('learned that broker 1 was shutting down')
+  expect(out).not.toMatch(/lost contact.*\n.*Shutting down broker/)
+})
+
+it.each([
+  ['has been replaced', 8, 0],
+  ['has just been elected again', 9, 1],
+])('counts a fencing only by the active controller, if its writer %s', async (_, last, losses) => {
+  const elected = (second: number, id: number): string =>
+    line(second, `[QuorumController id=${id}] Becoming the active controller at epoch ${second}, next write offset 1.`)
+  const fencing = line(600, '[QuorumController id=9] Fencing broker 1 because its session has timed out.')
+  const { incidents } = await analyzeInput(elected(1, 9) + elected(300, 8) + elected(600, last) + fencing)
+  expect(incidents.flatMap((incident) => incident.losses).filter(({ id }) => id === 1)).toHaveLength(losses)
+})

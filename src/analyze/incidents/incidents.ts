@@ -19,7 +19,7 @@ import { isMaintenance, partsOfIncidents, type IncidentParts } from './grouping.
 import { longestOf, topicImpactsOf } from './impact.ts'
 import { lanesOf } from './lanes.ts'
 import { clusterEventsOf, episodesOf, directoryEpisodeOf, notesOf } from './servers.ts'
-import { worstRunOf } from './worst-run.ts'
+import { peakMsOf, worstRunOf } from './worst-run.ts'
 
 /** An incident, with what the terminal shows besides the shared form. */
 export interface LogIncident {
@@ -223,9 +223,12 @@ function worstOf(parts: IncidentParts, isLowerBound: boolean, context: Context):
   if (run !== undefined && run.severity !== 'all_brokers_down') {
     const isOpen = run.until >= logsEndAt && periods.some(({ until }) => until === undefined)
     const span = { from: run.from, until: isOpen ? undefined : run.until }
-    const subject = `${run.min < run.max ? 'Up to ' : ''}${count(run.max, 'partition')}`
+    const subject = `${run.min < run.max ? `${run.min} to ` : ''}${count(run.max, 'partition')}`
+    const inState = periods.filter(({ isOffline }) => isOffline || run.severity !== 'unreadable')
+    const peakMs = run.min < run.max ? peakMsOf(run, inState, logsEndAt) : 0
+    const peak = peakMs > 0 ? `, all ${run.max} for ${elapsedText(peakMs)} of that` : ''
     const state = run.severity === 'unreadable' ? 'offline' : 'without writes'
-    return moment(span, `${subject} ${state} ${forText(span, logsEndAt, isLowerBound)}`)
+    return moment(span, `${subject} ${state} ${forText(span, logsEndAt, isLowerBound)}${peak}`)
   }
   if (total !== undefined) return moment(total, totalOutageText(total, parts, context))
   const quorum = longestOf(parts.quorumGaps, logsEndAt)

@@ -45,3 +45,11 @@ export function worstRunOf(
   const stretches = costliest(periods, maxSpells).flatMap(stretchesOf)
   return worstRun({ runs, stretches, topics: [], moreTopics: 0, moreGroups: 0, events: [] })
 }
+
+/** For how long the run had its highest number of partitions. */
+export function peakMsOf({ from, until, max }: Run, periods: readonly Unavailability[], logsEndAt: number): number {
+  return spellsOf(periods, logsEndAt)
+    .flatMap(({ steps }) => steps)
+    .filter(({ partitions }) => partitions >= max)
+    .reduce((sum, step) => sum + Math.max(0, Math.min(until, step.until) - Math.max(from, step.from)), 0)
+}

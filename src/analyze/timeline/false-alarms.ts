@@ -52,9 +52,10 @@ function isWithoutController(
 /** A controller with a hung disk does not learn of its successor. It fences brokers, but cannot commit that. */
 function isByDeposedController({ event, at }: Observation, elections: readonly TimedEvent[], actors: Actors): boolean {
   if (event.event !== 'kraft_broker_fenced') return false
-  const leaders = elections.slice(0, countUntil(elections, at - clockSkewMs)).map((line) => actors.writerOf(line))
   const writer = actors.writerOf(event)
-  return leaders.includes(writer) && leaders.at(-1) !== writer
+  // Its own election is dated by the same clock as the fencing. Only the successor's may be skewed.
+  const own = elections.findLastIndex((line) => line.at <= at && actors.writerOf(line) === writer)
+  return own >= 0 && own < countUntil(elections, at - clockSkewMs) - 1
 }
 
 /** A controller logs its decision, and replays the record before it is committed. */

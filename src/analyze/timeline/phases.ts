@@ -117,6 +117,12 @@ const losses: readonly ObservationKind[] = [
   'replaced',
 ]
 
+/** Neither an announced stop nor a closed session shows that contact was lost. */
+function noticeText(kind: ObservationKind | undefined, actor: string): string {
+  if (kind === 'leaving') return `learned that ${actor} was shutting down`
+  return kind === 'closed' ? `closed the session of ${actor}` : `lost contact with ${actor}`
+}
+
 /** Adds the steps that are about the failed processes themselves, from the shutdown request until they are back. */
 function addObservations({ group, ids, actors }: FailoverFacts, add: AddPhase): void {
   const observations = group.absences.flatMap((absence) => absence.observations).sort((a, b) => a.at - b.at)
@@ -158,18 +164,13 @@ function addObservations({ group, ids, actors }: FailoverFacts, add: AddPhase): 
   // reconnects.
   const byServer = ({ event }: Observation): boolean => event.event.startsWith('zk_')
   const byKafka = ({ event }: Observation): boolean => event.event.startsWith('ka')
-  const noticed = (actor: string, by: string): string => `${by} lost contact with ${actor}`
+  const addNotice = (name: PhaseName, isOfSystem: (observation: Observation) => boolean): void => {
+    const notice = first(losses, (observation) => isOfSystem(observation) && byOthers(observation))
+    addFirst(name, notice, (actor, by) => `${by} ${noticeText(notice?.kind, actor)}`)
+  }
   addFirst('asked to stop', first(['signal', 'stopping']), (actor) => `${actor} began to shut down`)
-  addFirst(
-    'noticed by ZooKeeper',
-    first(losses, (observation) => byServer(observation) && byOthers(observation)),
-    noticed,
-  )
-  addFirst(
-    'noticed by Kafka',
-    first(losses, (observation) => byKafka(observation) && byOthers(observation)),
-    noticed,
-  )
+  addNotice('noticed by ZooKeeper', byServer)
+  addNotice('noticed by Kafka', byKafka)
   const leaving = first(['leaving'])
   addFirst('controlled shutdown', leaving, (actor, by) =>
     leaving?.isOwn === true
