@@ -78,6 +78,7 @@ inhibit_rules:
 
 # The alerts of a group have the same next steps. So each template shows one description in full, and only the problem of the others.
 # It takes the newest alert, whose steps are the most recent, and puts it first, because services cut or fold a long text.
+# KafkaBrokerDown's own caution is added to it, unless the newer steps already say what may be restarted.
 receivers:
   # Pages the on-call engineer. Alternatives to PagerDuty: https://prometheus.io/docs/alerting/latest/configuration/#receiver-integration-settings
   - name: page
@@ -91,6 +92,8 @@ receivers:
           {{ if or (not (match " To do: " $lead.Annotations.description)) (.StartsAt.After $lead.StartsAt) }}{{ $lead = . }}{{ end -}}
           {{ end }}{{ end -}}
           {{ $text := $lead.Annotations.description -}}
+          {{ range . }}{{ if and (match " Do not restart broker [0-9]+: that" .Annotations.description) (not (match "(?i)restart|kill|stop broker" $text)) -}}
+          {{ $text = print $text (reReplaceAll "(?s).*( Do not restart broker [0-9]+: that)" "$1" .Annotations.description) }}{{ end }}{{ end -}}
           {{ if not $lead.GeneratorURL }}{{ $text = printf "%s: %s" (or $.GroupLabels.kafka_cluster $.GroupLabels.cluster $.GroupLabels.job "Kafka") $text }}{{ end -}}
           {{ if gt (len $text) 980 }}{{ $text = reReplaceAll "(?s)^(.{360}).* To do: " "$1... To do: " $text }}{{ end -}}
           {{ $more := false }}{{ range . }}{{ if ne .Annotations.description $lead.Annotations.description -}}
@@ -123,7 +126,10 @@ receivers:
           {{ if and (match " To do: " .Annotations.description) (not .Labels.consumergroup) -}}
           {{ if or (not (match " To do: " $lead.Annotations.description)) (.StartsAt.After $lead.StartsAt) }}{{ $lead = . }}{{ end -}}
           {{ end }}{{ end -}}
-          {{ $lead.Annotations.description | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" | reReplaceAll " (Affected|To do): " "\n$1: " }}
+          {{ $text := $lead.Annotations.description -}}
+          {{ range . }}{{ if and (match " Do not restart broker [0-9]+: that" .Annotations.description) (not (match "(?i)restart|kill|stop broker" $text)) -}}
+          {{ $text = print $text (reReplaceAll "(?s).*( Do not restart broker [0-9]+: that)" "$1" .Annotations.description) }}{{ end }}{{ end -}}
+          {{ $text | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" | reReplaceAll " (Affected|To do): " "\n$1: " }}
           {{ with $lead.Annotations.incident_url }}<{{ . }}|This incident> | {{ end }}<{{ $lead.Annotations.runbook_url }}|Runbook>
           {{ range $i, $alert := . }}{{ if and (lt $i 8) (ne .Annotations.description $lead.Annotations.description) -}}
           Also: {{ .Annotations.description | reReplaceAll "(?s) (Affected|To do): .*" "" | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" }}

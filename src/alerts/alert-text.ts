@@ -105,7 +105,7 @@ export function alertTextOf(alert: Alert, state: State): AlertText {
 function turnTextOf({ name, labels: { broker } }: Alert, { turns }: State): readonly string[] {
   if (name !== 'KafkaPartitionsUnderReplicated') return []
   return turns
-    .flatMap(({ servers }) => servers)
+    .flatMap(({ servers, isForced }) => (isForced ? [] : servers))
     .filter(({ kind, id, phase }) => kind === 'broker' && id === broker && phase === 'running')
     .map(({ id }) => `Broker ${id} has a turn for maintenance, and may be shutting down.`)
 }

@@ -144,6 +144,19 @@ describe.skipIf(isMissing)('amtool', () => {
     ])
   })
 
+  it.each([
+    ['Start broker 1.', 1],
+    ['Restart broker 4.', 0],
+  ])("beside the newer step '%s', shows the older alerts' caution %i times", (step, times) => {
+    const caution = 'Do not restart broker 4: that would take 2 partitions offline.'
+    const { page, text } = render([
+      down(1, `Broker 1 is down. To do: Start broker 1. ${caution}`),
+      down(2, `Broker 2 is down. To do: Start broker 1. ${caution}`),
+      down(3, `Writes fail. To do: ${step}`),
+    ])
+    for (const each of [page, text]) expect(each.split(caution)).toHaveLength(times + 1)
+  })
+
   it('gives neither an all-clear nor old advice when a group resolves', () => {
     const { page, text, heading } = render([down(1, 'Broker 1 is down. To do: Start broker 1.', 'resolved')])
     for (const each of [page, heading]) expect(each).toContain('may still be firing')

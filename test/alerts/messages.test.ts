@@ -182,6 +182,8 @@ it('mentions the turn of a broker that leaves the ISRs', () => {
     },
   ]
   expect(messageText(contentOf({ ...state, turns }))).toContain('WARNING: Broker 3 has a turn for maintenance')
+  const forced = turns.map((turn) => ({ ...turn, isForced: true }))
+  expect(messageText(contentOf({ ...state, turns: forced }))).not.toContain('has a turn for maintenance')
 })
 
 it('keeps the fallback for a hung server beside its step', () => {
