@@ -65,7 +65,7 @@ export class ClusterPods implements PodQuestions {
   }
 
   async #read(startedAt: number, timeoutMs: number): Promise<void> {
-    const names = this.#placements().flatMap(({ pods, home }) => (home === undefined ? pods : [home, ...pods]))
+    const names = this.#placements().flatMap(({ pods, home }) => [...(home === undefined ? [] : [home]), ...pods])
     const distinct = new Map(names.map((name) => [podText(name), name]))
     const results = await Promise.all([...distinct.values()].map((name) => this.#reader.read(name, timeoutMs)))
     if (!results.includes(false)) this.#readAt = Math.max(this.#readAt, startedAt)

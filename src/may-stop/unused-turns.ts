@@ -19,7 +19,7 @@ export type EndEviction = (review: string, why: string) => Promise<void>
  * An allowed eviction can take 10 s: that is the default timeout of other webhooks, and the time for which the API server
  * retries the update of a budget. The wait is counted in reads, one a second, so that it pauses with the API server.
  */
-const readsUntilUnused = 11
+const readsUntilUnused = 13
 const readTimeoutMs = 2_000
 /** A turn can be renewed for this long: by another replica's webhook for the same eviction, and by one retry. */
 const renewalMs = 7_000

@@ -197,13 +197,26 @@ function reviewing(admit: Admit): RequestHandler {
       isDryRun: review.dryRun === true || (review.object?.deleteOptions?.dryRun ?? []).length > 0,
       parameter: request.params[0],
     }
-    const admission = await admit(eviction, request, response)
+    const admission = await inTime(admit(eviction, request, response), budgetMs(request))
     // Over a kept connection, every retry would reach this replica, even if only another one can judge.
     response.set('Connection', 'close')
     // Respond with an HTTP error, so that the webhook's failurePolicy decides.
     if (admission === undefined) response.sendStatus(503)
     else response.json({ apiVersion, kind, response: { uid: review.uid, ...admission } })
   }
+}
+
+/** Lets a judgement that ends at its deadline give its own reason. */
+const graceMs = 200
+
+/** The deadlines within a judgement stretch while the process is starved of CPU, but that of the API server does not. */
+function inTime(admission: ReturnType<Admit>, withinMs: number): Promise<Admission | undefined> {
+  let timer: NodeJS.Timeout | undefined
+  const late = new Promise<Admission>((resolve) => {
+    const refusal = refuse('Not known: kafka-ha-exporter could not judge this eviction in time.')
+    timer = setTimeout(() => resolve(refusal), withinMs + graceMs)
+  })
+  return Promise.race([admission, late]).finally(() => clearTimeout(timer))
 }
 
 /**

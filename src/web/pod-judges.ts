@@ -82,10 +82,26 @@ export function clusterJudges(cluster: PodCluster): JudgeOf {
     if (typeof names === 'string') return names
     const objection = objectionOf(cluster, target)
     if (objection !== undefined) return refusing(objection)
-    return {
+    return refusingEarly(target, {
       mayStop: (options) => cluster.mayStop(queryOf(names, options)),
       takeTurn: (options, caller) => cluster.takeTurn(queryOf(names, options), caller),
-    }
+    })
+  }
+}
+
+/**
+ * Refuses without reading the facts again while another server is leaving. That read is slowest just then, because the
+ * address of a deleted pod is silent.
+ */
+function refusingEarly({ pod }: Target, judge: PodJudge): PodJudge {
+  if (pod === undefined) return judge
+  return {
+    ...judge,
+    takeTurn(options, caller) {
+      const answer = judge.mayStop(options)
+      const overlaps = answer?.reasons.some(({ reason }) => reason === 'turn' || reason === 'terminating') === true
+      return overlaps && isFinalNo(answer) ? Promise.resolve(answer) : judge.takeTurn(options, caller)
+    },
   }
 }
 
@@ -125,7 +141,7 @@ export function fleetJudges(clusters: () => Iterable<FleetCluster>): JudgeOf {
     if (candidates.length > 0) return refusing(unknownOwner(candidates.map(({ cluster }) => cluster.name)))
     const [objection] = owners.flatMap(({ cluster }) => objectionOf(cluster, target) ?? [])
     if (objection !== undefined) return refusing(objection)
-    if (owners.length > 0) return jointJudge(owners, negotiating)
+    if (owners.length > 0) return refusingEarly(target, jointJudge(owners, negotiating))
     if (claims.length > 0 && claims.every(({ names }) => names === 'unrelated')) return 'unrelated'
     return claims.some(({ names }) => names === 'elsewhere') ? 'elsewhere' : 'no-server'
   }

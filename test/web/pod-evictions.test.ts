@@ -88,7 +88,7 @@ describe('the turn of an eviction', () => {
   })
 
   it.each<[why: string, change: (reader: FakePods) => unknown, heldSeconds: number]>([
-    ['the pod stays', () => undefined, 10],
+    ['the pod stays', () => undefined, 12],
     ['the restart was not observed', ({ table }) => table.set(pod('kafka2', { uid: 'new' })), 15],
   ])('ends if %s', async (_, change, heldSeconds) => {
     const { cluster, reader, evict, pass } = scene()
@@ -113,7 +113,7 @@ describe('the turn of an eviction', () => {
 
   it.each([
     { isReady: false, period: 5, within: 25 },
-    { isReady: true, period: 5, within: 45 },
+    { isReady: true, period: 5, within: 50 },
     { isReady: true, period: 20, within: 120 },
   ])('reaches the only pod that a budget lets go, although it asks last: %j', async ({ isReady, period, within }) => {
     const { reader, evict, pass } = scene()
@@ -131,7 +131,7 @@ describe('the turn of an eviction', () => {
   it('is granted again after the pod has yielded', async () => {
     const { evict, pass } = scene()
     await evict('kafka1')
-    await pass(12)
+    await pass(14)
     expect(await evict('kafka1')).toContain('PodDisruptionBudget')
     await pass(6)
     expect(await evict('kafka1')).toBe('allowed')
@@ -175,6 +175,18 @@ describe('missing knowledge', () => {
     const path = '/api/v1/shared-evictions/moving'
     expect(await scene().evict('kafka1', path)).toContain('cannot use its Lease')
     expect(await scene(undefined, { sharesTurns: () => true }).evict('kafka1', path)).toBe('allowed')
+  })
+
+  it('refuses before the API server gives up, and then wants no turn any more', async () => {
+    let signal: AbortSignal | undefined
+    const { evict } = scene(undefined, { takeTurn: (_, caller) => new Promise(() => (signal = caller.signal)) })
+    expect(await evict('kafka1', '/api/v1/evictions?timeout=2ms')).toContain('in time')
+    expect(signal?.aborted).toBe(true)
+  })
+
+  it('needs no fresh facts to refuse during another turn', async () => {
+    const { evict } = scene(new Restarts().poll().turn([2]), { takeTurn: () => Promise.resolve(undefined) })
+    expect(await evict('kafka1')).toContain('is held for broker 2')
   })
 
   it('refuses after an internal error', async () => {
