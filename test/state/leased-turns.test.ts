@@ -224,7 +224,7 @@ describe('failures', () => {
 
   it('does not bring a released turn back from the state file', async () => {
     const { world, a, b } = await inTurn()
-    const { parts } = turnSection(a.cluster.store, () => a.cluster.now).write()
+    const parts = turnSection(a.cluster.store, () => a.cluster.now).write()?.parts ?? {}
     await b.release('broker=1')
     const cluster = new Restarts()
     turnSection(cluster.store, () => cluster.now).read(parts, cluster.now.wall)
