@@ -58,7 +58,9 @@ const fleet = {
   networkPolicy: { enabled: true },
   evictions,
 }
+const safe = { config: { kafka }, replicas: 2, evictions: { ...evictions, failurePolicy: 'Fail' } }
 const valueSets = {
+  'safe drains': safe,
   'groups of clusters': fleet,
   'minimal values': { config: { kafka } },
   everything,
@@ -81,6 +83,7 @@ interface Resource {
   readonly data?: Readonly<Record<string, string>>
 }
 interface Container {
+  readonly env: readonly { readonly name: string; readonly value?: string }[]
   readonly livenessProbe: unknown
   readonly readinessProbe?: unknown
   readonly ports: readonly unknown[]
@@ -103,10 +106,11 @@ const helm = (command: readonly string[], values: object): { readonly output: st
 // A helm binary built with `go install` defaults to Kubernetes 1.20, so the version must be explicit.
 const template = (version: string): readonly string[] => ['template', 'kafka-ha-exporter', '--kube-version', version]
 
-function render(values: object): readonly Resource[] {
-  const { output, status } = helm(template('1.37.0'), values)
+function render(values: object, command = template('1.37.0'), from = chart): readonly Resource[] {
+  const { output, status } = run('helm', [...command, from, '--values', '-'], JSON.stringify(values))
   if (status !== 0) throw new Error(output)
-  return parseAllDocuments(output).flatMap((document) => (document.toJS() as Resource | null) ?? [])
+  // Kubernetes reads YAML 1.1, in which y and off are booleans.
+  return parseAllDocuments(output, { version: '1.1' }).flatMap((document) => (document.toJS() as Resource | null) ?? [])
 }
 
 /** `helm template` renders no notes, so this evaluates a pipeline in a further template of an unpacked copy. */
@@ -211,7 +215,7 @@ describe('the notes', () => {
 
 describe('what it installs', () => {
   it('has the alert rules and dashboards of this repository', () => {
-    const resources = render(everything)
+    const resources = render({ ...everything, monitor: { enabled: false } })
     const rules = resources.filter(({ kind }) => kind === 'PrometheusRule').map(({ spec }) => spec)
     const files = ['kafka-ha', 'lag-exporters', 'canary-slo'].map((name) =>
       readFileSync(`alerts/${name}.rules.yaml`, 'utf8'),
@@ -358,8 +362,209 @@ describe('what it installs', () => {
     }
     expect(containers[0].livenessProbe).toBeDefined()
     expect(containers[0].readinessProbe).toBeUndefined()
+    expect(containers[0]).not.toHaveProperty('startupProbe')
+    expect(containers[0]).toHaveProperty('securityContext.seccompProfile', { type: 'RuntimeDefault' })
     expect(containers[0].volumeMounts.map(({ name }) => name)).toEqual(volumes.map(({ name }) => name))
   })
+})
+
+describe('drain protection', () => {
+  interface Webhook {
+    readonly clientConfig: { readonly service: { readonly name: string; readonly path: string } }
+    readonly namespaceSelector: { readonly matchExpressions: readonly [{ readonly values: readonly string[] }] }
+    readonly matchConditions: readonly { readonly expression: string }[]
+  }
+  const webhooksOf = (values: object): readonly Webhook[] =>
+    render(values).flatMap((resource) => (resource as { readonly webhooks?: readonly Webhook[] }).webhooks ?? [])
+  const withEvictions = (own: object) => ({ ...safe, evictions: { ...safe.evictions, ...own } })
+  const name = 'kafka-ha-exporter'
+  const replicas = [name, `${name}-2`]
+  const shared = [`${name}-webhook /api/v1/shared-evictions`]
+  const each = replicas.map((replica) => `${replica} /api/v1/evictions`)
+  const evictedLast = replicas.flatMap((replica) => [
+    `${replica} /api/v1/evictions`,
+    `${replica} /api/v1/evictions/exporter/${replica}`,
+  ])
+  const image = { tag: '1.0.0' }
+
+  it.each([
+    ['the documented values', safe, shared, 'a pod in kafka.\n\nTo test'],
+    [
+      'Ignore, which would take a killed replica for a yes',
+      withEvictions({ failurePolicy: 'Ignore' }),
+      each,
+      'failurePolicy=Fail',
+    ],
+    [
+      'a certificate that may lack the shared name',
+      withEvictions({ secretName: 'mine' }),
+      each,
+      `add ${name}-webhook.default.svc`,
+    ],
+    ['an image that may not share turns', { ...safe, image }, evictedLast, 'has the option --kubernetes.lease'],
+    ['the timeout of an earlier chart', withEvictions({ timeoutSeconds: 5 }), shared, 'timeoutSeconds=8'],
+    ['no permissions', { ...safe, rbac: { create: false } }, evictedLast, 'do not share turns'],
+    [
+      "the user's permissions",
+      { ...safe, rbac: { create: false }, kubernetes: { enabled: true } },
+      shared,
+      'Grant the service account',
+    ],
+    [
+      'an explicit choice',
+      { ...withEvictions({ secretName: 'mine', sharedWebhook: true }), image },
+      shared,
+      'a pod in kafka.\n\nTo test',
+    ],
+  ])('has the right webhooks and notes with %s', (_, values, calls, note) => {
+    expect(webhooksOf(values).map(({ clientConfig: { service } }) => `${service.name} ${service.path}`)).toEqual(calls)
+    expect(notesOf(values)).toContain(note)
+  })
+
+  it.each([
+    ['by default', { config: { kafka } }],
+    ['without rbac.create', { ...safe, rbac: { create: false } }],
+    ['without kubernetes.enabled', { ...safe, kubernetes: { enabled: false } }],
+  ])('has no permissions and no token %s', (_, values) => {
+    const resources = render(values)
+    expect(resources.filter(({ kind }) => /Role|ServiceAccount/.test(kind))).toEqual([])
+    expect(stringify(resources)).not.toMatch(/automountServiceAccountToken: true|EXPORTER_/)
+  })
+
+  it('passes variables that the exporter reads', () => {
+    const { env } = containerOf(render({ config: { kafka }, evictions: { enabled: true, namespaces: ['a', 'b'] } }))
+    const variables = env
+      .filter(({ name }) => name.startsWith('EXPORTER_KUBERNETES'))
+      .map(({ name, value }) => [name, value] as const)
+    expect(loadConfig(['--kafka.server=broker1:9092'], Object.fromEntries(variables))).toMatchObject({
+      config: { kubernetes: { lease: name, podNamespaces: ['a', 'b'] } },
+    })
+  })
+
+  it.each(Object.entries(valueSets))('gives an earlier image no setting that it would refuse, with %s', (_, values) => {
+    const [before, after] = ['test/fixtures/earlier-chart', chart].map((from) => {
+      const resources = render({ ...values, rules: {}, dashboards: {} }, template('1.37.0'), from)
+      return [resources.flatMap(({ data }) => data?.['config.yaml'] ?? []), stringify(resources).match(/KAFKA_HA_\w+/g)]
+    })
+    expect(after).toEqual(before)
+  })
+
+  it("spreads replicas beside a user's node affinity, but not against the user's own anti-affinity", () => {
+    const isSpread = (affinity: object) => stringify(render({ ...safe, affinity })).includes('kubernetes.io/hostname')
+    expect([{ nodeAffinity: {} }, { podAntiAffinity: {} }].map(isSpread)).toEqual([true, false])
+  })
+
+  const [a, b] = ['a', 'b']
+  it.each([
+    ['different namespaces', 'bootstrap.a.svc', 'bootstrap.b.svc.cluster.local', [[a], [b]], false],
+    [
+      'different StatefulSets',
+      'eu-0.eu.a.svc',
+      'us-0.us.a.svc',
+      [
+        [a, b, 'a/us'],
+        [a, b, 'a/eu'],
+      ],
+      false,
+    ],
+    [
+      'the same StatefulSet',
+      'eu-0.eu.a.svc',
+      'eu-1.eu.a.svc',
+      [
+        [a, b],
+        [a, b],
+      ],
+      true,
+    ],
+    [
+      'Services in one namespace',
+      'eu.a.svc',
+      'us.a.svc',
+      [
+        [a, b],
+        [a, b],
+      ],
+      true,
+    ],
+    [
+      'an external name',
+      'eu.example.com',
+      'us.b.svc',
+      [
+        [a, b],
+        [a, b],
+      ],
+      true,
+    ],
+    [
+      'a proxy in another namespace',
+      'eu.proxy.svc',
+      'us.b.svc',
+      [
+        [a, b],
+        [a, b],
+      ],
+      true,
+    ],
+  ])('keeps groups apart only as far as addresses with %s show', (_, eu, us, expected, isNoted) => {
+    const group = (host: string) => ({ config: { clusters: { main: at(host) } } })
+    const values = { ...withEvictions({ namespaces: [a, b] }), config: {}, groups: { eu: group(eu), us: group(us) } }
+    const judged = webhooksOf(values).map(({ namespaceSelector, matchConditions }) => [
+      ...namespaceSelector.matchExpressions[0].values,
+      ...(matchConditions[1]?.expression.match(/\w+\/\w+/g) ?? []),
+    ])
+    expect(judged).toEqual(expected)
+    expect(notesOf(values).includes('Give each group its own')).toBe(isNoted)
+  })
+
+  it.each([20, 46, 47, 52, 61])("exempts the exporter's pods if its name has %i characters", (length) => {
+    const fullnameOverride = 'x'.repeat(length)
+    const [webhook] = webhooksOf({ ...safe, fullnameOverride })
+    const exempt = new RegExp(/'(.+)'/.exec(webhook?.matchConditions[0]?.expression ?? '')?.[1] ?? '')
+    const pods = ['', '-2'].map((suffix) => `${`${fullnameOverride}${suffix}-5d8f7c9b64-`.slice(0, 58)}x2x4z`)
+    expect([...pods, 'kafka-0'].filter((pod) => exempt.test(pod))).toEqual(pods)
+    expect(webhook?.clientConfig.service.name.length).toBeLessThan(64)
+  })
+
+  it.each([
+    [[], replicas],
+    [[{ action: 'labeldrop', regex: 'pod' }], replicas],
+    [[{ action: 'labeldrop', regex: 'pod|service' }], []],
+    [[{ targetLabel: 'namespace', replacement: 'kafka' }], []],
+  ])('with the relabelings %j, Prometheus expects the replicas %j', (relabelings, expected) => {
+    const resources = render({
+      ...safe,
+      rules: { enabled: true },
+      monitor: { enabled: true, endpoint: { relabelings } },
+    })
+    const { groups } = resources.find(({ kind }) => kind === 'PrometheusRule')?.spec as {
+      readonly groups: readonly { readonly rules: readonly { readonly record?: string; readonly labels?: object }[] }[]
+    }
+    const recorded = groups.flatMap(({ rules }) => rules).filter(({ record }) => record === 'kafka_ha:replica:expected')
+    expect(recorded.map(({ labels }) => labels)).toEqual(
+      expected.map((service) => ({ job: name, namespace: 'default', service })),
+    )
+  })
+})
+
+it.each(['y', 'null', '123', '1e3'])('keeps the name %s a string wherever it appears', (name) => {
+  const renderAs = (text: string): readonly Resource[] => {
+    const names = { nameOverride: text, fullnameOverride: text, serviceAccountName: text, priorityClassName: text }
+    const own = {
+      evictions: { enabled: true, namespaces: [text], secretName: text },
+      persistence: { enabled: true, storageClassName: text },
+    }
+    return render({ ...everything, ...names, ...own, replicas: 2 }, [
+      'template',
+      text,
+      '--namespace',
+      text,
+      '--kube-version',
+      '1.37.0',
+    ])
+  }
+  expect(renderAs(name)).toEqual(JSON.parse(JSON.stringify(renderAs('plainword')).replaceAll('plainword', name)))
 })
 
 describe('groups of clusters', () => {
@@ -480,7 +685,7 @@ describe('groups of clusters', () => {
     const { webhooks } = find('ValidatingWebhookConfiguration', `${name}.default`) as unknown as {
       readonly webhooks: readonly [{ readonly matchConditions: readonly [{ readonly expression: string }] }]
     }
-    expect(webhooks).toMatchObject([{ clientConfig: { service: { name } } }, { clientConfig: { service: { name } } }])
+    expect(webhooks[0]).toMatchObject({ clientConfig: { service: { name } } })
     const certificate = Buffer.from(find('Secret', `${name}-evictions`)?.data?.['tls.crt'] ?? '', 'base64')
     expect(new X509Certificate(certificate).checkHost(`${name}.default.svc`)).toBeDefined()
     const exempt = new RegExp(/'(.+)'/.exec(webhooks[0].matchConditions[0].expression)?.[1] ?? '')
@@ -491,7 +696,7 @@ describe('groups of clusters', () => {
 
   it('know every setting that a reload cannot change', () => {
     // If this fails, add the new setting to exporter.configAtStartup in the chart.
-    const covered = /^(web\.|server\.|evictions\.|config\.|log\.format$)/
+    const covered = /^(web\.|server\.|evictions\.|kubernetes\.|config\.|log\.format$)/
     expect(Object.keys(restartOnly).filter((option) => !covered.test(option))).toEqual([])
   })
 
@@ -529,6 +734,11 @@ it.each([
   ['two workloads would be named kafka-ha-exporter-eu-2', { groups: { ...groups, 'eu-2': groups.us } }],
   ['is too long', { groups: { ['a'.repeat(50)]: groups.us } }],
   ['require mode deployment', { mode: 'sidecar', groups }],
+  ['requires turns in a Lease', { ...safe, rbac: { create: false }, evictions: { ...evictions, sharedWebhook: true } }],
+  [
+    'would be named kafka-ha-exporter-eu-webhook',
+    { ...safe, config: {}, groups: { ...groups, 'eu-webhook': groups.us } },
+  ],
   ['EU_West', { groups: { EU_West: groups.us } }],
   ['moniter', { config: { kafka }, moniter: {} }],
 ])('fails with "%s"', (message, values) => {

@@ -120,8 +120,9 @@ evictions:
   # With several replicas, a PodDisruptionBudget keeps one of them running. Kubernetes cannot evict a pod that has two,
   # so Helm leaves it out if it finds yours. With a tool that only renders the chart, disable it in that case.
   disruptionBudget: true
-  # How long Kubernetes waits for the exporter's response.
-  timeoutSeconds: 5
+  # How long Kubernetes waits for the exporter's response. The exporter takes up to 4 s, and more on a busy node. Stay
+  # below 10: a replica that hangs delays an allowed eviction this long, and an unused turn ends after 10 s.
+  timeoutSeconds: 8
   # Restricts the webhook to some pods (Kubernetes 1.28 or newer):
   #   - { name: kafka, expression: 'request.name.startsWith("kafka-")' }
   # Label selectors do not work here, because an Eviction object does not carry its pod's labels.

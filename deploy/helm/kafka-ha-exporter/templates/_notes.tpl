@@ -27,6 +27,11 @@ Kubernetes now checks with {{ .job }} before it evicts a pod in {{ join ", " .ju
   {{- end }}
   {{- end }}
 {{- end }}
+{{- if lt (int $evictions.timeoutSeconds) 8 }}
+- On a busy node, the exporter can miss the timeout of {{ $evictions.timeoutSeconds }} s. Set evictions.timeoutSeconds=8.
+{{- else if and (gt (int $evictions.timeoutSeconds) 9) .usesApi $isReplicated (ne $evictions.failurePolicy "Fail") }}
+- A replica that hangs can delay an eviction until its turn has ended. Set evictions.timeoutSeconds=8.
+{{- end }}
 {{- $watched := include "exporter.watchedNamespaces" . | fromJsonArray }}
 {{- range $namespace := .judged.namespaces }}
   {{- if not (has $namespace $watched) }}
