@@ -1118,6 +1118,19 @@ groups:
             {{- else }} Start an exporter.{{ end }}
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkahanoexporter'
 
+      - alert: KafkaHaReplicaMissing
+        # A Pending pod has no address, so it has no target that could be down. The Helm chart records the replicas that it expects.
+        expr: kafka_ha:replica:expected unless on (namespace, service) up
+        # Long enough for an autoscaler to add a node.
+        for: 10m
+        labels: { severity: warning, component: exporter }
+        annotations:
+          summary: Prometheus has no target for an exporter replica.
+          description: >-
+            Prometheus has no target for the exporter {{ $labels.service }} in the namespace {{ $labels.namespace }}.
+            Check whether its pod is Pending or missing. If the pod runs, check that Prometheus selects its ServiceMonitor.
+          runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkahareplicamissing'
+
       - alert: KafkaHaNeverScraped
         expr: absent_over_time(kafka_ha_cluster_reachable[6h])
         for: 30m

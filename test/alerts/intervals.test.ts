@@ -129,6 +129,10 @@ const faultSeries: Readonly<Record<string, Readonly<Record<string, Value>>>> = {
     'up{instance="b"}': level(1, 0),
     'kafka_ha_cluster_reachable{instance="b"}': level(1, undefined),
   },
+  KafkaHaReplicaMissing: {
+    'kafka_ha:replica:expected{service="b"}': always(1),
+    'up{instance="b",service="b"}': level(1, undefined),
+  },
   KafkaHaNoExporter: { up: level(1, undefined), kafka_ha_cluster_reachable: level(1, undefined) },
 }
 /** Tested in alerts/tests instead: these alerts need hours of history, last for an hour, or need a Prometheus without any exporter. */
@@ -178,7 +182,9 @@ function seriesOf(alert: string, scrapes: ReadonlySet<number>): readonly { serie
     const [name = '', labels = ''] = series.replace('}', '').split('{')
     const instance = labels.includes('instance=') ? [] : ['instance="a"']
     const all = [labels, 'job="kafka"', `cluster="${alert}"`, ...instance].filter((label) => label !== '')
-    return { series: `${name}{${all.join(',')}}`, values: valuesOf(value, scrapes, name === 'up') }
+    // A recorded series does not depend on scrapes.
+    const values = name.includes(':') ? `1x${end / 5}` : valuesOf(value, scrapes, name === 'up')
+    return { series: `${name}{${all.join(',')}}`, values }
   })
 }
 

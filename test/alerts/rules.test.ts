@@ -81,9 +81,11 @@ describe('the rules', () => {
 
   it.each(perRule)('%s never aggregates across clusters', (_, { expr }) => {
     const { grouping } = namesUsedBy(expr)
-    const clusterLabels = grouping.has('instance')
-      ? ['job', 'instance']
-      : ['job', 'namespace', 'cluster', 'kafka_cluster']
+    const ofProcess = [
+      ['instance', 'job'],
+      ['service', 'namespace'],
+    ].find(([label = '']) => grouping.has(label))
+    const clusterLabels = ofProcess ?? ['job', 'namespace', 'cluster', 'kafka_cluster']
     if (grouping.size > 0) expect([...grouping]).toEqual(expect.arrayContaining(clusterLabels))
   })
 
