@@ -18,6 +18,8 @@ import { toolPath } from './tools.ts'
 const START_DEADLINE_MS = 180_000
 const ETCD = 'http://127.0.0.1:2379'
 const PROXY_NODE = 'control-plane'
+/** Fewer garbage collections leave more of a small machine to the exporters. */
+const goSettings = { GOGC: '400' }
 const controllerFlags = ['--kubeconfig=kubeconfig', '--secure-port=0', '--leader-elect=false']
 
 const flagsOf = {
@@ -127,7 +129,7 @@ export class Plane {
 
   /** Runs kubectl or Helm as the administrator. The code is -1 if it was killed at the deadline. */
   runClient(program: string, args: readonly string[], deadlineMs: number, input?: string): Promise<Finished> {
-    const env = { HOME: this.directory, KUBECONFIG: join(this.directory, 'kubeconfig') }
+    const env = { HOME: this.directory, KUBECONFIG: join(this.directory, 'kubeconfig'), ...goSettings }
     return new Promise((resolve) => {
       const options = { env, timeout: deadlineMs, killSignal: 'SIGKILL', maxBuffer: 64 << 20 } as const
       const child = execFile(program, args, options, (_error, stdout, stderr) => {
@@ -170,8 +172,7 @@ export class Plane {
 
   #launch(name: keyof typeof flagsOf): void {
     const log = join(this.directory, `${name}.log`)
-    // Fewer garbage collections leave more of a small machine to the exporters.
-    const child = startChild([toolPath(name), ...flagsOf[name]], log, this.directory, { GOGC: '300' })
+    const child = startChild([toolPath(name), ...flagsOf[name]], log, this.directory, goSettings)
     this.#programs.set(name, child)
     void child.exited.then((code) => {
       this.#failure ??= `${name} exited with ${code}: ${readFileSync(log, 'utf8').slice(-1_000)}`

@@ -1,4 +1,5 @@
 /** Plays one sequence in a world, and judges it. */
+import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { waitUntil } from '../../wait.ts'
 import type { FakeKafka } from '../fake-kafka.ts'
@@ -32,6 +33,8 @@ export interface Outcome {
   readonly evictions: Readonly<Record<'allowed' | 'refused' | 'failed', number>>
   /** How often `kubectl drain` exited with an error, and was run again. */
   readonly reruns: number
+  /** The longest time in which the brokers and the name server, which run in this process, could not respond. */
+  readonly stalledMs: number
   readonly violations: readonly Violation[]
   readonly timeline: readonly string[]
 }
@@ -64,6 +67,7 @@ class Player {
   readonly #violations: Violation[] = []
   readonly #running: Promise<unknown>[] = []
   readonly #draining = new Set<string>()
+  readonly #stalls = monitorEventLoopDelay({ resolution: 100 })
   #reruns = 0
 
   constructor(site: Site) {
@@ -72,6 +76,7 @@ class Player {
 
   async play({ seed, timing, steps }: Sequence): Promise<Outcome> {
     this.#site.kafka.timing = timing
+    this.#stalls.enable()
     for (const { afterMs, ...act } of steps) {
       await sleep(afterMs)
       this.#note(JSON.stringify(act))
@@ -80,6 +85,7 @@ class Player {
     await Promise.all(this.#running)
     if (this.#violations.length === 0)
       await settle(this.#site).catch((error: unknown) => this.#violations.push({ kind: 'stuck', text: String(error) }))
+    this.#stalls.disable()
     return this.#outcome(seed)
   }
 
@@ -196,7 +202,7 @@ class Player {
       if (resource !== 'pods/eviction' || isDryRun || !isOurs(receivedAt)) continue
       if (namespace === world.namespace) evictions[code < 300 ? 'allowed' : code < 500 ? 'refused' : 'failed']++
       else if (namespace !== world.exporterNamespace) continue
-      const reason = message.replace(/^admission webhook \S+ denied the request: /, '')
+      const reason = message.replace(/^admission webhook \S+ denied the request: |^Internal error .* Post \S+ /, '')
       this.#note(`eviction of ${name}: ${code} after ${completedAt - receivedAt} ms ${reason}`, completedAt)
     }
     for (const { pod, broker, startedAt, inSyncAt, signalledAt, exitedAt } of kafka.runs) {
@@ -211,6 +217,7 @@ class Player {
       seconds: Math.round((Date.now() - this.#startedAt) / 1_000),
       evictions,
       reruns: this.#reruns,
+      stalledMs: Math.round(this.#stalls.max / 1e6),
       violations: this.#violations,
       timeline: this.#events.toSorted(([a], [b]) => a - b).map(([at, text]) => `${timeOf(at)} ${text}`),
     }

@@ -61,13 +61,16 @@ async function createSite(
 
 /** One line, and the timeline if the sequence failed. */
 export function outcomeText(
-  { seed, world, failurePolicy, seconds, evictions, violations, timeline }: Outcome,
+  { seed, world, failurePolicy, seconds, evictions, violations, stalledMs, timeline }: Outcome,
   isVerbose = false,
 ): string {
   const hasFailed = violations.length > 0
   return [
     `seed ${seed}: ${hasFailed ? 'FAILED' : 'ok'} in ${seconds} s (policy ${failurePolicy}, namespace ${world}), evictions: ${evictions.allowed} allowed, ${evictions.refused} refused, ${evictions.failed} failed`,
     ...violations.map(({ kind, text }) => `${kind}: ${text}`),
+    ...(hasFailed && stalledMs > 1_500
+      ? [`the machine is overloaded: the testbed stalled for ${stalledMs} ms; try fewer --worlds`]
+      : []),
     ...(hasFailed || isVerbose ? timeline : []),
   ].join('\n  ')
 }
