@@ -206,7 +206,7 @@ export function causesOf(record: RecordFacts): readonly Cause[] {
   for (const root of roots) {
     const index = groups.findIndex(
       ([first, ...others], position) =>
-        first.kind === root.kind &&
+        (first.kind === root.kind || (first.loss?.isFoundLost === true && root.loss?.isFoundLost === true)) &&
         (root.from - first.from < togetherMs
           ? first.textFor([]) === root.textFor([])
           : (root.loss === undefined || position === groups.length - 1) &&
@@ -222,7 +222,7 @@ export function causesOf(record: RecordFacts): readonly Cause[] {
     const times = loss !== undefined && servers.length === 1 && group.length > 1 ? ` ${group.length} times` : ''
     const isStartUnseen = loss?.isFoundLost ?? (!record.isStartSeen && from - record.from < briefMs)
     return {
-      kind,
+      kind: group.every((root) => root.kind === kind) ? kind : 'down',
       at: from,
       servers: servers.map((server) => ({ kind: server.kind, id: server.id })),
       text: `${textFor(servers)}${times}`,

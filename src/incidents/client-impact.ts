@@ -3,6 +3,7 @@
  * stalled, and the longest period in each state. The ledger dates the periods. This file cuts them to the incident, and
  * bridges the exporter's short absences. Topics and groups are visited only when the affected set changes.
  */
+import { offsetsTopic } from '../model/groups.ts'
 import type { Event, TopicImpact } from '../model/incident.ts'
 import type { QuorumEvent } from '../verdicts/failovers/quorum-events.ts'
 import type { QuorumKind } from '../verdicts/quorum/quorum.ts'
@@ -61,6 +62,8 @@ export interface SavedImpact extends ImpactPeriods {
   readonly unreadable: SavedDurations
   readonly groups: SavedDurations
   readonly areGroupsKnown: boolean
+  /** The groups were unknown while `__consumer_offsets` took no writes. */
+  readonly mayHaveMissedGroups?: boolean | undefined
   readonly latestRuns: readonly Run[]
   readonly longestRuns: readonly Run[]
   readonly events: readonly Event[]
@@ -208,6 +211,7 @@ export class ClientImpact {
   readonly #unreadable: Durations
   readonly #groups: Durations
   #areGroupsKnown: boolean
+  #mayHaveMissedGroups: boolean
   #span: Period | undefined
   /** Its `periods` lack the latest runs, whose ends may still be corrected. */
   #past: ImpactPeriods
@@ -223,6 +227,7 @@ export class ClientImpact {
     this.#unreadable = new Durations(saved?.unreadable)
     this.#groups = new Durations(saved?.groups)
     this.#areGroupsKnown = saved?.areGroupsKnown ?? false
+    this.#mayHaveMissedGroups = saved?.mayHaveMissedGroups ?? false
     this.#span = saved?.span
     this.#latestRuns = saved?.latestRuns ?? []
     this.#longestRuns = saved?.longestRuns ?? []
@@ -241,6 +246,11 @@ export class ClientImpact {
     return longestRuns([...this.#latestRuns, ...this.#longestRuns])
   }
 
+  /** The current or last run of each severity. */
+  get latestRuns(): readonly Run[] {
+    return this.#latestRuns
+  }
+
   latestRun(severity: Run['severity']): Run | undefined {
     return this.#latestRuns.find((run) => run.severity === severity)
   }
@@ -254,6 +264,7 @@ export class ClientImpact {
       stalled_groups: this.#groups.observe(sample.groups ?? nothingAffected, at, dating, dating.closed?.groups),
     }
     this.#areGroupsKnown ||= sample.groups !== undefined
+    this.#mayHaveMissedGroups ||= sample.groups === undefined && sample.unwritable.has(offsetsTopic)
     const wasAffected = this.#last !== undefined && affectsClients(this.#last)
     this.#followRuns(sample, changes, dating)
     this.#followStretches(sample)
@@ -293,7 +304,7 @@ export class ClientImpact {
       span: this.#span !== undefined && lengthOf(this.#span) > 0 ? this.#span : undefined,
       topics: topics.sort(byImpact),
       moreTopics: this.#unwritable.count - topics.length,
-      groups: this.#areGroupsKnown ? groups : undefined,
+      groups: groups.length > 0 || (this.#areGroupsKnown && !this.#mayHaveMissedGroups) ? groups : undefined,
       moreGroups: this.#groups.count - groups.length,
       runs: this.runs,
       ...this.#past,
@@ -310,6 +321,7 @@ export class ClientImpact {
       unreadable: this.#unreadable.save(),
       groups: this.#groups.save(),
       areGroupsKnown: this.#areGroupsKnown,
+      mayHaveMissedGroups: this.#mayHaveMissedGroups,
       latestRuns: this.#latestRuns,
       longestRuns: this.#longestRuns,
       events: this.#events,

@@ -1,5 +1,6 @@
 /** Turns a record into the incident that people read. causes.ts, ending.ts and worst.ts find the parts of its story. */
 import type { Cause, Event, Incident, IncidentDataLoss, ServerEpisode, Span } from '../model/incident.ts'
+import { groupBy } from '../model/group-by.ts'
 import { capitalize, durationText, records } from '../model/text.ts'
 import { minOutageMs } from '../verdicts/failovers/server-loss.ts'
 import { resolveAfterMs } from './alerts.ts'
@@ -9,7 +10,8 @@ import { hasImpact, isDataAtRisk } from './draft.ts'
 import { endingOf } from './ending.ts'
 import { isPlanned } from './episodes.ts'
 import { exitCauseText } from './exit-cause-text.ts'
-import { degradedLabels, memberEvents, serverName } from './loss-text.ts'
+import { degradedLabels, electedText, memberEvents, serverName } from './loss-text.ts'
+import { testNote } from './older-records.ts'
 import {
   briefMs,
   lengthOf,
@@ -24,7 +26,7 @@ import {
   type Severity,
 } from './record.ts'
 import { hasOnlyRestarts, isCausedByTest, isMaintenance, showsIntent } from './rolling-restart.ts'
-import { tellStory, unionOf, type StoryFacts } from './story.ts'
+import { tellStory, togetherMs, unionOf, type StoryFacts } from './story.ts'
 import {
   distinct,
   eventTextOf,
@@ -76,6 +78,7 @@ export function describeIncident(
     ...causesAndTitle(record, kind, until ?? now),
     now,
     isTest,
+    absences: record.gaps,
     periods: periods.map(spanOf),
     // A record of an earlier release may lack some of its periods.
     impactMs: Math.max(totalOf(periods) + unlistedMs, ...topics.map(({ unwritableMs }) => unwritableMs)),
@@ -93,7 +96,9 @@ export function describeIncident(
     impact: impact.span && spanOf(impact.span),
     worst: worst && { ...spanOf(worst), text: worstText(worst, record) },
     servers: servers.sort((a, b) => a.from - b.from),
-    events: [...impact.events, ...faultEvents(record)].sort((a, b) => a.at - b.at),
+    events: [...impact.events, ...faultEvents(record), ...sharedElections(record), ...testEvents(record)].sort(
+      (a, b) => a.at - b.at,
+    ),
     advice: adviceOf(record),
     alerts,
     gaps: gaps.map(spanOf),
@@ -119,6 +124,27 @@ function faultEvents(record: IncidentRecord): readonly Event[] {
   )
 }
 
+function testEvents({ notes, test, from }: IncidentRecord): readonly Event[] {
+  return notes.filter((note) => testNote.test(note)).map((text) => ({ at: Math.max(from, test?.from ?? from), text }))
+}
+
+/** No leader was elected for a broker that only the exporter missed. */
+const hasElection = (loss: Loss, record: IncidentRecord): boolean =>
+  loss.electedAt !== undefined && howLost(loss, record).cause !== 'unconfirmed'
+
+/** A loss counts the partitions of the whole cluster, so an election that ends several losses is told once. */
+function sharedElections(record: IncidentRecord): readonly Event[] {
+  const byTime = groupBy(
+    record.losses.filter((loss) => hasElection(loss, record)),
+    ({ electedAt = 0 }) => electedAt,
+  )
+  return [...byTime].flatMap(([at, losses]) =>
+    losses.length > 1
+      ? [{ at, text: electedText(losses.reduce((a, b) => ((b.led ?? 0) > (a.led ?? 0) ? b : a))) }]
+      : [],
+  )
+}
+
 /** Advice that merely returns after a brief interruption is folded away with it. */
 function adviceOf({ advice, until: end = Infinity }: IncidentRecord): readonly Event[] {
   let shown: string | undefined
@@ -135,7 +161,26 @@ function adviceOf({ advice, until: end = Infinity }: IncidentRecord): readonly E
 function lossEpisode(loss: Loss, record: IncidentRecord): ServerEpisode {
   const { kind, id, lostAt, overAt, reason, isInTurn, isLostAgain } = loss
   const { cause, verb } = howLost(loss, record)
-  const events = memberEvents({ ...loss, overAt: isLostAgain === true ? undefined : overAt })
+  const isOwnElection =
+    hasElection(loss, record) &&
+    !record.losses.some((other) => other !== loss && other.electedAt === loss.electedAt && hasElection(other, record))
+  // A server can start and fail again in such a gap. One that has just come back is seen with the first polls after it.
+  const gaps = record.gaps.filter(
+    (gap) =>
+      lengthOf(gap) >= minOutageMs &&
+      gap.from >= lostAt &&
+      gap.until + togetherMs < (loss.backAt ?? overAt ?? record.until ?? record.seenUntil ?? 0),
+  )
+  const events = [
+    ...memberEvents({
+      ...loss,
+      electedAt: isOwnElection ? loss.electedAt : undefined,
+      overAt: isLostAgain === true ? undefined : overAt,
+    }),
+    ...gaps.map(
+      ({ until }) => [until, `${serverName(loss)} was found down (it may have run in the meantime)`] as const,
+    ),
+  ]
   const why = reason === undefined ? '' : `: ${exitCauseText[reason]()}`
   return {
     kind,
@@ -144,7 +189,7 @@ function lossEpisode(loss: Loss, record: IncidentRecord): ServerEpisode {
     from: lostAt,
     until: overAt,
     cause,
-    causeText: `${verb}${why}${isInTurn === true ? ' during its turn' : ''}`,
+    causeText: `${verb}${why}${isInTurn === true ? ' during its turn' : ''}${gaps.length > 0 ? '; found down after a gap in which it may have run' : ''}`,
     phases: events
       .flatMap(([at, text]) => (at === undefined ? [] : [{ at, text: capitalize(text) }]))
       .sort((a, b) => a.at - b.at),
@@ -288,5 +333,8 @@ function notesOf(record: IncidentRecord): readonly string[] {
       `An alert normally resolves ${resolveAfterMs / 1_000} s after its condition has ended.`,
     ],
   ]
-  return [...notes, ...candidates.flatMap(([applies, text]) => (applies ? [text] : []))]
+  return [
+    ...notes.filter((note) => !testNote.test(note)),
+    ...candidates.flatMap(([applies, text]) => (applies ? [text] : [])),
+  ]
 }

@@ -11,7 +11,6 @@ import { confirmationOf, nextDoubt, type Confirmation, type Doubt } from './conf
 import { isConfirmed, isDown, nextDegraded, nextFaults, nextLosses } from './episodes.ts'
 import { dataLossBetween, dataLossEvents } from './events.ts'
 import { OverlappingDoubt } from './overlapping-doubt.ts'
-import { maxIsrDelayMs } from '../verdicts/ledger/late-isr.ts'
 import {
   keepEnds,
   lengthOf,
@@ -50,13 +49,20 @@ export interface SavedDraft {
   readonly doubt?: (Doubt & { readonly impactBefore: SavedImpact; readonly isProbable: boolean }) | undefined
 }
 
+/** A period whose impact was taken back, and the runs of other faults that still count in it. */
+interface Refuted {
+  readonly period: Period
+  readonly remainingRuns: readonly Run[]
+}
+
 /** Any sign that lasts this long is an incident. Replicas drop out of an ISR for a few seconds in a healthy cluster. */
 const minSignMs = 30_000
 
-const lateIsrNote = `Before Kafka 2.7, Metadata shows a grown ISR late. A time under min ISR ends when the followers had caught up, which is an estimate. The chart follows Metadata, and can end about ${Math.ceil(maxIsrDelayMs / 1_000)} s late.`
+const lateIsrNote =
+  'Before Kafka 2.7, Metadata shows a grown ISR late. A time under min ISR ends when the followers had caught up, which is an estimate.'
 
 const overlapNote =
-  'Topics and groups that were affected before the exporter lost contact with a working broker are counted throughout. The chart and its periods also include the partitions of that broker.'
+  'Topics and groups that were affected before the exporter lost contact with a working broker are counted throughout.'
 
 /** Whether clients were affected for at least `minMs` at a stretch. */
 export function hasImpact(runs: readonly Run[], minMs: number): boolean {
@@ -111,9 +117,8 @@ export class Draft {
     return this.#overlap?.before.unwritable
   }
 
-  /** When the current or last period without writes began. */
-  get unwritableSince(): number | undefined {
-    return this.#impact.latestRun('unwritable')?.from
+  get latestRuns(): readonly Run[] {
+    return this.#impact.latestRuns
   }
 
   /** Whether partitions have taken no writes since the last change. */
@@ -140,6 +145,7 @@ export class Draft {
   /** Adds or extends the period of a failover test. */
   addTest(servers: readonly ServerName[], period: Period): void {
     this.change({ test: { ...period, servers: servers.map(serverKey) } })
+    // Earlier releases know a test only by this note. A report shows it as an event.
     this.addNote(`A failover test of ${serversText(servers)} was running.`)
   }
 
@@ -163,7 +169,7 @@ export class Draft {
   }
 
   /** Returns the period whose impact was taken back, if this sample refutes one. */
-  observe(sample: Sample, state: Observed, before: Observed): Period | undefined {
+  observe(sample: Sample, state: Observed, before: Observed): Refuted | undefined {
     const { from, gaps, unconfirmed, faults, losses: known } = this.#facts
     const losses = nextLosses(known, state)
     const added = losses.filter(
@@ -197,8 +203,7 @@ export class Draft {
       this.#last = sample
     }
     this.observeAftermath(state, before)
-    this.#followOverlap(sample, state)
-    const refuted = this.#followDoubt(sample, state)
+    const refuted = this.#followOverlap(sample, state) ?? this.#followDoubt(sample, state)
     if (!this.#facts.isListed && this.#isWorthListing(sample.at)) this.change({ isListed: true })
     return refuted
   }
@@ -276,17 +281,17 @@ export class Draft {
     else this.#doubt = { ...doubt, isProbable: true, impactBefore }
   }
 
-  #followOverlap(sample: Sample, state: Observed): void {
+  #followOverlap(sample: Sample, state: Observed): Refuted | undefined {
     const overlap = this.#overlap
-    if (overlap === undefined) return
+    if (overlap === undefined) return undefined
     this.#confirmation = overlap.judge(this.#facts.losses, sample, state)
     if (this.#confirmation !== 'probable') this.#overlap = undefined
-    if (this.#confirmation !== 'refuted') return
-    this.#takeBack(overlap.from, sample.at, overlap.impactIfRefuted)
+    if (this.#confirmation !== 'refuted') return undefined
     this.addNote(overlapNote)
+    return { period: this.#takeBack(overlap.from, sample.at, overlap.impactIfRefuted), remainingRuns: overlap.runs }
   }
 
-  #followDoubt(sample: Sample, state: Observed): Period | undefined {
+  #followDoubt(sample: Sample, state: Observed): Refuted | undefined {
     if (this.#doubt === undefined) return undefined
     const { losses } = this.#facts
     const doubt = { ...this.#doubt, ...nextDoubt(this.#doubt, losses, state) }
@@ -295,7 +300,7 @@ export class Draft {
     const isOver = confirmation === 'confirmed' || confirmation === 'refuted'
     this.#doubt = isOver ? undefined : { ...doubt, isProbable: confirmation === 'probable' }
     if (confirmation !== 'refuted') return undefined
-    return this.#takeBack(doubt.from, sample.at, new ClientImpact(doubt.impactBefore))
+    return { period: this.#takeBack(doubt.from, sample.at, new ClientImpact(doubt.impactBefore)), remainingRuns: [] }
   }
 
   #takeBack(since: number, until: number, remaining: ClientImpact): Period {

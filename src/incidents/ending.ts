@@ -51,7 +51,8 @@ function recoveryOf(record: RecordFacts, at: number): Change | undefined {
   const last = diagnose(record).roots.toSorted((a, b) => b.until - a.until)[0]
   if (losses.every(({ overAt = at }) => overAt < (last?.until ?? 0))) return last && clearingOf(last)
   const back = losses.filter(({ isRemoved }) => isRemoved !== true)
-  if (back.length === 0) return { kind: 'server_removed', at, text: `${serversWere(losses)} decommissioned` }
+  if (back.length === 0)
+    return { kind: 'server_removed', at, text: `${serversWere(losses)} taken as removed from the cluster` }
   if (back.every((loss) => isUnconfirmed(loss, record)))
     return { kind: 'server_back', at, text: `${serversText(back)} responded again` }
   return {
@@ -72,10 +73,15 @@ function reliefOf(record: RecordFacts, period: Period): Change | undefined {
   const losses = suspects.filter(
     ({ loss, kind, from }) => loss !== undefined && kind !== 'unconfirmed' && from <= period.until + minOutageMs,
   )
-  const returned = losses.filter(
+  const allReturned = losses.filter(
     ({ loss, from }) =>
       from < period.until &&
       isNear(loss?.backAt, period.until - (loss?.overAt ?? Infinity) > maxFailoverMs ? 0 : Infinity),
+  )
+  // A return that was seen after the end explains it only if no such server had come back just before.
+  const justBefore = allReturned.filter(({ until }) => until <= period.until && period.until - until <= minOutageMs)
+  const returned = allReturned.filter(
+    ({ until, loss }) => until <= period.until || !justBefore.some((other) => other.loss?.kind === loss?.kind),
   )
   const returnText = (at: number): string => {
     const back = returned.filter(({ until }) => until <= Math.max(at, period.until) + togetherMs)

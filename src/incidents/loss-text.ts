@@ -36,7 +36,7 @@ function sessionEndText(member: LostMember): string {
   return `${name}'s session ${cause === 'unknown' ? 'ended' : 'expired'} (timeout ${sessionMs / 1_000} s)`
 }
 
-function electedText({ led = 0, leaderless = 0 }: LostMember): string {
+export function electedText({ led = 0, leaderless = 0 }: LostMember): string {
   return leaderless > 0
     ? `${count(leaderless, 'partition')} ${leaderless === 1 ? 'stays' : 'stay'} offline: no leader can be elected yet`
     : `${count(led, 'partition')} ${led === 1 ? 'has' : 'have'} a leader again`
@@ -54,7 +54,7 @@ export function memberEvents(member: LostMember): readonly TimelineEvent[] {
     [member.backAt, `${name} is back`],
     [
       member.kind === 'broker' ? member.overAt : undefined,
-      `${name} ${member.isRemoved ? 'was decommissioned' : 'is in sync'}`,
+      `${name} ${member.isRemoved ? 'is taken as removed from the cluster' : 'is in sync'}`,
     ],
   ]
 }

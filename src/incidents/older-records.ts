@@ -2,6 +2,8 @@
 import { lengthOf, ofClients, type IncidentRecord, type Period, type TestPeriod } from './record.ts'
 import { unionOf } from './story.ts'
 
+export const testNote = /^A failover test of (.+) was running\.$/
+
 export function completed(record: IncidentRecord): IncidentRecord {
   if (record.impact.periods !== undefined) return record
   return { ...record, impact: { ...record.impact, periods: periodsOf(record) }, test: testOf(record) }
@@ -23,7 +25,7 @@ function periodsOf({ impact: { span, runs }, lanes }: IncidentRecord): readonly 
 
 /** Such a release kept a test only as a note, whose wording can no longer change. */
 function testOf({ notes, from, until = from }: IncidentRecord): TestPeriod | undefined {
-  const names = notes.map((note) => /^A failover test of (.+) was running\.$/.exec(note)?.[1]).find(Boolean)
+  const names = notes.map((note) => testNote.exec(note)?.[1]).find(Boolean)
   const servers = names?.split(/, | and /).map((name) => name.replace('ZooKeeper server', 'zookeeper'))
   return servers && { from, until, servers }
 }

@@ -7,7 +7,7 @@ import { memoize } from '../model/memoize.ts'
 import { nothingAffected, type AffectedByName, type OpenPeriod } from '../verdicts/ledger/account.ts'
 import { ClientImpact, type Dating, type SavedImpact } from './client-impact.ts'
 import { confirmationOf, nextDoubt, type Confirmation, type Doubt } from './confirmation.ts'
-import type { Loss } from './record.ts'
+import { maxItems, type Loss, type Run } from './record.ts'
 import type { Observed, Sample } from './sample.ts'
 
 const limitedTo = memoize((affected: AffectedByName, before: AffectedByName) => {
@@ -28,6 +28,7 @@ export class OverlappingDoubt {
   readonly before: Sample
   readonly impactIfRefuted: ClientImpact
   #doubt: Doubt
+  readonly #runs = new Map<string, Run>()
 
   constructor(doubt: Doubt, before: Sample, impact: SavedImpact) {
     this.#doubt = doubt
@@ -37,6 +38,11 @@ export class OverlappingDoubt {
 
   get from(): number {
     return this.#doubt.from
+  }
+
+  /** The runs of `impactIfRefuted` during the doubt, the oldest first. */
+  get runs(): readonly Run[] {
+    return [...this.#runs.values()]
   }
 
   observe(sample: Sample, dating: Dating): void {
@@ -51,6 +57,8 @@ export class OverlappingDoubt {
     }
     const limited = { ...sample, unwritable: unwritable.open, unreadable: unreadable.open, groups, counts }
     this.impactIfRefuted.observe(limited, dating)
+    if (this.#runs.size >= maxItems.periods) return
+    for (const run of this.impactIfRefuted.latestRuns) this.#runs.set(`${run.severity} ${run.from}`, run)
   }
 
   /** A second failure is likely in a cluster that is failing, so only a Kafka that was seen to work refutes it. */

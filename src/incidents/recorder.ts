@@ -113,17 +113,12 @@ export class IncidentRecorder {
     // The state before was observed too, even if it was too calm to be sampled.
     const observedAt = Math.max(this.#sampledAt ?? now, before.at.wall)
     const previousAt = this.#isRunning && now - observedAt <= maxJudgementGapMs ? this.#sampledAt : undefined
-    const sample = sampleOf(state)
+    const sample = sampleOf(state, this.#draft?.facts.losses ?? [])
     this.#followGaps(sample, previousAt !== undefined)
     this.#followIncident(sample, state, before)
     this.availability.observe(state, this.#draft?.confirmation, this.#draft?.undoubtedTopics)
-    const readings = readingsOf(
-      sample,
-      state,
-      this.#draft?.facts.losses ?? [],
-      sample.counts.unwritable > 0 ? this.#draft?.unwritableSince : undefined,
-    )
-    this.#timeline.add(readings, now, previousAt)
+    this.#timeline.add(readingsOf(sample, state, this.#draft?.facts.losses ?? []), now, previousAt)
+    this.#timeline.show(this.#draft?.latestRuns ?? [])
     if (this.#sampledAt !== undefined && now - this.#sampledAt > maxUnrecordedMs) {
       this.#unrecorded = { from: this.#sampledAt, until: now, recordedSince: this.#recordedSince }
       this.#recordedSince = now
@@ -300,7 +295,10 @@ export class IncidentRecorder {
       draft.change({ from: Math.min(draft.facts.from, this.#startOf(sample, state).from) })
     }
     const refuted = draft.observe(sample, state, before)
-    if (refuted !== undefined) this.#timeline.retract(refuted)
+    if (refuted !== undefined) {
+      this.#timeline.retract(refuted.period)
+      this.#timeline.show(refuted.remainingRuns)
+    }
     if (sample.isRecovered) this.#close(draft, at)
   }
 

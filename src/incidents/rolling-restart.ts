@@ -157,7 +157,10 @@ function sumOfImpacts(a: ImpactRecord, b: ImpactRecord): ImpactRecord {
     topics: topics.sort(byImpact).slice(0, maxItems.topics),
     // The unlisted names of both records may be the same ones.
     moreTopics: Math.max(a.moreTopics, b.moreTopics, topics.length - maxItems.topics),
-    groups: (a.groups ?? b.groups) && groups.sort((x, y) => y.stalledMs - x.stalledMs).slice(0, maxItems.groups),
+    groups:
+      groups.length > 0
+        ? groups.sort((x, y) => y.stalledMs - x.stalledMs).slice(0, maxItems.groups)
+        : a.groups && b.groups,
     moreGroups: Math.max(a.moreGroups, b.moreGroups, groups.length - maxItems.groups),
     ...bounded({
       periods: [...(a.periods ?? []), ...(b.periods ?? [])],

@@ -2,17 +2,19 @@
  * Reads from the state what matters to an incident at one moment: who is affected, whether something is wrong, and
  * whether the recovery is proven. Takes no time per partition or topic, because it runs several times a second.
  */
+import { memoize } from '../model/memoize.ts'
 import type { SourceStatus } from '../model/source-status.ts'
 import { decidesFailover, type Server } from '../verdicts/quorum/metadata-mode.ts'
-import type { QuorumKind, QuorumVerdict } from '../verdicts/quorum/quorum.ts'
+import { seemsAvailable, type QuorumKind, type QuorumVerdict } from '../verdicts/quorum/quorum.ts'
+import { canaryTopicOf } from '../verdicts/partitions/table.ts'
 import type { Situation } from '../verdicts/situation.ts'
 import type { FailoverHistory } from '../verdicts/failovers/failovers.ts'
 import { isHealthProven } from '../verdicts/failovers/recovery-proofs.ts'
 import { isCombinedController } from '../verdicts/servers/controllers.ts'
 import { allServers } from '../verdicts/failovers/servers.ts'
-import { nothingAffected, type AffectedByName } from '../verdicts/ledger/account.ts'
+import { nothingAffected, type Account, type AffectedByName } from '../verdicts/ledger/account.ts'
 import type { Ledger } from '../verdicts/ledger/ledger.ts'
-import type { Severity } from './record.ts'
+import type { Loss, Severity } from './record.ts'
 
 export interface Observed extends Situation {
   readonly failovers: FailoverHistory
@@ -40,10 +42,30 @@ export interface Sample {
   readonly isRecovered: boolean
 }
 
-export function sampleOf(state: Observed): Sample {
+const withoutTopic = memoize((account: Account, topic: string): Pick<Account, 'open' | 'count'> => {
+  const open = new Map(account.open)
+  open.delete(topic)
+  return { open, count: account.count - (account.open.get(topic)?.partitions ?? 0) }
+})
+
+/**
+ * The canary stands in for idle clients where only a write shows a fault. What a lost broker costs them is known without
+ * it, and its own partitions recover at other times than theirs.
+ */
+function unwritableOf(
+  { ledger: { unwritable }, judgement }: Observed,
+  losses: readonly Loss[],
+): Pick<Account, 'open' | 'count'> {
+  const canary =
+    unwritable.count > 0 && losses.some(({ kind }) => kind === 'broker') ? canaryTopicOf(judgement) : undefined
+  return canary !== undefined && unwritable.open.has(canary) ? withoutTopic(unwritable, canary) : unwritable
+}
+
+/** `losses` are those of the current incident. */
+export function sampleOf(state: Observed, losses: readonly Loss[]): Sample {
   const { at, judgement, ledger, failovers } = state
   const { isKnown } = ledger
-  const [unwritable, unreadable] = isKnown ? [ledger.unwritable, ledger.unavailable] : []
+  const [unwritable, unreadable] = isKnown ? [unwritableOf(state, losses), ledger.unavailable] : []
   const groups = isKnown ? ledger.groups?.open : undefined
   const servers = allServers(state).filter((server) => !isPartOfBroker(server, state))
   const quorums = [...judgement.quorums].filter(([kind]) => decidesFailover(state, kind))
@@ -53,7 +75,11 @@ export function sampleOf(state: Observed): Sample {
     all_brokers_down: brokers.every((broker) => broker.state === 'down') ? brokers.length : 0,
     unreadable: unreadable?.count ?? 0,
     unwritable: unwritable?.count ?? 0,
-    quorum_lost: quorums.filter(([, { available }]) => available === false).length,
+    // Voters that are starting give no verdict. As in the events, a loss lasts until the quorum is seen again.
+    quorum_lost: quorums.filter(
+      ([kind, verdict]) =>
+        verdict.available === false || (state.history.quorums.lost.has(kind) && seemsAvailable(verdict) !== true),
+    ).length,
     stalled_groups: groups?.size ?? 0,
     servers_down: lost.filter(
       (member) => (member.backAt ?? member.overAt) === undefined && !isPartOfBroker(member, state),
@@ -63,7 +89,12 @@ export function sampleOf(state: Observed): Sample {
   }
   const isVoterAbsent = quorums.some(([, { absent }]) => absent.length > 0)
   // A cluster that the exporter has never seen has no incident: the configured address may be wrong.
-  const hasSign = brokers.length > 0 && (lost.length > 0 || isVoterAbsent || Object.values(counts).some((n) => n > 0))
+  const hasSign =
+    brokers.length > 0 &&
+    (lost.length > 0 ||
+      (isKnown && ledger.unwritable.count > 0) ||
+      isVoterAbsent ||
+      Object.values(counts).some((n) => n > 0))
   return {
     at: at.wall,
     isKnown,

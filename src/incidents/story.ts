@@ -3,9 +3,11 @@
  * find the causes, the periods and the ending, and this file words them for both.
  */
 import { elapsedText } from '../model/elapsed.ts'
+import { offsetsTopic } from '../model/groups.ts'
 import type { Category, Cause, CauseKind, Ending, Incident, Span, Story, TopicImpact } from '../model/incident.ts'
 import { brokers, capitalize, count, records, truncate } from '../model/text.ts'
 import { faultKinds } from '../verdicts/faults/kinds.ts'
+import { lengthOf, type Period } from './record.ts'
 
 export interface StoryFacts extends Pick<
   Incident,
@@ -25,6 +27,8 @@ export interface StoryFacts extends Pick<
   readonly now: number
   /** The periods in which clients were affected, in any order. They may overlap. */
   readonly periods: readonly Span[]
+  /** The periods in which the exporter observed nothing. */
+  readonly absences?: readonly Period[] | undefined
   /** The sum of the periods, if not all of them are listed. */
   readonly impactMs?: number | undefined
   /** The title of planned work, such as "Rolling restart of brokers 1, 2 and 3". */
@@ -171,7 +175,11 @@ function topicEffects(told: Told): readonly string[] {
 function groupEffects(told: Told): readonly string[] {
   const { groups = [], moreGroups } = told
   const [longest] = groups
-  if (longest === undefined) return []
+  if (longest === undefined) {
+    const isUnseen =
+      told.origin === 'exporter' && told.groups === undefined && told.topics.some(({ topic }) => topic === offsetsTopic)
+    return isUnseen ? ['consumer groups may have been unable to commit offsets'] : []
+  }
   const total = groups.length + moreGroups
   const subject =
     total === 1 ? `consumer group ${truncate(longest.group, maxNameLength)}` : count(total, 'consumer group')
@@ -201,14 +209,23 @@ const hints: Partial<Record<CauseKind, string>> = {
   not_writing: ' (typical of a hung disk)',
 }
 
-function causeSentence({ causes, kind, origin, isTest, hasLostQuorum, wasUnderMinIsr }: Told): string {
+/** The time of a cause whose start was not seen is only when it was found. */
+function whenText(cause: Cause, previous: Cause, absences: readonly Period[] = []): string {
+  const gap =
+    cause.isStartUnseen === true ? absences.findLast(({ from }) => from >= previous.at && from < cause.at) : undefined
+  if (gap !== undefined) return `after ${elapsedText(lengthOf(gap))} without observation`
+  if (!isTogether(previous, cause)) return `${elapsedText(cause.at - previous.at)} later`
+  return cause.isStartUnseen === true || previous.isStartUnseen === true ? 'in addition' : 'at the same time'
+}
+
+function causeSentence({ causes, absences, kind, origin, isTest, hasLostQuorum, wasUnderMinIsr }: Told): string {
   if (causes.length === 0) {
     return `The cause is not known: ${origin === 'logs' ? 'these logs show' : 'the exporter saw'} no failure that explains it.`
   }
   const clauses = causes.slice(0, maxCausesTold).map((cause, index) => {
     const previous = causes[index - 1]
     if (previous === undefined) return `${cause.text}${hints[cause.kind] ?? ''}`
-    return `${isTogether(previous, cause) ? 'at the same time' : `${elapsedText(cause.at - previous.at)} later`} ${cause.text}`
+    return `${whenText(cause, previous, absences)} ${cause.text}`
   })
   const more = causes.length - clauses.length
   const isTold = (what: CauseKind): boolean => causes.some((cause) => cause.kind === what)

@@ -98,7 +98,9 @@ function ofLoss(loss: Loss, record: RecordFacts): Suspect {
   const { cause, verb } = howLost(loss, record)
   const textFor: Suspect['textFor'] = (servers) => {
     const how =
-      isFoundLost && cause === 'unknown' ? `${serversWere(servers)} found down` : `${serversText(servers)} ${verb}`
+      isFoundLost && (cause === 'unknown' || cause === 'crash')
+        ? `${serversWere(servers)} found down`
+        : `${serversText(servers)} ${verb}`
     if (reason === undefined) return loss.isInTurn === true ? `${serversWere(servers)} stopped for maintenance` : how
     const what = startupCauses.includes(reason) ? `${how} and could not start` : `${serversText(servers)} exited`
     return `${what} (${exitCauseText[reason]()})`

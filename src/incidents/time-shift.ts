@@ -56,7 +56,7 @@ const doubt = fieldsOf<NonNullable<SavedDraft['doubt']>>({
   impactBefore: shiftImpact,
 })
 
-const segments = eachOf(fieldsOf<StoredLane['segments'][number]>({ ...period, size: fixed }))
+const segments = eachOf(fieldsOf<StoredLane['segments'][number]>(period))
 
 export const shiftProgress = fieldsOf<SavedProgress>({
   recordedSince: time,

@@ -7,15 +7,13 @@ import { seemsAvailable, type QuorumVerdict } from '../verdicts/quorum/quorum.ts
 import { controllerIdAt } from '../verdicts/servers/controllers.ts'
 import { isPlanned } from './episodes.ts'
 import { degradedLabels, lossVerbs, serverName } from './loss-text.ts'
-import { lengthOf, type Loss, type Period } from './record.ts'
+import { lengthOf, type Loss, type Period, type Run, type Severity } from './record.ts'
 import type { Observed, Sample } from './sample.ts'
 import { serverKey } from '../verdicts/failovers/server-loss.ts'
 
 /** The state of a lane now. While `phase` stays the same, the segment continues and takes the newest state and label. */
 interface Reading extends Pick<Segment, 'state' | 'label'> {
   readonly phase: string
-  /** A segment keeps the label of its largest size. */
-  readonly size?: number | undefined
   /** When the phase began, if that was before it was detected. */
   readonly since?: number | undefined
 }
@@ -34,10 +32,10 @@ const maxSegments = 200
 /** Bounds memory if servers come and go with ever new ids. */
 const maxLanes = 1_000
 
-/** The labels of the phases that have a size. */
-const sizeLabels = {
-  unwritable: (size: number) => count(size, 'partition'),
-  stalled: (size: number) => `${count(size, 'group')} stalled`,
+/** The lanes whose faults take their times and labels from the runs of the impact. */
+const clientLanes: Partial<Record<Severity, { name: string; phase: string; labelOf: (size: number) => string }>> = {
+  unwritable: { name: 'writes', phase: 'unwritable', labelOf: (size) => count(size, 'partition') },
+  stalled_groups: { name: 'groups', phase: 'stalled', labelOf: (size) => `${count(size, 'group')} stalled` },
 }
 /** The phase of a segment that stands for several. */
 const joined = 'joined'
@@ -61,6 +59,17 @@ export class Timeline {
       }
       const segments = this.#lanes.get(name)?.segments
       if (segments !== undefined) extend(segments, reading, now, previousAt)
+    }
+  }
+
+  /** Shows each run as the newest fault of its lane, so that the lanes and the totals have the same periods. */
+  show(runs: readonly Run[]): void {
+    for (const { severity, from, until, min, max } of runs) {
+      const look = clientLanes[severity]
+      const lane = look && this.#lanes.get(look.name)
+      if (look === undefined || lane === undefined) continue
+      const label = `${min < max ? 'up to ' : ''}${look.labelOf(max)}`
+      lane.segments = withNewestFault(lane.segments, { from, until, phase: look.phase, state: 'critical', label })
     }
   }
 
@@ -97,24 +106,34 @@ export class Timeline {
 }
 
 function extend(segments: StoredSegment[], reading: Reading, now: number, previousAt: number | undefined): void {
-  const { phase, state, label, size, since = now } = reading
+  const { phase, state, label, since = now } = reading
   const last = segments.at(-1)
   const isAdjacent = last !== undefined && last.until === previousAt
   if (isAdjacent && last.phase === phase) {
-    segments[segments.length - 1] = { ...last, state, until: now, ...continued(last, reading) }
+    segments[segments.length - 1] = { ...last, state, until: now, label }
     return
   }
   // Only healthy time is corrected afterwards.
   const from = isAdjacent && last.state === 'ok' ? Math.max(last.from, Math.min(since, now)) : now
   if (isAdjacent) segments[segments.length - 1] = { ...last, until: from }
-  segments.push({ from, until: now, phase, state, label, size })
+  segments.push({ from, until: now, phase, state, label })
   if (segments.length > maxSegments) joinShortestPair(segments)
 }
 
-function continued(last: StoredSegment, { phase, label, size = 0 }: Reading): Partial<Reading> {
-  if (phase !== 'unwritable' && phase !== 'stalled') return { label }
-  const peak = Math.max(size, last.size ?? 0)
-  return size === last.size ? {} : { size: peak, label: `up to ${sizeLabels[phase](peak)}` }
+function withNewestFault(segments: readonly StoredSegment[], fault: StoredSegment): StoredSegment[] {
+  const before = segments
+    .filter(({ from }) => from < fault.from)
+    .map((segment) => (segment.until > fault.from ? { ...segment, until: fault.from } : segment))
+  const after = segments.filter(
+    ({ state, from, until }) => state !== 'critical' && (from >= fault.until || until > fault.until),
+  )
+  // An end can be dated back. The state that followed the fault then began earlier too.
+  const shownUntil = Math.max(fault.until, segments.findLast(({ state }) => state === 'critical')?.until ?? 0)
+  const [next] = after
+  if (next !== undefined && next.from <= shownUntil) after[0] = { ...next, from: fault.until }
+  const all = [...before, fault, ...after]
+  while (all.length > maxSegments) joinShortestPair(all)
+  return all
 }
 
 const badness: readonly Segment['state'][] = ['ok', 'unknown', 'maintenance', 'warning', 'critical']
@@ -134,7 +153,7 @@ function retracted({ kind, segments }: StoredLane, { from, until }: Period): rea
   if (kind === 'server') return segments
   return segments.map((segment) => {
     const isDoubted = segment.state === 'critical' && segment.until > from && segment.from < until
-    return isDoubted ? { ...segment, state: 'unknown', label: 'not confirmed' } : segment
+    return isDoubted ? { ...segment, ...reading('unknown', 'not confirmed') } : segment
   })
 }
 
@@ -142,13 +161,8 @@ const reading = (state: Segment['state'], label: string): Reading => ({ phase: l
 const ok = reading('ok', '')
 const unknown = reading('unknown', 'unknown')
 
-/** `losses` are those of the current incident. `since` is the backdated start of its newest impact. */
-export function readingsOf(
-  sample: Sample,
-  state: Observed,
-  losses: readonly Loss[],
-  since: number | undefined,
-): readonly LaneReading[] {
+/** `losses` are those of the current incident. `Timeline.show` dates and labels the faults of clients. */
+export function readingsOf(sample: Sample, state: Observed, losses: readonly Loss[]): readonly LaneReading[] {
   const open = new Map(losses.filter(({ overAt }) => overAt === undefined).map((loss) => [serverKey(loss), loss]))
   const isMaintenance = open.size > 0 && [...open.values()].every(isPlanned)
   const quorums = sample.quorums.map(([, verdict]) => quorumReading(verdict, isMaintenance))
@@ -159,8 +173,8 @@ export function readingsOf(
       const name = serverName({ ...server, nodeId: nodeId?.toString() })
       return ['server', name, serverReading(server, open.get(serverKey(server)), state)]
     }),
-    ['quorum', 'quorum', worstQuorum ?? unknown],
-    ['writes', 'writes', { ...writesReading(sample, state), since }],
+    ['quorum', 'quorum', sample.counts.quorum_lost > 0 ? reading('critical', 'lost') : (worstQuorum ?? unknown)],
+    ['writes', 'writes', writesReading(sample, state)],
     ['groups', 'groups', groupsReading(sample)],
   ]
 }
@@ -185,21 +199,18 @@ function serverReading(server: Server, loss: Loss | undefined, { judgement, turn
 }
 
 function quorumReading(verdict: QuorumVerdict, isMaintenance: boolean): Reading {
-  if (verdict.available === false) return reading('critical', 'lost')
   if (seemsAvailable(verdict) === undefined) return unknown
   if (verdict.absent.length === 0) return verdict.available === true ? ok : unknown
   return reading(isMaintenance ? 'maintenance' : 'warning', `${count(verdict.absent.length, 'voter')} missing`)
 }
 
 function writesReading({ isKnown, counts: { unwritable } }: Sample, { judgement }: Observed): Reading {
-  if (unwritable > 0) {
-    return { phase: 'unwritable', state: 'critical', label: sizeLabels.unwritable(unwritable), size: unwritable }
-  }
+  if (unwritable > 0) return reading('critical', 'unwritable')
   return isKnown && judgement.health?.unjudged === 0 ? ok : unknown
 }
 
 function groupsReading({ groups }: Sample): Reading {
   if (groups === undefined) return unknown
   if (groups.size === 0) return ok
-  return { phase: 'stalled', state: 'critical', label: sizeLabels.stalled(groups.size), size: groups.size }
+  return reading('critical', 'stalled')
 }

@@ -26,7 +26,14 @@ export function worstRun({ runs, stretches = [] }: ImpactRecord): Run | undefine
   if (allDown !== undefined && shareOf(allDown) >= 0.5) return allDown
   const isOffline =
     offline !== undefined && shareOf(offline) >= 0.9 && offline.max >= writes.max && offline.min >= writes.min
-  return isOffline ? { ...writes, severity: 'unreadable' } : writes
+  return isOffline
+    ? {
+        ...writes,
+        severity: 'unreadable',
+        from: Math.max(writes.from, offline.from),
+        until: Math.min(writes.until, offline.until),
+      }
+    : writes
 }
 
 /** The adjacent stretches that cost most. Only the partitions that were affected in all of them count. */

@@ -9,9 +9,9 @@ import {
   briefText,
   categories,
   chronologyOf,
+  downtimeText,
   figuresOf,
   isOngoing,
-  lengthText,
   notesOf,
   openingOf,
   openText,
@@ -164,7 +164,7 @@ function serversOf(context: Context): Part {
     .filter(({ isBrief }) => isBrief !== true)
     .map((server) => [
       markup`<b>${capitalize(server.name)}</b> <span class="ir-quiet">${spanText(server, incident, zone)}</span><div>${capitalize(server.causeText)}</div>${evidenceOf(server.evidence)}`,
-      amountOf(lengthText(server, incident, now)),
+      amountOf(downtimeText(server, incident, now)),
     ])
   return (
     rows.length > 0 && card(context, 'Servers', table(`servers-${incident.id}`, ['server and cause', 'duration'], rows))

@@ -7,6 +7,7 @@ import {
   briefText,
   categories,
   chronologyOf,
+  downtimeText,
   figuresOf,
   isOngoing,
   lengthText,
@@ -105,7 +106,7 @@ function serversOf(incident: Incident, now: number, zone: TimeZone): string[] {
       server.name,
       server.causeText,
       spanText(server, incident, zone),
-      lengthText(server, incident, now),
+      downtimeText(server, incident, now),
     ])
   return tableOf(['server', 'cause', 'when', 'duration'], rows)
 }

@@ -77,6 +77,8 @@ export const isOngoing = ({ until, origin }: Incident): boolean => until === und
 
 /** The exporter's first polls after a gap report what happened during it. They come within this time. */
 const firstPollsMs = 5_000
+/** No server starts and fails again in less time. */
+const minRestartMs = 5_000
 
 /**
  * The length of a finished span, as far as the exporter saw it. An end that was noticed right after a gap may lie
@@ -102,6 +104,18 @@ export function lengthText(span: Span, incident: Incident, now: number): string 
   if (isOngoing(incident)) return `${elapsedText(ms)} so far`
   // In a closed incident the span may have ended at any time, so not even a lower bound is known.
   return incident.until === undefined ? atLeast(ms) : 'not known'
+}
+
+/** A server may have run while nothing was observed, so that time is no part of a lower bound. */
+export function downtimeText(server: ServerEpisode, incident: Incident, now: number): string {
+  const { from, until = isOngoing(incident) ? now : undefined } = server
+  if (until === undefined || incident.origin !== 'exporter' || server.cause === 'unconfirmed')
+    return lengthText(server, incident, now)
+  const { ms } = seenLength(from, until, incident)
+  const unseenMs = incident.gaps
+    .map((gap) => Math.min(gap.until ?? now, from + ms) - Math.max(gap.from, from))
+    .reduce((sum, gapMs) => sum + (gapMs >= minRestartMs ? gapMs : 0), 0)
+  return unseenMs > 0 ? atLeast(ms - unseenMs) : lengthText(server, incident, now)
 }
 
 /** `2026-12-26 03:12:04 to 03:17:40 UTC`. */

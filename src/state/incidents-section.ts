@@ -147,6 +147,7 @@ const impact = impactPeriods.extend({
   unreadable: durations,
   groups: durations,
   areGroupsKnown: z.boolean(),
+  mayHaveMissedGroups: z.boolean().optional(),
   latestRuns: arrayOf(run),
   longestRuns: arrayOf(run),
   events: arrayOf(event),
@@ -178,7 +179,7 @@ const progress: z.ZodType<SavedProgress> = z.object({
   sampledAt: time,
   knownAt: time.optional(),
   draft: draft.optional(),
-  lanes: arrayOf(lane.extend({ segments: arrayOf(segment.extend({ phase: z.string(), size: amount.optional() })) })),
+  lanes: arrayOf(lane.extend({ segments: arrayOf(segment.extend({ phase: z.string() })) })),
 })
 
 /** Must follow the section for failovers, whose records it takes over from a file without incidents. */

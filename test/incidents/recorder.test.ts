@@ -185,9 +185,9 @@ describe('what is one incident', () => {
     cluster.log.recorder.beginTest([{ kind: 'broker', id: '2' }], cluster.store.now.wall)
     crash(crash(cluster, 2), 2).log.recorder.endTest()
     expect(
-      crash(cluster.pass(60), 3).incidents.map(({ title, notes }) => [
+      crash(cluster.pass(60), 3).incidents.map(({ title, events }) => [
         title,
-        notes.filter((note) => note.includes('test')),
+        events.map(({ text }) => text).filter((text) => text.includes('test')),
       ]),
     ).toEqual([
       ['Broker 3 crashed', []],
