@@ -209,7 +209,8 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     shortenCanaryInterval: (intervalMs, durationMs) => running.canary?.shortenInterval(intervalMs, durationMs),
     doubt() {
       if (clock().mono - failedAt < distrustMs) return 'error'
-      return isStopped || running.isHandingOver ? 'reload' : undefined
+      if (isStopped) return 'stopping'
+      return running.isHandingOver ? 'reload' : undefined
     },
   }
   const exporterState = (): ExporterState => ({

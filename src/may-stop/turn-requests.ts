@@ -73,6 +73,7 @@ export interface TurnEffects {
 
 export const doubts = {
   error: "Not known: the exporter had an internal error with this cluster. See the exporter's log.",
+  stopping: 'Not known: this exporter is shutting down, or no longer watches this cluster.',
   reload: 'Not known: the configuration was reloaded, and the brokers have not confirmed the state yet.',
 }
 
