@@ -79,6 +79,8 @@ const maxPermitWaitMs = 5_000
 export class Connection extends RequestConnection {
   /** The API versions that the broker supports. */
   versions: ApiVersions = new Map()
+  /** The server's IP address. */
+  readonly peer: string | undefined
   readonly #target: Address
   readonly #options: ConnectionOptions
   readonly #events: ConnectionEvents
@@ -94,6 +96,7 @@ export class Connection extends RequestConnection {
 
   private constructor(socket: net.Socket, target: Address, options: ConnectionOptions, events: ConnectionEvents) {
     super(socket, new Framer())
+    this.peer = socket.remoteAddress
     this.#target = target
     this.#options = options
     this.#events = events

@@ -75,11 +75,13 @@ export class Pool {
   /** Closes the connections to all addresses that are not in the list. */
   retainOnly(addresses: readonly Address[]): void {
     const wanted = new Set(addresses.map(addressText))
-    for (const [key, slot] of this.#slots) {
-      if (wanted.has(key)) continue
-      this.#slots.delete(key)
-      void slot.opening.then((opened) => opened.ok && opened.value.destroy())
-    }
+    for (const key of this.#slots.keys()) if (!wanted.has(key)) this.disconnect(key)
+  }
+
+  /** Closes the connection to this `host:port`. The next request opens a new one. */
+  disconnect(key: string): void {
+    void this.#slots.get(key)?.opening.then((opened) => opened.ok && opened.value.destroy())
+    this.#slots.delete(key)
   }
 
   /** Closes all connections for good. A poll that is still running cannot open new ones. */

@@ -17,7 +17,7 @@ import { unauthenticatedFrameLimit } from '../net/framer.ts'
 
 /** The latest response of an address, or the reason why it does not respond. */
 export type ProbeState<V> =
-  | { readonly up: true; readonly view: V; readonly returnedAt: number | undefined }
+  | { readonly up: true; readonly view: V; readonly returnedAt: number | undefined; readonly movedAt?: number }
   | { readonly up: false; readonly failure: Failure; readonly since?: number | undefined }
 
 export interface ProberSetup<V> {
@@ -89,6 +89,9 @@ export class Prober<V> {
   #probing: Promise<void> | undefined
   #lastConnectAt = -Infinity
   #returnedAt: number | undefined
+  /** The IP address that responded last. */
+  #peer: string | undefined
+  #movedAt: number | undefined
   #hasChanged = false
   /** Whether `#hungConnection` was reset, which means that the hung process has exited. */
   #wasReset = false
@@ -157,7 +160,8 @@ export class Prober<V> {
     const connection = await this.#reconnect()
     const result = connection.ok ? await this.#sendProbe(connection.value) : connection
     if (this.#closed) return
-    if (result.ok) this.#markUp(result.value)
+    const hasMoved = this.#peer !== undefined && this.#peer !== this.#connection?.peer
+    if (result.ok) this.#markUp(result.value, hasMoved)
     else this.#markDown(result.failure)
   }
 
@@ -290,7 +294,9 @@ export class Prober<V> {
     this.#setup.alert()
   }
 
-  #markUp(view: V): void {
+  #markUp(view: V, hasMoved = false): void {
+    this.#peer = this.#connection?.peer
+    if (hasMoved) this.#movedAt = this.#setup.clock().mono
     this.unansweredSince = undefined
     this.#hungConnection?.destroy()
     this.#hungConnection = undefined
@@ -299,8 +305,13 @@ export class Prober<V> {
     if (this.#wasDown) this.#returnedAt = this.#setup.clock().mono
     this.#wasDown = false
     const previous = this.state
-    this.state = { up: true, view, returnedAt: this.#returnedAt }
-    if (previous?.up !== true || !this.#setup.same(previous.view, view)) this.#setup.changed()
+    this.state = {
+      up: true,
+      view,
+      returnedAt: this.#returnedAt,
+      ...(this.#movedAt !== undefined && { movedAt: this.#movedAt }),
+    }
+    if (hasMoved || previous?.up !== true || !this.#setup.same(previous.view, view)) this.#setup.changed()
   }
 
   #markDown(failure: Failure): void {

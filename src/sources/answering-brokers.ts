@@ -13,11 +13,14 @@ export interface AnsweringBroker {
   readonly text: string
   /** When the broker last came back up, in `mono` ms. Undefined if it was never seen down. */
   readonly returnedAt: number | undefined
+  /** See `TargetState`. */
+  readonly movedAt?: number | undefined
 }
 
 export function answeringBrokers({ liveness, knownBrokers }: View): readonly AnsweringBroker[] {
   return [...respondingAddresses(knownBrokers, liveness?.value)].map(([id, text]) => {
     const state = liveness?.value.targets.get(text)
-    return { id, address: parseAddressText(text), text, returnedAt: state?.up === true ? state.returnedAt : undefined }
+    const up = state?.up === true ? state : undefined
+    return { id, address: parseAddressText(text), text, returnedAt: up?.returnedAt, movedAt: up?.movedAt }
   })
 }

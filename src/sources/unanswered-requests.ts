@@ -82,6 +82,11 @@ export class UnansweredRequests {
     if (request !== undefined) this.#requests.set(text, { ...request, isClosed: true })
   }
 
+  /** Forgets the request to a process that no longer exists. */
+  forget(text: string): void {
+    this.#requests.delete(text)
+  }
+
   /** Forgets the requests to brokers that are not in `expected`. */
   keep(expected: ReadonlySet<string>): void {
     for (const text of this.#requests.keys()) if (!expected.has(text)) this.#requests.delete(text)

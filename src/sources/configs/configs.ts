@@ -145,6 +145,7 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
     const isKafka = view.topology !== undefined && reportsIsr(view.topology.value)
     const toDescribe = dueBrokers.filter((broker) => !wasRecentlyDenied(broker, draft, now))
     this.#topics.keep(view.knownBrokers)
+    this.#topics.forgetMoved(brokers)
     this.pool.retainOnly(brokers.map(({ address }) => address))
     const [progress, ...described] = await Promise.all([
       this.#topics.read(draft, topics, brokers, limits),

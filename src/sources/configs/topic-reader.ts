@@ -71,6 +71,8 @@ export class TopicConfigReader {
   /** The brokers that were eligible when the last broker was chosen. */
   #chosenAmong: ReadonlySet<string> = new Set()
   #msPerTopic: number | undefined
+  /** `host:port` -> the last move that was acted on. */
+  readonly #movedAt = new Map<string, number>()
 
   constructor(setup: TopicConfigReaderSetup) {
     this.#setup = setup
@@ -92,7 +94,22 @@ export class TopicConfigReader {
   keep(knownBrokers: KnownBrokers): void {
     const addresses = [...knownBrokers.values()].flatMap(({ address }) => address ?? [])
     this.#pool.retainOnly(addresses)
-    this.#unanswered.keep(new Set(addresses.map(addressText)))
+    const texts = new Set(addresses.map(addressText))
+    this.#unanswered.keep(texts)
+    for (const text of this.#movedAt.keys()) if (!texts.has(text)) this.#movedAt.delete(text)
+  }
+
+  /**
+   * A broker at a new IP address is a new process, as when its pod is replaced. The connection to the old address may
+   * never be reset, and its silence would look like a broker that waits for ZooKeeper.
+   */
+  forgetMoved(brokers: readonly AnsweringBroker[]): void {
+    for (const { text, movedAt } of brokers) {
+      if (movedAt === undefined || movedAt === this.#movedAt.get(text)) continue
+      this.#movedAt.set(text, movedAt)
+      this.#pool.disconnect(text)
+      this.#unanswered.forget(text)
+    }
   }
 
   /** The estimated time to read the configs of this many topics. */

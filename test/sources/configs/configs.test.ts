@@ -35,6 +35,7 @@ class Setup {
   topics: Record<string, PartitionFacts[]> = { t: [healthy] }
   down: readonly FakeBroker[] = []
   returnedAt: number | undefined
+  move: { readonly movedAt?: number } = {}
   known: Configs | undefined
   zookeeper: Ensemble | undefined
   readonly #brokers: readonly FakeBroker[]
@@ -62,7 +63,7 @@ class Setup {
   async poll(afterMs = 0, isRefresh = false): Promise<Configs | undefined> {
     this.now += afterMs
     const states = this.#brokers.map((item) => {
-      return [item, this.down.includes(item) ? refused : upWith({}, this.returnedAt)] as const
+      return [item, this.down.includes(item) ? refused : { ...upWith({}, this.returnedAt), ...this.move }] as const
     })
     const knownBrokers: KnownBrokers = new Map(
       this.#brokers.map((item, i) => [i + 1, { address: item.address, lastListedAt: 0 }]),
@@ -394,6 +395,21 @@ describe('when a request for topic configs blocks a broker thread while it waits
     const found = await setup.poll()
     expect(found).toBeDefined()
     expect(found?.unansweredSince).toBeUndefined()
+  })
+
+  it('a broker at a new IP address is asked again, once for each move', async () => {
+    const pending: ReceivedRequest[] = []
+    const broker = await startBroker()
+    const setup = new Setup([broker], 300)
+    broker.behaviours = { DescribeConfigs: withoutZooKeeper(pending) }
+    await setup.poll()
+    setup.move = { movedAt: setup.now }
+    for (let i = 0; i < 3; i++) await setup.poll(15_000)
+    expect(pending).toHaveLength(2)
+    broker.behaviours = {}
+    setup.move = { movedAt: setup.now }
+    const found = await setup.poll(15_000)
+    expect([minIsr(found), found?.unansweredSince]).toEqual([{ t: 2 }, undefined])
   })
 
   it('the broker is chosen at random, so that exporters do not all block the same broker', async () => {
