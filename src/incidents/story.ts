@@ -39,6 +39,10 @@ export interface StoryFacts extends Pick<
   readonly isTest?: boolean | undefined
   readonly hasLostQuorum?: boolean | undefined
   readonly wasUnderMinIsr?: boolean | undefined
+  /** The topics' counts are peaks. This says that fewer partitions were affected for a notable part of the time. */
+  readonly hasCountVaried?: boolean | undefined
+  /** Why an interruption may have been missed, as a clause. */
+  readonly blindSpot?: string | undefined
 }
 
 type Told = StoryFacts & Pick<Story, 'impactPeriods' | 'impactMs'>
@@ -125,7 +129,7 @@ function availabilityClause(told: Told): string {
   if (impactMs === 0) {
     if (kind === 'unconfirmed') return 'Whether clients were affected is not known'
     if (kind === 'outage' && dataLoss.state !== 'lost') return 'For how long clients were affected is not known'
-    const caveat = isLowerBound ? ', but part of the incident was not observed' : ''
+    const caveat = isLowerBound ? `, but ${told.blindSpot ?? 'part of the incident was not observed'}` : ''
     return `No interruption of writes or reads was seen${caveat}`
   }
   const isOpen = impactPeriods.at(-1)?.until === undefined && impactPeriods.length > 0
@@ -166,7 +170,8 @@ function topicEffects(told: Told): readonly string[] {
   const partitions = topics.reduce((sum, topic) => sum + topic.partitions, 0)
   // A count that leaves out topics would contradict that of the worst moment.
   const isCountWhole = told.moreTopics === 0 && topics.length === told.topics.length
-  const subject = `${isCountWhole ? count(partitions, 'partition') : 'partitions'} of ${names}`
+  const number = `${told.hasCountVaried === true && partitions > 1 ? 'up to ' : ''}${count(partitions, 'partition')}`
+  const subject = `${isCountWhole ? number : 'partitions'} of ${names}`
   const lasting = (ms: number): string => forText(ms, topics.length, told)
   const noReads = reads > 0 ? `, with reads interrupted${lasting(reads) || ' as well'}` : ''
   return [`${subject} took no writes with acks=all${lasting(writes)}${noReads}`]

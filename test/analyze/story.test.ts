@@ -28,6 +28,7 @@ describe('a failed directory and its repair, two crashes, and a pause of the onl
   it('say what no line shows: an idle topic under min ISR, and the stall after the directory failed', () => {
     expect(reports[1]?.notes[0]).toMatch(/idle, had one in-sync replica for up to 45 s/)
     expect(reports[2]?.isLowerBound).toBe(true)
+    expect(reports[2]?.summary.impact).toContain('but brokers do not log the stalls')
   })
   it('headline neither the canary nor an internal topic', () => {
     expect(JSON.stringify(reports.map(({ summary, worst }) => [summary, worst]))).not.toMatch(/canary|__consumer/)

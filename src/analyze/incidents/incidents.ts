@@ -19,7 +19,7 @@ import { isMaintenance, partsOfIncidents, type IncidentParts } from './grouping.
 import { longestOf, topicImpactsOf } from './impact.ts'
 import { lanesOf } from './lanes.ts'
 import { clusterEventsOf, episodesOf, directoryEpisodeOf, notesOf } from './servers.ts'
-import { peakMsOf, worstRunOf } from './worst-run.ts'
+import { fewestPartitionsOf, peakMsOf, worstRunOf } from './worst-run.ts'
 
 /** An incident, with what the terminal shows besides the shared form. */
 export interface LogIncident {
@@ -107,16 +107,21 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
   const kind = isHarmful ? 'outage' : isMaintenance(parts) ? 'maintenance' : 'reduced_redundancy'
   const rejections = rejectionsIn(lines, context)
   const minIsrLimit = minIsrLimitOf(parts, context)
-  const limits = [...minIsrLimit, ...limitsOf(parts, isCovered, context)]
+  const otherLimits = limitsOf(parts, isCovered, context)
+  const limits = [...minIsrLimit, ...otherLimits].map(({ note }) => note)
   const isLowerBound = limits.length > 0
   const { brokers, hasPartitions } = context.timeline
   const isMinIsrUnknown = minIsrLimit.length > 0 || !isCovered || !hasPartitions
   const facts = { origin: 'logs', kind, until, groups: undefined, moreGroups: 0, dataLoss, isLowerBound } as const
+  const userTopics = topics.filter(({ isInternal }) => !isInternal)
   const story = tellStory({
     ...facts,
     ...causesOf(parts, lines, brokers),
     // Logs may show only the topics with steady writes, and those are often the canary's and the offsets'.
-    topics: topics.filter(({ isInternal }) => !isInternal),
+    topics: userTopics,
+    hasCountVaried:
+      fewestPartitionsOf(ofUsers, logsEndAt) < userTopics.reduce((sum, { partitions }) => sum + partitions, 0),
+    blindSpot: (otherLimits[0] ?? minIsrLimit[0])?.blindSpot,
     moreTopics: 0,
     ending: endingOf(impact, { parts: ofClients, lines, brokers, isMinIsrUnknown }),
     periods: [...ofClients.unavailable, ...parts.totalOutages],
@@ -172,10 +177,16 @@ function impactOf({ unavailable, totalOutages }: IncidentParts): Span | undefine
   )
 }
 
+/** Something that the logs do not show: as a clause of the opening sentence, and in full. */
+interface Limit {
+  readonly blindSpot: string
+  readonly note: string
+}
+
 function minIsrLimitOf(
   { from, reach, until = reach }: IncidentParts,
   { timeline, logsEndAt, isInternal }: Context,
-): string[] {
+): Limit[] {
   const periods = between(timeline.singleReplicas, from, until)
   const ms = lengthOf(longestOf(periods, logsEndAt), logsEndAt)
   if (ms === 0) return []
@@ -183,7 +194,10 @@ function minIsrLimitOf(
   const topics = [...new Set(partitions.map(topicOf))].filter((topic) => !isInternal(topic))
   const names = topics.length === 0 ? '' : `, in topics such as ${list(topics.slice(0, 2))},`
   return [
-    `${count(partitions.length, 'partition')}${names} had one in-sync replica for up to ${elapsedText(ms)}. Logs do not show whether that was under min ISR, so this time is not counted.`,
+    {
+      blindSpot: 'logs do not show whether partitions were under min ISR',
+      note: `${count(partitions.length, 'partition')}${names} had one in-sync replica for up to ${elapsedText(ms)}. Logs do not show whether that was under min ISR, so this time is not counted.`,
+    },
   ]
 }
 
@@ -192,25 +206,31 @@ function limitsOf(
   { until, failovers, unavailable, totalOutages, directoryFailures }: IncidentParts,
   isCovered: boolean,
   context: Context,
-): string[] {
+): Limit[] {
   const isUnbounded =
     unavailable.some(({ isLowerBound }) => isLowerBound) ||
     totalOutages.some(({ from, earliestFrom }) => earliestFrom < from) ||
     failovers.some(({ isFromFirstLine, isDurationUnknown }) => isFromFirstLine || isDurationUnknown)
-  const limits: readonly [boolean, string][] = [
+  const limits: readonly [applies: boolean, blindSpot: string, note: string][] = [
     [
       directoryFailures.length > 0,
+      'brokers do not log the stalls that a failed directory causes',
       'After a log directory fails, writes to its partitions can stall until they time out (30 s by default), and brokers do not log that.',
     ],
-    [!isCovered, 'Input was skipped, or the log of a broker is missing or incomplete.'],
-    [isCovered && !context.timeline.hasPartitions, 'No line shows the leader of a partition. Add state-change.log.'],
-    [until === undefined, 'No line shows the end of the incident.'],
+    [!isCovered, 'the logs are incomplete', 'Input was skipped, or the log of a broker is missing or incomplete.'],
+    [
+      isCovered && !context.timeline.hasPartitions,
+      'these logs do not show the leaders of partitions',
+      'No line shows the leader of a partition. Add state-change.log.',
+    ],
+    [until === undefined, 'one may have followed after these logs', 'No line shows the end of the incident.'],
     [
       isUnbounded,
+      'no line shows exactly when the failure began or ended',
       'No line shows exactly when a failure began or ended. Kafka logs a network failure only after a timeout, and not when an in-sync follower has caught up.',
     ],
   ]
-  return limits.flatMap(([applies, text]) => (applies ? text : []))
+  return limits.flatMap(([applies, blindSpot, note]) => (applies ? { blindSpot, note } : []))
 }
 
 /** What cost clients most. Without an impact, a lost quorum. */

@@ -1,5 +1,5 @@
 /** Puts the periods from logs into the form in which the exporter weighs its own, so that both choose the same moment. */
-import { costOf, lengthOf, type Run } from '../../incidents/record.ts'
+import { costOf, lengthOf, minImpactMs, type Run } from '../../incidents/record.ts'
 import { worstRun } from '../../incidents/worst.ts'
 import { lastUntil } from '../timeline/by-time.ts'
 import type { TotalOutage, Unavailability } from '../timeline/types.ts'
@@ -44,6 +44,14 @@ export function worstRunOf(
     runs.unshift({ severity: 'all_brokers_down', from: total.from, until: total.until ?? logsEndAt, min: 1, max: 1 })
   const stretches = costliest(periods, maxSpells).flatMap(stretchesOf)
   return worstRun({ runs, stretches, topics: [], moreTopics: 0, moreGroups: 0, events: [] })
+}
+
+/** The lowest number of partitions that was affected for a notable part of the time. */
+export function fewestPartitionsOf(periods: readonly Unavailability[], logsEndAt: number): number {
+  return spellsOf(periods, logsEndAt)
+    .flatMap(stretchesOf)
+    .filter((run) => lengthOf(run) >= minImpactMs)
+    .reduce((fewest, { min }) => Math.min(fewest, min), Infinity)
 }
 
 /** For how long the run had its highest number of partitions. */
