@@ -55,8 +55,8 @@ export async function run(argv: readonly string[], env: NodeJS.ProcessEnv, onHan
   let closeSocket: (() => void) | undefined
   try {
     const { port } = await app.start()
-    closeSocket = await openReloadSocket(app, config)
     logger.info({ version: buildInfo.version, port, path: config.web.telemetryPath }, 'listening')
+    closeSocket = await openReloadSocket(app, config)
   } catch (error) {
     logStartupMessage(logger, 'error', error instanceof Error ? error.message : String(error))
     // The parts that have started would keep the process alive.
