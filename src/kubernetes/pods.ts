@@ -73,7 +73,9 @@ export class PodWatch implements PodReader {
     if (result.ok ? pod === undefined : result.status !== 404) return false
     // An event that has arrived meanwhile may be newer than the response, and will not be repeated.
     const known = this.get(name)
-    if (known !== before && !(pod?.isTerminating === true && pod.uid === known?.uid)) return true
+    const isSuccessor = before !== undefined && pod?.uid !== before.uid && (known ?? before).uid === before.uid
+    const isDeletion = pod?.isTerminating === true && pod.uid === known?.uid
+    if (known !== before && !isSuccessor && !isDeletion) return true
     if (pod === undefined) namespace.table.delete(name.name)
     else namespace.table.set(pod)
     return true
@@ -93,8 +95,8 @@ export class PodWatch implements PodReader {
         this.#setAccess(namespace, 'watching')
       },
       onEvent: (pod, isDeleted) => {
-        if (isDeleted) namespace.table.delete(pod.name)
-        else namespace.table.set(pod)
+        if (!isDeleted) namespace.table.set(pod)
+        else if (this.get(pod)?.uid === pod.uid) namespace.table.delete(pod.name)
         if (isDeleted || pod.isTerminating) this.#notify()
       },
       onFailure: ({ status, detail }) => {

@@ -1,11 +1,18 @@
 /** Keeps the pods of one cluster's servers up to date in its store, and answers the webhook's questions about them. */
 import type { Clock } from '../model/instant.ts'
 import { isSameInput } from '../model/memoize.ts'
+import { ipAddressIn, namespaceIn } from '../model/pod-hosts.ts'
 import { podText, type Pod, type PodReader, type ServerPods } from '../model/pods.ts'
 import { freshSince } from '../model/refresh.ts'
 import type { ServerName } from '../model/turns.ts'
 import type { Store } from '../state/store.ts'
-import { areAllHostsKnown, brokersWithoutHost, hasFoundServers } from '../verdicts/servers/names.ts'
+import {
+  areAllHostsKnown,
+  areBrokersCurrent,
+  brokersWithoutHost,
+  hasFoundServers,
+  serverHosts,
+} from '../verdicts/servers/names.ts'
 import { placeServers } from '../verdicts/servers/pods.ts'
 import { UnusedTurns, type EndEviction } from './unused-turns.ts'
 
@@ -17,6 +24,9 @@ export interface PodQuestions {
   hasFoundServers(): boolean
   /** Whether the pod of every server is known, which proves that no other pod runs one. */
   areAllPlaced(): boolean
+  areBrokersCurrent(): boolean
+  /** Whether every host is a pod's name in cluster DNS, so that a pod can be judged without reading it. */
+  areHostsPodNames(): boolean
   /** The stopped brokers that could be in any pod. Empty unless the hosts of all other servers are known. */
   brokersWithoutHost(): readonly number[]
 }
@@ -44,8 +54,10 @@ export class ClusterPods implements PodQuestions {
     const { state } = this.#store
     const access = this.#reader.access()
     const placements = placeServers({ ...state, at: this.#clock() }, this.#reader)
-    const pods =
-      access === 'denied' ? undefined : { placements, isWatched: access === 'watching', readAt: this.#readAt }
+    // A namespace that fails, or that has been deleted, must not block the clusters in the others.
+    const namespaces = placements.length === 0 ? [undefined] : placements.map(({ home }) => home?.namespace)
+    const isWatched = namespaces.every((namespace) => this.#reader.access(namespace) === 'watching')
+    const pods = access === 'denied' ? undefined : { placements, isWatched, readAt: this.#readAt }
     if (!isSameInput(partsOf(pods), partsOf(state.pods))) this.#store.setPods(pods)
   }
 
@@ -90,6 +102,16 @@ export class ClusterPods implements PodQuestions {
 
   brokersWithoutHost(): readonly number[] {
     return brokersWithoutHost(this.#store.state)
+  }
+
+  areBrokersCurrent(): boolean {
+    return areBrokersCurrent(this.#store.state)
+  }
+
+  areHostsPodNames(): boolean {
+    return serverHosts(this.#store.state).every(
+      (host) => ipAddressIn(host) === undefined && namespaceIn(host) !== undefined,
+    )
   }
 
   #placements(): ServerPods['placements'] {

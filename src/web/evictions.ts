@@ -120,7 +120,11 @@ function webhook(judgeOf: JudgeOf, deps: Pick<EvictionDeps, 'turns'> & WebhookDe
       const pod = podReader.get({ namespace, name })
       // This eviction stops nothing: Kubernetes answers "not found", or is deleting the pod anyway.
       if (isRead && (pod === undefined || pod.isTerminating)) return allow()
-      if (!isRead && (pod === undefined || pod.workload === 'stateful')) return refuse(unreadPod)
+      if (pod === undefined) {
+        const judge = judgeOf({ name, namespace, pod, isShared: call.isShared, isUnread: true })
+        return judge === 'no-server' || judge === 'elsewhere' ? allow() : refuse(unreadPod)
+      }
+      if (!isRead && pod.workload === 'stateful') return refuse(unreadPod)
       return await judgePod(eviction, pod, { ...call, withinMs: withinMs - (clock().mono - startedAt) })
     } catch (error) {
       // With `failurePolicy: Ignore`, an HTTP error would allow the eviction.

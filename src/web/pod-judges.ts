@@ -35,6 +35,8 @@ export interface Target extends PodName {
   readonly pod: Pod | undefined
   /** One webhook calls any of several replicas, so a turn is worthless unless all of them know it. */
   readonly isShared: boolean
+  /** Pods are watched, but the API server has never described this one. */
+  readonly isUnread?: boolean | undefined
 }
 
 export type JudgeOf = (target: Target) => PodJudge | NoJudge
@@ -42,7 +44,7 @@ export type JudgeOf = (target: Target) => PodJudge | NoJudge
 /** Servers as the entries of a may-stop query. */
 type Names = readonly [key: string, value: string][]
 
-function namesIn(cluster: PodCluster, { name, namespace, pod }: Target): Names | NoJudge {
+function namesIn(cluster: PodCluster, { name, namespace, pod, isShared, isUnread }: Target): Names | NoJudge {
   const isServer = cluster.runsServer(name)
   const pods = cluster.pods()
   const hosts = isServer === true ? cluster.hostsOfPod(name, namespace) : []
@@ -51,14 +53,19 @@ function namesIn(cluster: PodCluster, { name, namespace, pod }: Target): Names |
     ...((pod && pods?.serversIn(pod)) ?? []).map(({ kind, id }): Names[number] => [kind, id]),
   ]
   if (names.length > 0) return names
+  if (isUnread === true && pods?.areHostsPodNames() !== true) return 'unknown'
+  // A replica that has lost contact with Kafka must not release a new broker that another replica protects.
+  if (isShared && looksLikeServer(pod) && pods?.areBrokersCurrent() === false) return 'unknown'
   if (pod !== undefined && pods?.areAllPlaced() === true) return 'unrelated'
   if (isServer !== undefined) return isServer ? 'elsewhere' : 'no-server'
   if (pod === undefined || pods?.hasFoundServers() !== true) return 'unknown'
   // The host of a stopped broker may stay unknown until the drain is over, so the drain must not wait for it. The pod
   // may go if it is an application, or if that would be safe even with those brokers in it.
-  if (pod.workload !== 'stateful') return 'no-server'
   const stopped: Names = pods.brokersWithoutHost().map((id) => ['broker', String(id)])
-  return stopped.length > 0 && cluster.mayStop(queryOf(stopped, []))?.answer === 'yes' ? 'no-server' : 'unknown'
+  if (stopped.length === 0) return 'unknown'
+  return pod.workload !== 'stateful' || cluster.mayStop(queryOf(stopped, []))?.answer === 'yes'
+    ? 'no-server'
+    : 'unknown'
 }
 
 function queryOf(names: Names, options: Iterable<[string, string]>): URLSearchParams {
@@ -105,14 +112,18 @@ function refusingEarly({ pod }: Target, judge: PodJudge): PodJudge {
   }
 }
 
+function looksLikeServer(pod: Pod | undefined): boolean {
+  return pod?.workload === 'stateful' && pod.isReady
+}
+
 /** Whether the pod looks like a working server of a cluster that this process has not reached yet. */
 function mayBeServing(cluster: PodCluster, { pod }: Target): boolean {
-  return pod?.workload === 'stateful' && pod.isReady && cluster.pods()?.hasFoundServers() === false
+  return looksLikeServer(pod) && cluster.pods()?.hasFoundServers() === false
 }
 
 const unknownServersAdvice = 'See its status page. Before Kafka 3.9, list every controller in kafka.controller.'
 const unknownServers = notKnown(
-  `Not known: kafka-ha-exporter has not found all servers of the cluster, and this pod may run one. ${unknownServersAdvice}`,
+  `Not known: kafka-ha-exporter does not know all servers of the cluster, and this pod may run one. ${unknownServersAdvice}`,
 )
 
 interface Owner {

@@ -59,6 +59,16 @@ it('lets neither a late event nor a late response undo a deletion', async () => 
   expect([await read, pods.find('10.0.0.7')]).toEqual([true, []])
 })
 
+it("keeps a new pod when its predecessor's deletion arrives late", async () => {
+  const { api, pods } = await watching(listed)
+  api.response = { ok: true, value: object({ uid: 'b' }) }
+  const read = pods.read(name, 100)
+  api.send?.({ type: 'DELETED', object: terminating })
+  await read
+  api.send?.({ type: 'DELETED', object: terminating })
+  expect(pods.get(name)?.uid).toBe('b')
+})
+
 it.each([
   [404, true, undefined],
   [500, false, 'a'],

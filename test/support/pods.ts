@@ -19,7 +19,7 @@ export class FakePods implements PodReader {
     this.table = new PodTable(pods)
   }
 
-  access = () => this.state
+  access: PodReader['access'] = () => this.state
   get = ({ name }: PodName) => this.table.get(name)
   find = (key: string) => this.table.find(key)
   subscribe = () => () => undefined

@@ -6,6 +6,7 @@ import { restartPlanOf } from '../../src/may-stop/answers.ts'
 import { ClusterPods } from '../../src/may-stop/cluster-pods.ts'
 import { hostsOfPod, runsServer } from '../../src/may-stop/server-names.ts'
 import { evictionWebhook, type EvictionDeps } from '../../src/web/evictions.ts'
+import { topology } from '../support/facts.ts'
 import { FakePods, pod } from '../support/pods.ts'
 import { Restarts } from '../support/restarts.ts'
 import { outcome } from '../support/stops.ts'
@@ -169,6 +170,31 @@ describe('missing knowledge', () => {
     const look = { silent: { 3: 'refused' as const }, unlisted: [3], replicas }
     const { evict } = scene(new Restarts().poll(500, look).poll(500, look))
     expect(await evict('kafka3', '/api/v1/shared-evictions')).toMatch(expected)
+  })
+
+  it('ignores the failure of a namespace that has none of the servers', async () => {
+    const { reader, evict } = scene()
+    reader.access = (namespace) => (namespace === 'kafka' ? 'watching' : 'failing')
+    expect(await evict('kafka1')).toBe('allowed')
+  })
+
+  it('refuses what may be a new broker after it has lost contact with Kafka', async () => {
+    const { cluster, reader, evict } = scene()
+    reader.table.set(pod('kafka4'))
+    cluster.tick(600_000)
+    expect(await evict('kafka4', '/api/v1/shared-evictions')).toMatch(/^Not known/)
+    expect(await evict('web', '/api/v1/shared-evictions')).toBe('allowed')
+  })
+
+  it.each([
+    ['a.headless.kafka.svc', 'shop', /^allowed/],
+    ['a.headless.kafka.svc', 'a', /^Not known/],
+    ['10.0.0.7', 'shop', /^Not known/],
+  ])('with a broker at %s, judges the unread pod %s by its name', async (host, name, expected) => {
+    const metadata = topology({ brokers: [{ id: 1, host, port: 9092 }], topics: {} })
+    const { reader, evict } = scene(new Restarts().receives('topology', metadata))
+    Object.assign(reader, { state: 'failing', responds: false })
+    expect(await evict(name)).toMatch(expected)
   })
 
   it('takes a turn behind a shared webhook only with a Lease', async () => {

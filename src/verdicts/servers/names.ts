@@ -63,6 +63,11 @@ export function hasFoundServers(known: Known): boolean {
   return areAllServersKnown(known) || !known.sources.has('quorum') || known.view.quorum !== undefined
 }
 
+/** Whether a broker that has been added would be known. */
+export function areBrokersCurrent({ view }: Situation): boolean {
+  return view.topology !== undefined
+}
+
 function areAllServersKnown(known: Known): boolean {
   const { history } = known
   if (history.topology === undefined || lacksZooKeeper(known)) return false
