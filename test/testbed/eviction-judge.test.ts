@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { unsafeEvictions, type BrokerRun, type Removal } from '../../testbed/kubernetes/judge.ts'
+import { unsafeEvictions, wasUnheard, type BrokerRun, type Removal } from '../../testbed/kubernetes/judge.ts'
 import { drawSequence } from '../../testbed/kubernetes/sequences/draw.ts'
 
 function run(broker: number, times: Partial<BrokerRun> = {}): BrokerRun {
@@ -16,7 +16,7 @@ function run(broker: number, times: Partial<BrokerRun> = {}): BrokerRun {
 
 /** Takes 10 ms. */
 function eviction(broker: number, receivedAt: number, fields: Partial<Removal> = {}): Removal {
-  const request = { resource: 'pods/eviction', verb: 'create', code: 201, isDryRun: false, hasFailedOpen: false }
+  const request = { resource: 'pods/eviction', verb: 'create', code: 201, isDryRun: false, silentWebhooks: 0 }
   return { ...request, name: `pod-${broker}`, receivedAt, completedAt: receivedAt + 10, ...fields }
 }
 
@@ -44,6 +44,17 @@ describe('the judge of evictions, when broker 2 is evicted at 100', () => {
     const found = unsafeEvictions([...ofBroker1, run(2), run(3), run(4)], partitions, [...requests, eviction(2, 100)])
     expect(found.map(({ pod }) => pod)).toEqual(blamed)
   })
+})
+
+it.each([
+  ['the API server slept through the call', 2, 9_000, 8_000, true],
+  ['one replica said yes', 1, 9_000, 8_000, false],
+  ['the replicas had time to answer', 2, 9_000, 2_000, false],
+  ['both replicas were down', 2, 200, 0, false],
+])('tells whether the exporters could be heard: %s', (_case, silentWebhooks, completedAt, pausedMs, expected) => {
+  expect(wasUnheard(eviction(1, 0, { silentWebhooks, completedAt }), 2, [{ from: 100, until: 100 + pausedMs }])).toBe(
+    expected,
+  )
 })
 
 it.each([1, 2])('draws all ten kinds of steps for the failure policy of seed %i', (first) => {

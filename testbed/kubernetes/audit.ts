@@ -31,6 +31,8 @@ export interface AuditedRequest {
   readonly isDryRun: boolean
   /** A webhook gave no answer, and `failurePolicy: Ignore` admitted the request. */
   readonly hasFailedOpen: boolean
+  /** How many webhooks that applies to. */
+  readonly silentWebhooks: number
 }
 
 interface AuditEvent {
@@ -72,6 +74,7 @@ export class AuditLog {
 function requestOf(event: AuditEvent): AuditedRequest {
   const { resource = '', subresource, namespace = '', name = '' } = event.objectRef ?? {}
   const options = event.requestObject?.deleteOptions ?? event.requestObject
+  const silentWebhooks = Object.keys(event.annotations ?? {}).filter((key) => key.startsWith('failed-open.')).length
   return {
     user: event.user.username,
     verb: event.verb,
@@ -84,6 +87,7 @@ function requestOf(event: AuditEvent): AuditedRequest {
     receivedAt: Date.parse(event.requestReceivedTimestamp),
     completedAt: Date.parse(event.stageTimestamp),
     isDryRun: options?.dryRun !== undefined || event.requestURI.includes('dryRun='),
-    hasFailedOpen: Object.keys(event.annotations ?? {}).some((key) => key.startsWith('failed-open.')),
+    hasFailedOpen: silentWebhooks > 0,
+    silentWebhooks,
   }
 }

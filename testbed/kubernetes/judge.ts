@@ -24,13 +24,12 @@ export interface UnsafeEviction {
   readonly partitions: readonly string[]
   /** The brokers that were in sync, and not about to stop. */
   readonly remaining: readonly number[]
-  /** At least one webhook gave no answer, which `failurePolicy: Ignore` takes as a yes. */
-  readonly hasFailedOpen: boolean
+  readonly eviction: Removal
 }
 
 export type Removal = Pick<
   AuditedRequest,
-  'resource' | 'verb' | 'name' | 'code' | 'receivedAt' | 'completedAt' | 'isDryRun' | 'hasFailedOpen'
+  'resource' | 'verb' | 'name' | 'code' | 'receivedAt' | 'completedAt' | 'isDryRun' | 'silentWebhooks'
 >
 
 const isEviction = ({ resource }: Removal): boolean => resource === 'pods/eviction'
@@ -67,8 +66,30 @@ export function unsafeEvictions(
       .filter(({ replicas }) => replicas.includes(run.broker))
       .filter(({ replicas, minIsr }) => replicas.filter((id) => remaining.includes(id)).length < minIsr)
       .map(({ name }) => name)
-    return broken.length === 0
-      ? []
-      : [{ pod: run.pod, at, partitions: broken, remaining, hasFailedOpen: eviction.hasFailedOpen }]
+    return broken.length === 0 ? [] : [{ pod: run.pod, at, partitions: broken, remaining, eviction }]
   })
+}
+
+export interface Pause {
+  readonly from: number
+  readonly until: number
+}
+
+/** The time within which an exporter must answer, with the time to connect. */
+const ANSWER_MS = 5_000
+
+/**
+ * Whether `failurePolicy: Ignore` admitted the eviction only because the API server slept through its own timeout. That is
+ * not so if any webhook said yes, or if the API server ran long enough to hear an answer.
+ */
+export function wasUnheard(
+  { receivedAt, completedAt, silentWebhooks }: Removal,
+  webhooks: number,
+  pauses: readonly Pause[],
+): boolean {
+  const pausedMs = pauses.reduce(
+    (sum, { from, until }) => sum + Math.max(0, Math.min(until, completedAt) - Math.max(from, receivedAt)),
+    0,
+  )
+  return silentWebhooks >= webhooks && pausedMs > 0 && completedAt - receivedAt - pausedMs < ANSWER_MS
 }

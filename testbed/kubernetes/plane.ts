@@ -10,6 +10,7 @@ import { runOrThrow, type Finished } from '../run.ts'
 import { PermanentFailure, waitUntil } from '../wait.ts'
 import { Api } from './api.ts'
 import { AuditLog, auditPolicy } from './audit.ts'
+import type { Pause } from './judge.ts'
 import { Kubelet } from './kubelet.ts'
 import { API_PORT, API_SERVICE, GATEWAY, requireIsolation, SERVICE_RANGE } from './network.ts'
 import { startChild, type Child } from './processes.ts'
@@ -70,6 +71,8 @@ export class Plane {
   readonly api: Api
   readonly audit: AuditLog
   readonly kubelet: Kubelet
+  /** The API server's past pauses. */
+  readonly pauses: Pause[] = []
   readonly #programs = new Map<keyof typeof flagsOf, Child>()
   readonly #cancelCleanUp = atExit(() => this.#removeDirectory())
   #failure: string | undefined
@@ -121,8 +124,10 @@ export class Plane {
   pauseApiServer(ms: number): Promise<void> {
     const server = this.#programs.get('kube-apiserver')
     server?.signal('SIGSTOP')
+    const from = Date.now()
     return (this.#pause ??= sleep(ms).then(() => {
       server?.signal('SIGCONT')
+      this.pauses.push({ from, until: Date.now() })
       this.#pause = undefined
     }))
   }

@@ -1,7 +1,8 @@
-/** The first ten of the random sequences of `npm run drains`. */
+/** Ten of the random sequences of `npm run drains`. */
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { FakeKafka } from '../../../testbed/kubernetes/fake-kafka.ts'
 import { Plane } from '../../../testbed/kubernetes/plane.ts'
+import { drawSequence } from '../../../testbed/kubernetes/sequences/draw.ts'
 import { outcomeText, playSeries } from '../../../testbed/kubernetes/sequences/series.ts'
 import { World } from '../../../testbed/kubernetes/world.ts'
 
@@ -23,12 +24,19 @@ it('blames the second of two evictions if no exporter protects the brokers', asy
   await world.remove()
 })
 
-it(
-  'ends every drain, and allows no eviction that takes a partition below its min ISR',
-  { timeout: 1_200_000 },
-  async () => {
-    const seeds = Array.from({ length: 10 }, (_, index) => index + 1)
-    const outcomes = await playSeries(plane, { seeds, worlds: 4, brokers: 3, advertise: 'name' })
+const pauses = (seed: number) => drawSequence(seed, 3).steps.some((step) => step.do === 'pause-api-server')
+const all = Array.from({ length: 50 }, (_, index) => index + 1)
+const [paused, unpaused] = [all.filter(pauses), all.filter((seed) => !pauses(seed))]
+
+// Under Ignore, Kubernetes itself admits the evictions that time out during a pause.
+it.each([
+  { failurePolicy: 'Fail', seeds: [...paused.slice(0, 3), ...unpaused.slice(0, 3)] },
+  { failurePolicy: 'Ignore', seeds: unpaused.slice(3, 7) },
+] as const)(
+  'ends every drain, and no eviction takes a partition below its min ISR, under $failurePolicy',
+  { timeout: 900_000 },
+  async (series) => {
+    const outcomes = await playSeries(plane, { ...series, worlds: 4, brokers: 3, advertise: 'name' })
     expect(outcomes.filter(({ violations }) => violations.length > 0).map((outcome) => outcomeText(outcome))).toEqual(
       [],
     )

@@ -6,10 +6,11 @@ export type Act =
   | { readonly do: 'drain'; readonly nodeOf: 'broker' | 'exporter'; readonly index: number }
   /** One attempt for every broker, all at once. */
   | { readonly do: 'evict-all' | 'roll-exporters' }
-  | { readonly do: 'delete-broker' | 'delete-exporter' | 'kill-exporter'; readonly index: number }
+  | { readonly do: 'delete-broker' | 'unready-broker' | 'delete-exporter' | 'kill-exporter'; readonly index: number }
   /** `cut-exporter` cuts it off from the API server. */
-  | { readonly do: 'unready-broker' | 'cut-exporter'; readonly index: number; readonly forMs: number }
-  | { readonly do: 'budget'; readonly maxUnavailable: number; readonly forMs: number }
+  | { readonly do: 'cut-exporter'; readonly index: number; readonly forMs: number }
+  /** Without `forMs`, it stays until all drains have ended. */
+  | { readonly do: 'budget'; readonly maxUnavailable: number; readonly forMs?: number }
   | { readonly do: 'pause-api-server'; readonly forMs: number }
 
 /** A step does not wait for the end of earlier drains, budgets, cuts and pauses. */
@@ -35,8 +36,9 @@ export function drawSequence(seed: number, brokers: number): Sequence {
   sometimes(0.4, { do: 'drain', nodeOf: 'exporter', index: exporter() })
   sometimes(0.5, { do: 'evict-all' })
   sometimes(0.5, { do: 'delete-broker', index: broker() })
-  sometimes(0.2, { do: 'unready-broker', index: broker(), forMs: seconds(5, 15) })
-  sometimes(0.4, { do: 'budget', maxUnavailable: dice.integer(0, 1), forMs: seconds(4, 20) })
+  const usualBudget: Act = { do: 'budget', maxUnavailable: 1 }
+  if (dice.chance(0.2)) acts.push({ do: 'unready-broker', index: dice.pick(drained) }, usualBudget)
+  else sometimes(0.35, dice.pick<Act>([usualBudget, { do: 'budget', maxUnavailable: 0, forMs: seconds(4, 20) }]))
   // Rare, because a pause hits the sequences of all worlds.
   sometimes(0.2, { do: 'pause-api-server', forMs: seconds(1, 12) })
   const index = exporter()

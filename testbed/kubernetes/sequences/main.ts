@@ -7,7 +7,7 @@ import type { Outcome, Violation } from './play.ts'
 import { outcomeText, playSeries } from './series.ts'
 
 const help = `Plays random sequences of drains and mishaps against two replicas of the chart, on a real Kubernetes control plane.
-Exits with 1 if a drain hangs, or if an eviction takes a partition below its min ISR.
+Exits with 1 if a drain hangs, or if an eviction takes a partition below its min ISR (docs/drills.md).
 
   npm run drains -- [OPTIONS]
 
@@ -63,9 +63,10 @@ async function main({
     `${sum(({ violations }) => Number(violations.some((found) => found.kind === kind)))} ${kind}`
   const evictions = (result: keyof Outcome['evictions']) => `${sum((outcome) => outcome.evictions[result])} ${result}`
   console.log(
-    `${outcomes.length} sequences in ${Math.round(process.uptime())} s: ${having('unsafe')}, ${having('hung')}, ${having('stuck')}`,
+    `${outcomes.length} sequences in ${Math.round(process.uptime())} s: ${having('unsafe')}, ${having('unheard')}, ${having('hung')}, ${having('stuck')}`,
   )
   console.log(`evictions of brokers: ${evictions('allowed')}, ${evictions('refused')}, ${evictions('failed')}`)
+  console.log(`allowed with no replica's answer, under Ignore: ${sum(({ failedOpen }) => failedOpen)}`)
   console.log(`drains that exited with an error and were run again: ${sum(({ reruns }) => reruns)}`)
   if (sum(({ violations }) => violations.length) > 0) process.exitCode = 1
 }

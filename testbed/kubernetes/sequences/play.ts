@@ -3,6 +3,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { waitUntil } from '../../wait.ts'
 import type { FakeKafka } from '../fake-kafka.ts'
+import { wasUnheard } from '../judge.ts'
 import { cutFromApiServer } from '../network.ts'
 import { isTerminating, type Pod } from '../objects.ts'
 import type { World } from '../world.ts'
@@ -12,6 +13,8 @@ import type { Act, Sequence } from './draw.ts'
 const DRAIN_DEADLINE_MS = 150_000
 const SETTLE_DEADLINE_MS = 90_000
 
+export const REPLICAS = 2
+
 export interface Site {
   readonly world: World
   readonly kafka: FakeKafka
@@ -19,8 +22,8 @@ export interface Site {
 }
 
 export interface Violation {
-  /** `stuck`: afterwards, a pod did not become ready, or a broker of the healthy cluster could not be evicted. */
-  readonly kind: 'unsafe' | 'hung' | 'stuck'
+  /** docs/drills.md explains the kinds. */
+  readonly kind: 'unsafe' | 'unheard' | 'hung' | 'stuck'
   readonly text: string
 }
 
@@ -36,6 +39,8 @@ export interface Outcome {
   /** The longest time in which the brokers and the name server, which run in this process, could not respond. */
   readonly stalledMs: number
   readonly violations: readonly Violation[]
+  /** The allowed evictions for which no replica answered. */
+  readonly failedOpen: number
   readonly timeline: readonly string[]
 }
 
@@ -46,10 +51,17 @@ export async function settle({ world, kafka }: Site): Promise<void> {
     waitUntil('a healthy Kafka', () => kafka.isHealthy(), SETTLE_DEADLINE_MS),
     world.waitForExporters(SETTLE_DEADLINE_MS),
   ])
-  for (const { metadata } of world.pods()) {
+  for (const [ordinal, { metadata }] of world.pods().entries()) {
     const mayEvict = async (): Promise<boolean> => {
       const { code, message } = await world.evict(metadata.name, { isDryRun: true })
       if (code >= 300) throw new Error(message)
+      // One replica's yes, or a webhook that fails open, would hide a replica that is stuck.
+      for (const { status } of world.exporters()) {
+        const url = `http://${status.podIP ?? ''}:10308/api/v1/may-stop?broker=${ordinal + 1}`
+        const response = await fetch(url, { signal: AbortSignal.timeout(10_000) })
+        const { text } = (await response.json()) as { text: string }
+        if (!response.ok) throw new Error(`${url}: ${text}`)
+      }
       return true
     }
     await waitUntil(`a dry run of the eviction of ${metadata.name}`, mayEvict, end - Date.now(), 1_000)
@@ -82,7 +94,8 @@ class Player {
       this.#note(JSON.stringify(act))
       await this.#begin(act)
     }
-    await Promise.all(this.#running)
+    while (this.#running.length > 0) await Promise.all(this.#running.splice(0))
+    await this.#site.world.plane.api.delete(budgetsOf(this.#site.world))
     if (this.#violations.length === 0)
       await settle(this.#site).catch((error: unknown) => this.#violations.push({ kind: 'stuck', text: String(error) }))
     this.#stalls.disable()
@@ -90,7 +103,7 @@ class Player {
   }
 
   async #begin(act: Act): Promise<unknown> {
-    const { world, kafka } = this.#site
+    const { world } = this.#site
     const { api, kubelet } = world.plane
     const later = (ms: number, undo: () => unknown) => this.#running.push(sleep(ms).then(undo))
     switch (act.do) {
@@ -103,13 +116,11 @@ class Player {
       case 'delete-broker':
         return world.deletePod(`kafka-${act.index}`)
       case 'unready-broker':
-        kafka.unready.add(`kafka-${act.index}`)
-        return later(act.forMs, () => kafka.unready.clear())
+        return this.#running.push(this.#drainUnready(await this.#broker(act.index)))
       case 'budget': {
-        const path = `/apis/policy/v1/namespaces/${world.namespace}/poddisruptionbudgets`
         const spec = { maxUnavailable: act.maxUnavailable, selector: { matchLabels: { app: 'kafka' } } }
-        await api.create(path, { metadata: { name: 'kafka' }, spec })
-        return later(act.forMs, () => api.delete(`${path}/kafka`))
+        await api.create(budgetsOf(world), { metadata: { name: 'kafka' }, spec })
+        return act.forMs === undefined ? undefined : later(act.forMs, () => api.delete(budgetsOf(world)))
       }
       case 'pause-api-server':
         return this.#running.push(world.plane.pauseApiServer(act.forMs))
@@ -154,6 +165,17 @@ class Player {
     this.#draining.delete(node)
   }
 
+  /** Only its replacement cures the pod, so a budget blocks the other brokers until this one is evicted. */
+  async #drainUnready({ metadata, spec }: Pod): Promise<void> {
+    const { world, kafka } = this.#site
+    kafka.unready.add(metadata.name)
+    while (this.#violations.length === 0 && world.pods().some((pod) => pod.metadata.uid === metadata.uid)) {
+      await sleep(2_000)
+      this.#running.push(this.#drain(spec.nodeName ?? ''))
+    }
+    kafka.unready.delete(metadata.name)
+  }
+
   #broker(index: number): Promise<Pod> {
     return this.#find(() =>
       this.#site.world
@@ -183,25 +205,23 @@ class Player {
   #outcome(seed: number): Outcome {
     const { world, kafka } = this.#site
     const isOurs = (at: number): boolean => at >= this.#startedAt && at < Infinity
-    for (const { pod, at, partitions, remaining, hasFailedOpen } of kafka.unsafeEvictions()) {
-      const cause = hasFailedOpen ? ', after a webhook failed open' : ''
+    const { pauses } = world.plane
+    for (const { from, until } of pauses)
+      if (isOurs(until)) this.#note(`the API server is paused for ${until - from} ms`, from)
+    for (const { pod, at, partitions, remaining, eviction } of kafka.unsafeEvictions()) {
+      if (!isOurs(at)) continue
+      const cause = eviction.silentWebhooks > 0 ? `, after ${eviction.silentWebhooks} of the webhooks failed open` : ''
       const text = `${pod} was evicted at ${timeOf(at)}${cause}: ${partitions.length} partitions below min ISR, brokers left: [${remaining.join()}]`
-      if (isOurs(at)) this.#violations.push({ kind: 'unsafe', text })
+      this.#violations.push({ kind: wasUnheard(eviction, REPLICAS, pauses) ? 'unheard' : 'unsafe', text })
     }
     const evictions = { allowed: 0, refused: 0, failed: 0 }
-    for (const {
-      resource,
-      namespace,
-      name,
-      code,
-      message,
-      receivedAt,
-      completedAt,
-      isDryRun,
-    } of world.plane.audit.requests()) {
+    let failedOpen = 0
+    for (const request of world.plane.audit.requests()) {
+      const { resource, namespace, name, code, message, receivedAt, completedAt, isDryRun } = request
       if (resource !== 'pods/eviction' || isDryRun || !isOurs(receivedAt)) continue
       if (namespace === world.namespace) evictions[code < 300 ? 'allowed' : code < 500 ? 'refused' : 'failed']++
       else if (namespace !== world.exporterNamespace) continue
+      if (code < 300 && request.silentWebhooks >= REPLICAS) failedOpen++
       const reason = message.replace(/^admission webhook \S+ denied the request: |^Internal error .* Post \S+ /, '')
       this.#note(`eviction of ${name}: ${code} after ${completedAt - receivedAt} ms ${reason}`, completedAt)
     }
@@ -219,6 +239,7 @@ class Player {
       reruns: this.#reruns,
       stalledMs: Math.round(this.#stalls.max / 1e6),
       violations: this.#violations,
+      failedOpen,
       timeline: this.#events.toSorted(([a], [b]) => a - b).map(([at, text]) => `${timeOf(at)} ${text}`),
     }
   }
@@ -226,6 +247,10 @@ class Player {
   #note(text: string, at = Date.now()): void {
     this.#events.push([at, text])
   }
+}
+
+function budgetsOf({ namespace }: World): string {
+  return `/apis/policy/v1/namespaces/${namespace}/poddisruptionbudgets`
 }
 
 /** In UTC, like the pods' logs. */

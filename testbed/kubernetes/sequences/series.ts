@@ -3,7 +3,7 @@ import { FakeKafka } from '../fake-kafka.ts'
 import type { Plane } from '../plane.ts'
 import { World, type InstallOptions } from '../world.ts'
 import { drawSequence } from './draw.ts'
-import { play, settle, type Outcome, type Site } from './play.ts'
+import { play, REPLICAS, settle, type Outcome, type Site } from './play.ts'
 
 export interface Series {
   readonly seeds: readonly number[]
@@ -53,7 +53,7 @@ async function createSite(
   const world = await World.create(plane, name, { nodes: brokers + 1 })
   const kafka = await FakeKafka.start(world, { brokers, advertise })
   const evictions = { enabled: true, namespaces: [world.namespace], failurePolicy }
-  await world.install({ replicas: 2, evictions, config: { kafka: { server: kafka.bootstrap } } }, install)
+  await world.install({ replicas: REPLICAS, evictions, config: { kafka: { server: kafka.bootstrap } } }, install)
   const site = { world, kafka, failurePolicy }
   await settle(site)
   return site
