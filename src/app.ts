@@ -165,7 +165,7 @@ export function webServers(
   }
   return listeners(config, logger, {
     pages: (common) => routes({ ...cluster, ...common, render, reload, reloadFailedAt }),
-    evictions: ({ onError }) => evictionWebhook({ ...cluster, onError, podReader, service }),
+    evictions: ({ onError }) => evictionWebhook({ ...cluster, onError, logger, podReader, service }),
     service,
   })
 }
@@ -194,7 +194,7 @@ function fleetWebServers(
         externalUrl,
         isTls: tls !== undefined,
       }),
-    evictions: ({ onError }) => fleetEvictionWebhook({ clusters, onError, podReader, service }),
+    evictions: ({ onError }) => fleetEvictionWebhook({ clusters, onError, logger, podReader, service }),
     service,
     isFleet: true,
   })

@@ -27,6 +27,7 @@ export interface WebhookDeps extends Pick<WebDeps, 'onError'> {
   readonly podReader?: PodReader | undefined
   readonly service?: Pick<WebhookService, 'noteOwnEviction'> | undefined
   readonly clock?: Clock
+  readonly logger?: { info(fields: object, message: string): void }
 }
 
 export interface EvictionDeps extends PodCluster, WebhookDeps {
@@ -148,6 +149,7 @@ function webhook(judgeOf: JudgeOf, deps: Pick<EvictionDeps, 'turns'> & WebhookDe
     const fullName = podText({ namespace, name })
     query.append('reason', `${evictionReason} ${fullName}`)
     const ofPod = pod && { eviction: { namespace, pod: name, uid: pod.uid, review } }
+    const isRetry = order.waitingPods(clock().mono).includes(fullName)
     let answer: StopAnswer | undefined
     order.judging(fullName)
     try {
@@ -155,6 +157,9 @@ function webhook(judgeOf: JudgeOf, deps: Pick<EvictionDeps, 'turns'> & WebhookDe
     } finally {
       order.judged(fullName, answer?.answer === 'yes', clock().mono)
     }
+    // An autoscaler may not show the refusal to anyone.
+    if (answer?.answer !== 'yes' && !isRetry)
+      deps.logger?.info({ pod: fullName, detail: answer?.text }, 'eviction refused')
     return admissionOf(answer)
   }
 

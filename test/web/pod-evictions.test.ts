@@ -63,6 +63,15 @@ describe('a terminating pod', () => {
     expect(cluster.state.conditions.filter(({ holds }) => holds === true)).toEqual([])
   })
 
+  it('is logged as the reason of a refusal, once for all retries', async () => {
+    const logged: object[] = []
+    const { reader, evict } = scene(undefined, { logger: { info: (fields) => void logged.push(fields) } })
+    reader.table.set(terminating)
+    await evict('kafka1')
+    const detail = await evict('kafka1')
+    expect(logged).toEqual([{ pod: 'kafka/kafka1', detail }])
+  })
+
   it('is found even if the watch lags', async () => {
     const { reader, evict } = scene()
     reader.missed = [terminating]
