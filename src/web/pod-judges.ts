@@ -53,7 +53,9 @@ function namesIn(cluster: PodCluster, { name, namespace, pod, isShared, isUnread
     ...((pod && pods?.serversIn(pod)) ?? []).map(({ kind, id }): Names[number] => [kind, id]),
   ]
   if (names.length > 0) return names
-  if (isUnread === true && pods?.areHostsPodNames() !== true) return 'unknown'
+  // Behind a shared webhook, the retry can reach a replica that has read the pod.
+  if (isUnread === true && (isShared || pods?.areBrokersCurrent() !== true || !pods.areHostsPodNames()))
+    return 'unknown'
   // A replica that has lost contact with Kafka must not release a new broker that another replica protects.
   if (isShared && looksLikeServer(pod) && pods?.areBrokersCurrent() === false) return 'unknown'
   if (pod !== undefined && pods?.areAllPlaced() === true) return 'unrelated'

@@ -204,6 +204,7 @@ describe('missing knowledge', () => {
     const { reader, evict } = scene(new Restarts().receives('topology', metadata))
     Object.assign(reader, { state: 'failing', responds: false })
     expect(await evict(name)).toMatch(expected)
+    expect(await evict(name, '/api/v1/shared-evictions')).toMatch(/^Not known/)
   })
 
   it('takes a turn behind a shared webhook only with a Lease', async () => {
