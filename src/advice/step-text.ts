@@ -46,10 +46,12 @@ export function adviceOf(steps: readonly Step[], state: Situation, option = asFl
   // Put "Do not start broker X yet" near the end, so that it does not interrupt the sentences about the broker to
   // start.
   const holds = steps.filter(isHold).map(holdText)
+  const last = steps.findLast((step) => step.kind === 'broker' && !isHold(step))
+  const endsWithOtherBroker = last !== undefined && !starts.includes(last)
   const cautions = [
     ...formatText(steps, state),
     ...steps.flatMap(stillRunsText),
-    ...keepDiskText(starts),
+    ...keepDiskText(starts, endsWithOtherBroker),
     ...newIdText(starts, state),
     ...unconfirmedText(starts),
     ...holds,
@@ -184,11 +186,14 @@ function stillRunsText(step: Step): readonly string[] {
   return [`If ${targetsText(step)} ${is} not paused, kill ${it} (kill -9)${disk} and start ${it}.`]
 }
 
-function keepDiskText(starts: readonly Step[]): readonly string[] {
+/** `isApart`: a sentence about another broker comes before this one, so a pronoun would mean that broker. */
+function keepDiskText(starts: readonly Step[], isApart = false): readonly string[] {
   const withRecords = starts.filter(({ needsDisk }) => needsDisk === true)
   if (withRecords.length === 0) return []
   const isOne = starts.length === 1 && starts[0]?.needed === 1
-  return [`Keep ${isOne ? 'its disk' : 'their disks'}: an empty one can lose acknowledged records.`]
+  const ids = withRecords.flatMap(idsOf)
+  const named = `the ${ids.length === 1 ? 'disk' : 'disks'} of ${brokers(ids)}`
+  return [`Keep ${isApart ? named : isOne ? 'its disk' : 'their disks'}: an empty one can lose acknowledged records.`]
 }
 
 function unconfirmedText(starts: readonly Step[]): readonly string[] {

@@ -121,7 +121,8 @@ function problemText({ open: firing, page, repeatedAt, isRelapse }: Content, bud
   if (repeatedAt === undefined) return text
   if (isRelapse === true) return `${text} The problem has returned.`
   const seconds = Math.round((repeatedAt - Math.min(...open.map(({ startsAt }) => startsAt))) / 1_000)
-  return seconds > 0 ? `${text} Still firing after ${durationText(seconds)}.` : text
+  // An alert outlasts a short recovery, so its age is not the duration of the problem.
+  return seconds > 0 ? `${text} The first alert fired ${durationText(seconds)} ago.` : text
 }
 
 /** The cluster's next steps come first, because their order protects records. */

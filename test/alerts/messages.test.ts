@@ -186,6 +186,11 @@ it('mentions the turn of a broker that leaves the ISRs', () => {
   expect(messageText(contentOf({ ...state, turns: forced }))).not.toContain('has a turn for maintenance')
 })
 
+it('names the broker whose disk must be kept after a step for another', () => {
+  const steps = [{ ...brokerStep('start', [3], 'down'), needsDisk: true }, brokerStep('wait', [2], 'maintenance')]
+  expect(adviceOf(steps, healthy().state)).toContain('Keep the disk of broker 3:')
+})
+
 it('keeps the fallback for a hung server beside its step', () => {
   const steps = [brokerStep('resume', [1], 'down'), brokerStep('wait', [2], 'maintenance')]
   expect(adviceOf(steps, healthy().state)).toMatch(/^Resume broker 1\. If broker 1 is not paused.* Wait for broker 2/)

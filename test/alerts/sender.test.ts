@@ -279,7 +279,7 @@ it('an old alert for a broker that is now in maintenance does not read as a last
 it('an alert that is sent again after a restart does not read as a new one', () => {
   const alert = firing({ alertname: 'KafkaRecordsTruncated' }, 'Data loss.')
   const message = webhookNotifier('http://chat/slack').next([alert], { mono: 0, wall: 600_000 }, () => calmSummary)
-  expect(JSON.stringify(message?.body)).toContain('Data loss. Still firing after 10 min.')
+  expect(JSON.stringify(message?.body)).toContain('Data loss. The first alert fired 10 min ago.')
 })
 
 describe('test-alert', () => {
