@@ -6,7 +6,7 @@ import { realTimer, type Timer } from './may-stop.ts'
 const help = `usage: kafka-ha-exporter reload [SOCKET]
 
 Reloads the configuration of a running exporter, as SIGHUP does, and waits for the result. Run it as root or as the
-exporter's user.
+exporter's user. It waits up to 20 s for an exporter that is starting.
 
   SOCKET               The exporter's --config.reload-socket [KAFKA_HA_CONFIG_RELOAD_SOCKET].
 
@@ -58,7 +58,9 @@ async function requestReload(socketPath: string, timer: Timer): ReturnType<typeo
       return await httpText('http://localhost/-/reload', { ...options, signal: AbortSignal.timeout(timeoutMs) })
     } catch (error) {
       const mayBeStarting = ['ENOENT', 'ECONNREFUSED'].includes((error as NodeJS.ErrnoException).code ?? '')
-      if (!mayBeStarting || timer.now() - startedAt >= maxStartMs) throw error
+      if (!mayBeStarting) throw error
+      if (timer.now() - startedAt >= maxStartMs)
+        throw new Error('no exporter listens there. Start it with --config.reload-socket.', { cause: error })
       await timer.sleep(retryMs)
     }
   }

@@ -35,7 +35,7 @@ describe('kafka-ha-exporter reload', () => {
 
   it('waits for an exporter that is starting, but not for ever', async () => {
     const path = newPath()
-    expect(await run(path)).toEqual([3, expect.stringContaining('Not known')])
+    expect(await run(path)).toEqual([3, expect.stringMatching(/^Not known.*--config.reload-socket/)])
     expect(await run(path, () => listen(path))).toEqual([0, 'Reloaded.\n'])
   })
 })
