@@ -200,7 +200,12 @@ async function evictionRoutes(): Promise<Entries> {
   const app = evictionWebhook({ ...depsWith(), runsServer: () => true })
   const review = readFileSync(pathOf('../fixtures/kubernetes/eviction.json'), 'utf8')
   const served: string[] = []
-  const paths = ['/api/v1/evictions', '/api/v1/evictions/single-replica.moving', '/api/v1/evictions/exporter/kafka']
+  const paths = [
+    '/api/v1/evictions',
+    '/api/v1/evictions/single-replica.moving',
+    '/api/v1/evictions/exporter/kafka',
+    '/api/v1/shared-evictions',
+  ]
   for (const path of paths) {
     if ((await request(app).post(path).type('json').send(review)).ok) served.push(`POST ${path}`)
   }
