@@ -388,7 +388,7 @@ describe('drain protection', () => {
   const image = { tag: '1.0.0' }
 
   it.each([
-    ['the documented values', safe, shared, 'a pod in kafka.\n\nTo test'],
+    ['the documented values', safe, shared, 'a pod in kafka.\n\n'],
     [
       'Ignore, which would take a killed replica for a yes',
       withEvictions({ failurePolicy: 'Ignore' }),
@@ -414,7 +414,7 @@ describe('drain protection', () => {
       'an explicit choice',
       { ...withEvictions({ secretName: 'mine', sharedWebhook: true }), image },
       shared,
-      'a pod in kafka.\n\nTo test',
+      'a pod in kafka.\n\n',
     ],
   ])('has the right webhooks and notes with %s', (_, values, calls, note) => {
     expect(webhooksOf(values).map(({ clientConfig: { service } }) => `${service.name} ${service.path}`)).toEqual(calls)

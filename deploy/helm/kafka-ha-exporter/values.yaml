@@ -111,8 +111,8 @@ evictions:
   # down and has the only complete copy of some partitions. If the pod's storage is local to its node (emptyDir,
   # hostPath, local disks), do not accept only-copy.
   accept: []
-  # What happens while the exporter is unreachable. Ignore allows every eviction, so node repairs never wait for the
-  # exporter. Fail refuses every eviction in these namespaces. Only Fail never allows an unchecked eviction.
+  # What happens while the exporter is unreachable. Ignore allows every eviction. Fail refuses every eviction in these
+  # namespaces. Only Fail never allows an unchecked eviction.
   failurePolicy: Ignore
   # true: one webhook, on the Service NAME-webhook, calls any ready replica. false: Kubernetes calls every replica.
   # auto: true with several replicas, failurePolicy Fail and the Kubernetes API, unless image.tag or secretName is set.
@@ -120,8 +120,8 @@ evictions:
   # With several replicas, a PodDisruptionBudget keeps one of them running. Kubernetes cannot evict a pod that has two,
   # so Helm leaves it out if it finds yours. With a tool that only renders the chart, disable it in that case.
   disruptionBudget: true
-  # How long Kubernetes waits for the exporter's response. The exporter takes up to 4 s, and more on a busy node. Stay
-  # below 10: a replica that hangs delays an allowed eviction this long, and an unused turn ends after 10 s.
+  # How long Kubernetes waits for the exporter's response. The exporter takes up to 4 s, and more on a busy node. Set at
+  # most 10: a replica that hangs delays an allowed eviction this long, and an unused turn ends after 12 s.
   timeoutSeconds: 8
   # Restricts the webhook to some pods (Kubernetes 1.28 or newer):
   #   - { name: kafka, expression: 'request.name.startsWith("kafka-")' }

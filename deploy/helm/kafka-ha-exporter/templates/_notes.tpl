@@ -29,7 +29,7 @@ Kubernetes now checks with {{ .job }} before it evicts a pod in {{ join ", " .ju
 {{- end }}
 {{- if lt (int $evictions.timeoutSeconds) 8 }}
 - On a busy node, the exporter can miss the timeout of {{ $evictions.timeoutSeconds }} s. Set evictions.timeoutSeconds=8.
-{{- else if and (gt (int $evictions.timeoutSeconds) 9) .usesApi $isReplicated (ne $evictions.failurePolicy "Fail") }}
+{{- else if and (gt (int $evictions.timeoutSeconds) 10) .usesApi $isReplicated (ne $evictions.failurePolicy "Fail") }}
 - A replica that hangs can delay an eviction until its turn has ended. Set evictions.timeoutSeconds=8.
 {{- end }}
 {{- $watched := include "exporter.watchedNamespaces" . | fromJsonArray }}
@@ -61,8 +61,14 @@ Kubernetes now checks with {{ .job }} before it evicts a pod in {{ join ", " .ju
 
 Grant the service account {{ include "exporter.serviceAccountName" . }} the permissions in SECURITY.md. Until then, turns are not shared and pods are not watched.
 {{- end }}
-{{- if and .usesApi (not .hasLease) }}
+{{- if .usesApi }}
 
-image.tag is set. If that image lacks the option --kubernetes.lease, {{ .job }} neither shares turns nor watches pods.
+{{ .job }} uses the Kubernetes API with the service account {{ include "exporter.serviceAccountName" . }}.
+If an egress policy blocks the API server, every stop is refused: allow that traffic, or set kubernetes.enabled=false.
+{{- if not .hasLease }}
+image.tag is set. If that image lacks the option --kubernetes.lease, turns are not shared and pods are not watched.
+{{- else if .Release.IsUpgrade }}
+The image must have the option --kubernetes.lease. If you rebuilt it under the same tag, set image.pullPolicy=Always.
+{{- end }}
 {{- end }}
 {{- end }}

@@ -64,7 +64,7 @@ object: namespaces, statefulSets (each as NAMESPACE/NAME), and isComplete if eve
 
 {{/*
 The pods that a workload judges. A JSON object: namespaces, and the foreignStatefulSets to skip in them. A group skips
-only what another group's addresses name and its own do not, so every pod keeps a judge.
+only what another group's addresses name and its own do not. Its own evictions.namespaces are never narrowed.
 */}}
 {{- define "exporter.judgedPods" -}}
 {{- $own := .servers -}}
