@@ -178,7 +178,7 @@ describe.concurrent('drains', scenarioOptions, () => {
     // Both clusters have the same name, but a turn in one must not count in the other.
     west.timing = { ...west.timing, shutdownMs: FOREVER_MS }
     expect(await world.evict('west-0')).toMatchObject({ code: EVICTED, warnings: [] })
-    await expectRefusal(world, 'west-1', /broker 1/i)
+    await expectRefusal(world, 'west-1', /west-0/)
     expect(await world.evict('east-1', { isDryRun: true })).toMatchObject({ code: EVICTED, warnings: [] })
 
     for (const node of world.nodes) await world.cordon(node)
@@ -186,7 +186,7 @@ describe.concurrent('drains', scenarioOptions, () => {
     await world.deletePod(at(ofWest(), 0).metadata.name, world.exporterNamespace)
     await until('the group is Pending', () => ofWest().every(({ status }) => status.phase === 'Pending'))
     expect(await world.evict('east-1')).toMatchObject({ code: EVICTED, warnings: [] })
-    await expectRefusal(world, 'east-2', /broker 2|min ISR/i)
+    await expectRefusal(world, 'east-2', /east-1/)
     expect(await world.evict('west-1')).toMatchObject({ code: 500 })
   })
 

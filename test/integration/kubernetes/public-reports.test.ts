@@ -67,7 +67,7 @@ describe.concurrent('public reports', scenarioOptions, () => {
     await addBudget(world, 1)
     kafka.timing = { ...kafka.timing, catchUpMs: 30_000 }
     await drain(world, world.nodeOf('kafka-0'))
-    expect(await drain(world, world.nodeOf('kafka-1'))).toMatch(/min ISR/)
+    expect(await drain(world, world.nodeOf('kafka-1'))).toMatch(/would reject writes/)
     await expectSafeEnd(world, kafka)
   })
 
@@ -149,7 +149,7 @@ describe.concurrent('public reports', scenarioOptions, () => {
     kafka.timing = { ...kafka.timing, startMs: FOREVER_MS }
     await Promise.all([evict(world, 'kafka-0'), evict(world, 'kafka-3')])
     await untilHeld(world, ['broker 1', 'broker 4'])
-    await expectRefusal(world, 'kafka-1', /turn|min ISR/)
+    await expectRefusal(world, 'kafka-1', /overlap|would reject writes/)
     expect(kafka.unsafeEvictions()).toEqual([])
   })
 
@@ -161,7 +161,7 @@ describe.concurrent('public reports', scenarioOptions, () => {
     kafka.timing = { ...usual, startMs: FOREVER_MS }
     world.plane.kubelet.signal(podOf(world, 'kafka-0'), 'SIGKILL')
     await until('the container has restarted', () => kafka.runs.length === 4)
-    await expectRefusal(world, 'kafka-1', /min ISR/)
+    await expectRefusal(world, 'kafka-1', /would reject writes/)
     kafka.timing = usual
     await drain(world, world.nodeOf('kafka-0'))
     await expectSafeEnd(world, kafka)
