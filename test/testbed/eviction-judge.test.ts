@@ -16,7 +16,14 @@ function run(broker: number, times: Partial<BrokerRun> = {}): BrokerRun {
 
 /** Takes 10 ms. */
 function eviction(broker: number, receivedAt: number, fields: Partial<Removal> = {}): Removal {
-  const request = { resource: 'pods/eviction', verb: 'create', code: 201, isDryRun: false, silentWebhooks: 0 }
+  const request = {
+    resource: 'pods/eviction',
+    verb: 'create',
+    code: 201,
+    message: '',
+    isDryRun: false,
+    silentWebhooks: 0,
+  }
   return { ...request, name: `pod-${broker}`, receivedAt, completedAt: receivedAt + 10, ...fields }
 }
 
@@ -33,6 +40,13 @@ describe('the judge of evictions, when broker 2 is evicted at 100', () => {
     ['an overlapping eviction ends later', [run(1)], [eviction(1, 101)], ['pod-1']],
     ['both end in the same millisecond', [run(1)], [eviction(1, 100)], ['pod-1', 'pod-2']],
     ['a deletion overlaps, which no webhook can prevent', [run(1)], [deletion(1, 95)], []],
+    [
+      'a later eviction timed out, but took effect',
+      [run(1, { signalledAt: 220 })],
+      [eviction(1, 200, { code: 500 })],
+      ['pod-1'],
+    ],
+    ['a later eviction timed out without effect', [run(1)], [eviction(1, 200, { code: 500 })], []],
     ['the other eviction was refused', [run(1)], [eviction(1, 10, { code: 429 })], []],
     ['the other eviction was a dry run', [run(1)], [eviction(1, 10, { isDryRun: true })], []],
     ['broker 1 is back in sync', restart(90), [eviction(1, 10)], []],

@@ -29,11 +29,13 @@ export interface UnsafeEviction {
 
 export type Removal = Pick<
   AuditedRequest,
-  'resource' | 'verb' | 'name' | 'code' | 'receivedAt' | 'completedAt' | 'isDryRun' | 'silentWebhooks'
+  'resource' | 'verb' | 'name' | 'code' | 'message' | 'receivedAt' | 'completedAt' | 'isDryRun' | 'silentWebhooks'
 >
 
 const isEviction = ({ resource }: Removal): boolean => resource === 'pods/eviction'
 const isDeletion = ({ resource, verb }: Removal): boolean => resource === 'pods' && verb === 'delete'
+/** A request that times out after its admission may still take effect. */
+const isInDoubt = ({ code, message }: Removal): boolean => code >= 500 && !message.includes('failed calling webhook')
 
 /**
  * A broker whose pod is terminating counts as lost, even if luck lets another return first. Of two evictions, the later
@@ -45,14 +47,14 @@ export function unsafeEvictions(
   partitions: readonly Placement[],
   requests: readonly Removal[],
 ): readonly UnsafeEviction[] {
-  const removals = requests.filter(
-    (request) => (isEviction(request) || isDeletion(request)) && request.code < 300 && !request.isDryRun,
-  )
+  const removals = requests.filter((request) => (isEviction(request) || isDeletion(request)) && !request.isDryRun)
   const ends = runs.map((run) => {
-    const removal = removals.find(
+    const ofRun = removals.filter(
       ({ name, receivedAt, completedAt }) =>
         name === run.pod && completedAt >= run.startedAt && receivedAt <= run.signalledAt,
     )
+    const removal =
+      ofRun.find(({ code }) => code < 300) ?? (run.signalledAt < Infinity ? ofRun.findLast(isInDoubt) : undefined)
     const eviction = removal !== undefined && isEviction(removal) ? removal : undefined
     return { run, eviction, at: Math.min(run.signalledAt, removal?.completedAt ?? Infinity) }
   })
