@@ -132,6 +132,18 @@ export class Plane {
     }))
   }
 
+  /** Repeats work that failed during a pause, such as another world's: Helm and kubectl wait only 10 s for a handshake. */
+  async despitePauses<T>(work: () => Promise<T>): Promise<T> {
+    const before = this.pauses.length
+    try {
+      return await work()
+    } catch (error) {
+      await this.#pause
+      if (this.pauses.length === before) throw error
+      return this.despitePauses(work)
+    }
+  }
+
   /** Runs kubectl or Helm as the administrator. The code is -1 if it was killed at the deadline. */
   runClient(program: string, args: readonly string[], deadlineMs: number, input?: string): Promise<Finished> {
     const env = { HOME: this.directory, KUBECONFIG: join(this.directory, 'kubeconfig'), ...goSettings }

@@ -131,16 +131,16 @@ class Player {
         return world.deletePod((await this.#exporter(act.index)).metadata.name, world.exporterNamespace)
       case 'cut-exporter':
         return later(act.forMs, await cutFromApiServer((await this.#exporter(act.index)).status.podIP ?? ''))
-      case 'roll-exporters': {
-        const { code, stderr } = await world.kubectl(
-          'rollout',
-          'restart',
-          'deployment',
-          `--namespace=${world.exporterNamespace}`,
-        )
-        if (code !== 0) throw new Error(stderr)
-        return undefined
-      }
+      case 'roll-exporters':
+        return world.plane.despitePauses(async () => {
+          const { code, stderr } = await world.kubectl(
+            'rollout',
+            'restart',
+            'deployment',
+            `--namespace=${world.exporterNamespace}`,
+          )
+          if (code !== 0) throw new Error(stderr)
+        })
     }
   }
 

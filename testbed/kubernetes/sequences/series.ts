@@ -53,7 +53,9 @@ async function createSite(
   const world = await World.create(plane, name, { nodes: brokers + 1 })
   const kafka = await FakeKafka.start(world, { brokers, advertise })
   const evictions = { enabled: true, namespaces: [world.namespace], failurePolicy }
-  await world.install({ replicas: REPLICAS, evictions, config: { kafka: { server: kafka.bootstrap } } }, install)
+  await plane.despitePauses(() =>
+    world.install({ replicas: REPLICAS, evictions, config: { kafka: { server: kafka.bootstrap } } }, install),
+  )
   const site = { world, kafka, failurePolicy }
   await settle(site)
   return site
