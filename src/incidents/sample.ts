@@ -5,11 +5,11 @@
 import { memoize } from '../model/memoize.ts'
 import type { SourceStatus } from '../model/source-status.ts'
 import { decidesFailover, type Server } from '../verdicts/quorum/metadata-mode.ts'
-import { seemsAvailable, type QuorumKind, type QuorumVerdict } from '../verdicts/quorum/quorum.ts'
+import type { QuorumKind, QuorumVerdict } from '../verdicts/quorum/quorum.ts'
 import { canaryTopicOf } from '../verdicts/partitions/table.ts'
 import type { Situation } from '../verdicts/situation.ts'
 import type { FailoverHistory } from '../verdicts/failovers/failovers.ts'
-import { isHealthProven } from '../verdicts/failovers/recovery-proofs.ts'
+import { isHealthProven, isQuorumStillLost } from '../verdicts/failovers/recovery-proofs.ts'
 import { isCombinedController } from '../verdicts/servers/controllers.ts'
 import { allServers } from '../verdicts/failovers/servers.ts'
 import { nothingAffected, type Account, type AffectedByName } from '../verdicts/ledger/account.ts'
@@ -75,11 +75,7 @@ export function sampleOf(state: Observed, losses: readonly Loss[]): Sample {
     all_brokers_down: brokers.every((broker) => broker.state === 'down') ? brokers.length : 0,
     unreadable: unreadable?.count ?? 0,
     unwritable: unwritable?.count ?? 0,
-    // Voters that are starting give no verdict. As in the events, a loss lasts until the quorum is seen again.
-    quorum_lost: quorums.filter(
-      ([kind, verdict]) =>
-        verdict.available === false || (state.history.quorums.lost.has(kind) && seemsAvailable(verdict) !== true),
-    ).length,
+    quorum_lost: quorums.filter(([kind]) => isQuorumStillLost(state, kind)).length,
     stalled_groups: groups?.size ?? 0,
     servers_down: lost.filter(
       (member) => (member.backAt ?? member.overAt) === undefined && !isPartOfBroker(member, state),

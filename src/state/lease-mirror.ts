@@ -53,7 +53,8 @@ export class LeaseMirror {
   adopt(document: LeaseDocument | undefined, serverNow: number, decided: readonly Turn[] = []): void {
     this.merge()
     // Deleting the Lease releases nothing: the holders still believe that they may stop their servers.
-    const isLost = document === undefined || document.lineage !== (this.#document ?? document).lineage
+    const isReplaced = this.#document !== undefined && document?.lineage !== this.#document.lineage
+    const isLost = document === undefined || isReplaced
     const leasedTurns = document?.turns ?? []
     const added = leasedTurns.filter(({ grant }) => !this.#copies.has(grant))
     const unshared = this.#store.state.turns

@@ -1,6 +1,6 @@
 /** Keeps clients without a certificate from `--evictions.client-ca-file` away from the eviction webhook. */
 import type { RequestListener } from 'node:http'
-import express from 'express'
+import express, { type ErrorRequestHandler } from 'express'
 import * as z from 'zod'
 import { verifiedCertificate } from './client-certificate.ts'
 
@@ -13,15 +13,15 @@ const message =
  * take a TLS or HTTP error for a yes, so it gets a regular refusal. Its code is not 429, because retries cannot help.
  */
 export function onlyVerifiedCallers(webhook: RequestListener): RequestListener {
-  const readJson = express.json({ limit: '64kb' })
   const refuse = express().disable('x-powered-by')
+  // An unreadable body gets the same 403 as any other that is no review.
+  const ignoreError: ErrorRequestHandler = (_error, _request, _response, next) => next()
+  refuse.use(express.json({ limit: '64kb' }), ignoreError)
   refuse.use((request, response) => {
-    readJson(request, response, () => {
-      const uid = reviewSchema.safeParse(request.body).data?.request.uid
-      const refusal = { uid, allowed: false, status: { code: 403, reason: 'Forbidden', message } }
-      if (uid === undefined) response.sendStatus(403)
-      else response.json({ apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', response: refusal })
-    })
+    const uid = reviewSchema.safeParse(request.body).data?.request.uid
+    const refusal = { uid, allowed: false, status: { code: 403, reason: 'Forbidden', message } }
+    if (uid === undefined) response.sendStatus(403)
+    else response.json({ apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', response: refusal })
   })
   return (request, response) => {
     // A GET changes nothing, and the kubelet's probe has no certificate.

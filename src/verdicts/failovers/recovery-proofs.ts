@@ -1,4 +1,5 @@
 /** Decides whether the facts are fresh enough to prove that a fault is over, and that it lost no records. */
+import { seemsAvailable, type QuorumKind } from '../quorum/quorum.ts'
 import type { SourceStatus } from '../../model/source-status.ts'
 import { decidesFailover } from '../quorum/metadata-mode.ts'
 import type { Situation } from '../situation.ts'
@@ -31,4 +32,10 @@ export function lossCheckOf({ view, history, judgement, sources }: Watched): 'of
   const hasAllLeaders = health !== undefined && health.leaderless + health.unreachableLeader + health.unjudged === 0
   const isCurrent = judgement.hasMetadata && view.offsets !== undefined
   return hasAllLeaders && isCurrent && history.epochHistory?.queries?.queries.length === 0 ? 'passed' : 'pending'
+}
+
+/** Voters that are starting give no verdict, so a loss lasts until the quorum is seen again. */
+export function isQuorumStillLost({ judgement, history }: Situation, kind: QuorumKind): boolean {
+  const verdict = judgement.quorums.get(kind)
+  return verdict?.available === false || (history.quorums.lost.has(kind) && seemsAvailable(verdict) !== true)
 }
