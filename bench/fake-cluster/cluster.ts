@@ -267,7 +267,7 @@ export class FakeCluster {
       case keys.Fetch:
         return [broker.groups.batches(body)]
       case keys.DescribeConfigs:
-        return [describeConfigsBody(version, body, broker.state)]
+        return [describeConfigsBody(version, body, broker.state, broker.id)]
       default:
         return [reassignmentsBody(broker.state, broker.id, this.isKraft)]
     }

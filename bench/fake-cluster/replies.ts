@@ -90,7 +90,7 @@ export class MetadataReplies {
   }
 }
 
-const errors = { unknownTopicOrPartition: 3, notLeaderOrFollower: 6, notController: 41 } as const
+const errors = { unknownTopicOrPartition: 3, notLeaderOrFollower: 6, notController: 41, invalidRequest: 42 } as const
 const latest = -1
 /** Enough for the requests for log starts, high watermarks and log ends, each split into a few parts. */
 const maxCached = 16
@@ -164,7 +164,7 @@ interface Config {
   readonly isDefault: boolean
 }
 
-export function describeConfigsBody(version: number, request: Buffer, state: ClusterState): Buffer {
+export function describeConfigsBody(version: number, request: Buffer, state: ClusterState, broker: number): Buffer {
   const flexible = version >= 4
   const reader = new Reader(request)
   const count = reader.count(flexible, 1)
@@ -175,9 +175,11 @@ export function describeConfigsBody(version: number, request: Buffer, state: Clu
     const keys = readKeys(reader, flexible)
     reader.tags(flexible)
     const topic = type === types.topic ? state.byName.get(name) : undefined
-    const known = topic !== undefined || type === types.broker
+    // A broker describes only itself and the cluster's defaults. The exporter identifies it by that.
+    const known = topic !== undefined || (type === types.broker && (name === '' || name === String(broker)))
+    const error = type === types.broker ? errors.invalidRequest : errors.unknownTopicOrPartition
     writer
-      .int16(known ? 0 : errors.unknownTopicOrPartition)
+      .int16(known ? 0 : error)
       .string(null, flexible)
       .int8(type)
       .string(name, flexible)

@@ -47,7 +47,7 @@ describe('DescribeConfigs', () => {
     const [first] = state.topics
     if (first !== undefined) first.minIsr = 3
     const decoded = await decoderOf(`describeConfigs/v${version}`)(
-      describeConfigsBody(version, question(version), state),
+      describeConfigsBody(version, question(version), state, 1),
     )
     expect(decoded).toMatchObject({
       resources: [
@@ -68,7 +68,7 @@ describe('DescribeConfigs', () => {
 
   it.each([3, 4])('v%d holds as many structures as it announces', (version) => {
     const flexible = version >= 4
-    const reader = new Reader(describeConfigsBody(version, question(version), newState()))
+    const reader = new Reader(describeConfigsBody(version, question(version), newState(), 1))
     reader.skip(4)
     const results = reader.count(flexible, 1)
     const values: (string | undefined)[] = []
