@@ -13,7 +13,7 @@ Exits with 1 if a drain hangs, or if an eviction takes a partition below its min
 
   --seed N             the first seed, default 1
   --sequences N        default 50
-  --worlds N           how many sequences run side by side, default 6
+  --worlds N           how many sequences run side by side, default 4
   --brokers N          default 3
   --advertise WHAT     name (default) or address
   --failure-policy P   Fail or Ignore; default: Fail for odd seeds, Ignore for even seeds
@@ -26,7 +26,7 @@ const atLeast = (min: number) => z.coerce.number().int().min(min)
 const schema = z.object({
   seed: atLeast(0).default(1),
   sequences: atLeast(1).default(50),
-  worlds: atLeast(1).default(6),
+  worlds: atLeast(1).default(4),
   brokers: atLeast(3).default(3),
   advertise: z.enum(['name', 'address']).default('name'),
   'failure-policy': z.enum(['Fail', 'Ignore']).optional(),
