@@ -117,7 +117,7 @@ describe('a constant label that collides with a family’s label', () => {
     const loaded = loadConfig(['--web.listen-address=127.0.0.1:0', '--kafka.labels=action=x,env=test'], {})
     if (!loaded.ok) throw new Error(loaded.message)
     const warnings: unknown[] = []
-    const logger = { warn: (fields: unknown) => warnings.push(fields) } as unknown as Logger
+    const logger = { info: () => undefined, warn: (fields: unknown) => warnings.push(fields) } as unknown as Logger
     const web = webServers(loaded.config, viewOf(loaded.config, leaderless().store, logger, build), logger)
     const { port } = await web.start()
     try {
