@@ -253,7 +253,8 @@ export class ServiceMock {
 
   #logDirs(version: number): Buffer {
     const error = this.#refusal('DescribeLogDirs')
-    const directory = { path: '/data', total: 10n ** 12n, usable: 9n * 10n ** 11n }
+    const topics = Object.fromEntries([...this.#topics.keys()].map((name) => [name, partitions.map(() => 1_000n)]))
+    const directory = { path: '/data', topics, total: 10n ** 12n, usable: 9n * 10n ** 11n }
     return describeLogDirsBody(version, error === 0 ? [directory] : [], error)
   }
 

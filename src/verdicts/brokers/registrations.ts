@@ -18,7 +18,7 @@ export const noRegistrations: RegistrationHistory = { unlistedSince: new Map(), 
  * needed because the other brokers can learn of a registration late: a new controller reads all partitions before it
  * notifies them. This applies after a broker's start, and after each new session.
  */
-const lostAfterMs = 60_000
+export const lostAfterMs = 60_000
 
 /** How long the status page mentions a decommissioned broker. */
 const retiredForMs = 24 * 3_600_000

@@ -18,7 +18,7 @@ export function clusterUnreachable({ judgement }: Measured): Readings {
 }
 
 /** A quorum of one or two voters gets longer than others, because it is unavailable whenever a voter restarts. */
-const smallQuorumWaitSeconds = 30
+export const smallQuorumWaitSeconds = 30
 
 export function quorumLost({ judgement, isNeeded }: Measured): Readings {
   return [...judgement.quorums].map(([kind, verdict]) => ({
@@ -70,7 +70,7 @@ export function brokerDegraded({ judgement: { brokers, degradation } }: Measured
 }
 
 /** The wait while the replicas' progress cannot be read. It allows for a long catch-up. */
-const catchUpUnknownSeconds = 900
+export const catchUpUnknownSeconds = 900
 
 /** Replicas that a reassignment is adding count only if they are known to make no progress. */
 export function underReplicated({ judgement: { brokers, outOfSync, degradation } }: Measured): Readings {
