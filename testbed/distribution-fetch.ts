@@ -9,6 +9,7 @@ import { waitUntil } from './wait.ts'
 
 const POM = fileURLToPath(new URL('distribution/pom.xml', import.meta.url))
 const DOWNLOAD_DEADLINE_MS = 10 * 60_000
+const PROGRESS_MS = 10_000
 
 /**
  * Fills the directory atomically. A concurrent caller waits for the first download. Returns false if Maven is not
@@ -41,7 +42,7 @@ export function takeLock(file: string): boolean {
   }
 }
 
-async function hasMaven(): Promise<boolean> {
+export async function hasMaven(): Promise<boolean> {
   try {
     await run('mvn', ['-v'], { deadlineMs: 30_000 })
     return true
@@ -55,6 +56,10 @@ async function download(version: string, libs: string, artifact: string | undefi
   const unfinished = `${libs}.unfinished-${process.pid}`
   const drop = (): void => rmSync(unfinished, { recursive: true, force: true })
   const undo = atExit(drop)
+  const began = performance.now()
+  const progress = setInterval(() => {
+    console.error(`testbed: still downloading, ${Math.round((performance.now() - began) / 1_000)} s`)
+  }, PROGRESS_MS)
   try {
     const profile = `kafka-${version.slice(0, 1)}`
     const what =
@@ -69,6 +74,7 @@ async function download(version: string, libs: string, artifact: string | undefi
     if (code !== 0) throw new Error(`Maven could not download Kafka ${version}:\n${(stdout + stderr).slice(0, 2_000)}`)
     renameSync(unfinished, libs)
   } finally {
+    clearInterval(progress)
     drop()
     undo()
   }

@@ -3,8 +3,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { fetchWithMaven } from './distribution-fetch.ts'
-import { javaVersion } from './java.ts'
+import { fetchWithMaven, hasMaven } from './distribution-fetch.ts'
+import { javaCommand, javaVersion } from './java.ts'
+import { MissingTool } from './missing-tool.ts'
 import type { LogsBySize, Mode } from './types.ts'
 
 /** The jars of one Kafka version: broker, its ZooKeeper up to 3.x, command-line tools. */
@@ -32,12 +33,12 @@ export async function getDistribution(version: string): Promise<Distribution> {
   if (!/^[234]\.\d+\.\d+$/.test(version)) {
     throw new Error(`Kafka ${version}: this testbed runs versions 2.x.y to 4.x.y, such as 2.6.0, 3.9.1 or 4.4.0`)
   }
-  const java = await javaVersion()
-  if (java === undefined || java < minJavaVersion(version)) throw new Error(howToGet(version, java))
+  const missing = await missingTools(version)
+  if (missing !== undefined) throw new MissingTool(missing)
   const installed = kafkaHome()
   if (installed?.version === version) return installed
   const libs = join(cacheRoot(), version)
-  if (!existsSync(libs) && !(await fetchWithMaven(version, libs))) throw new Error(howToGet(version, java))
+  if (!existsSync(libs)) await fetchWithMaven(version, libs)
   if (versionOf(readdirSync(libs)) !== version) throw new Error(`${libs} holds no kafka_2.x-${version}.jar: remove it`)
   return { version, libs }
 }
@@ -113,12 +114,19 @@ function minJavaVersion(version: string): number {
   return supportsZookeeper(version) ? 11 : 17
 }
 
-function howToGet(version: string, java: number | undefined): string {
-  const oldest = minJavaVersion(version)
-  const missing = java === undefined ? 'no Java here' : java < oldest ? `only Java ${java} here` : 'no Maven (mvn) here'
-  return (
-    `no Kafka ${version} to test with (${missing}). Install Java ${oldest} or newer, and do one of these: ` +
-    `set KAFKA_HOME to an unpacked Kafka ${version}; put its libs/*.jar into ${join(cacheRoot(), version)}; ` +
-    `or install Maven, which then downloads it once`
-  )
+/** One line on what to install to run this version, or undefined if nothing is missing. Downloads nothing. */
+export async function missingTools(version = defaultVersion()): Promise<string | undefined> {
+  const [java, oldest] = [await javaVersion(), minJavaVersion(version)]
+  const hasJars = kafkaHome()?.version === version || existsSync(join(cacheRoot(), version))
+  const found = `found ${java ?? 'none'}${javaCommand() === 'java' ? '' : ' in JAVA_HOME'}`
+  const needsJava = java === undefined || java < oldest
+  const needsMaven = !hasJars && !(await hasMaven())
+  const tools = [
+    ...(needsJava ? [{ name: `Java ${oldest} or newer (${found})`, apt: 'default-jdk-headless' }] : []),
+    ...(needsMaven ? [{ name: 'Maven', apt: 'maven' }] : []),
+  ]
+  if (tools.length === 0) return undefined
+  const install = `To run Kafka ${version}, install ${tools.map(({ name }) => name).join(' and ')}`
+  const instead = needsJava ? '' : ', or set KAFKA_HOME to an unpacked copy'
+  return `${install}${instead}. On Debian: sudo apt install ${tools.map(({ apt }) => apt).join(' ')}`
 }

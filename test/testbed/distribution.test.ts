@@ -73,20 +73,20 @@ describe('getDistribution', () => {
     await expect(getDistribution('2.6.0')).rejects.toThrow(/KAFKA_HOME=.* is not a Kafka distribution/)
   })
 
-  test('explains the three ways to get Kafka if Java is too old', async () => {
+  test('names an old Java and a missing Maven in one line', async () => {
     java('1.8.0_412')
     await expect(getDistribution('3.9.1')).rejects.toThrow(
-      /^no Kafka 3\.9\.1 to test with \(only Java 8 here\).*KAFKA_HOME.*cache.*Maven/,
+      /^To run Kafka 3\.9\.1, install Java 11 or newer \(found 8 in JAVA_HOME\) and Maven\..* default-jdk-headless maven$/,
     )
   })
 
   test('reports missing Java', async () => {
     vi.stubEnv('JAVA_HOME', join(root, 'nothing'))
-    await expect(getDistribution('3.9.1')).rejects.toThrow(/^no Kafka 3\.9\.1 to test with \(no Java here\)/)
+    await expect(getDistribution('3.9.1')).rejects.toThrow('Java 11 or newer (found none in JAVA_HOME)')
   })
 
   test('reports missing Maven', async () => {
-    await expect(getDistribution('3.9.1')).rejects.toThrow(/^no Kafka 3\.9\.1 to test with \(no Maven \(mvn\) here\)/)
+    await expect(getDistribution('3.9.1')).rejects.toThrow('install Maven, or set KAFKA_HOME')
   })
 
   test('downloads with Maven into the cache, once', async () => {
