@@ -70,8 +70,9 @@ async function runExporter(): Promise<number> {
   const { parseFlags } = await import('./config/flags.ts')
   const { info } = parseFlags(argv)
   if (info) {
-    const { helpText, versionText } = await import('./config/help.ts')
-    process.stdout.write(info === 'help' ? helpText() : `${versionText(buildInfo)}\n`)
+    const { fullHelpText, helpText, versionText } = await import('./config/help.ts')
+    const help = info === 'help' ? helpText : fullHelpText
+    process.stdout.write(info === 'version' ? `${versionText(buildInfo)}\n` : help())
     return 0
   }
   const { run } = await import('./cli/serve.ts')

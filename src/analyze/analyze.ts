@@ -58,7 +58,7 @@ Examples:
 
 /** Runs `kafka-ha-exporter analyze` and resolves with its exit code. */
 export async function runAnalyze(argv: readonly string[], io: CommandIo, version: () => string): Promise<number> {
-  const isHelp = argv.includes('--help') || argv.includes('-h')
+  const isHelp = ['--help', '--help-all', '-h'].some((flag) => argv.includes(flag))
   if (!isHelp && !argv.includes('--version')) return analyze(argv, io)
   io.out.write(isHelp ? analyzeHelp : `${version()}\n`)
   return exitCodes.ok

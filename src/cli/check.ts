@@ -45,7 +45,7 @@ export async function runCheck(argv: readonly string[], io: Io): Promise<number>
   const options = parseCheckOptions(argv)
   const { info } = parseFlags(options.exporterFlags)
   if (info !== undefined) {
-    await print(io.out, info === 'help' ? checkHelp : `${versionText(buildInfo)}\n`)
+    await print(io.out, info === 'version' ? `${versionText(buildInfo)}\n` : checkHelp)
     return exitCodes.ok
   }
   const warnings = new Set<string>()

@@ -42,8 +42,10 @@ export function parseFlags<Options extends NonNullable<ParseArgsConfig['options'
   argv: readonly string[],
   commandOptions: Options,
 ) {
+  // A subcommand's help is complete, so both spellings print it.
+  const args = argv.map((word) => (word === '--help-all' ? '--help' : word))
   try {
-    return parseArgs({ args: [...argv], allowPositionals: true, options: { ...connectionOptions, ...commandOptions } })
+    return parseArgs({ args, allowPositionals: true, options: { ...connectionOptions, ...commandOptions } })
   } catch (error) {
     // Keep only the first sentence, which identifies the flag. The rest of Node's message is about parseArgs itself.
     const message = error instanceof Error ? (error.message.split(/\. |\n/, 1)[0] ?? '') : String(error)

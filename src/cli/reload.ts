@@ -33,7 +33,7 @@ export async function runReload(argv: readonly string[], { write, env, timer = r
   const [socket = env['KAFKA_HA_CONFIG_RELOAD_SOCKET'] ?? ''] = argv
   if (socket === '' || socket.startsWith('-') || argv.length > 1) {
     write(help)
-    return ['--help', '-h'].includes(socket) ? 0 : exitCodes.unknown
+    return ['--help', '--help-all', '-h'].includes(socket) ? 0 : exitCodes.unknown
   }
   try {
     const { status, text } = await requestReload(socket, timer)

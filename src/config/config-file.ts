@@ -163,7 +163,7 @@ function suggestion(name: string, key: string, value: unknown): string {
   const meant = optionMeantBy(name)
   if (meant === undefined || optionNamed(meant).notInFile) {
     const near = nearestKey(name, value)
-    return `unknown key; ${near === undefined ? 'see --help' : `did you mean ${near}?`}`
+    return `unknown key; ${near === undefined ? 'see --help-all' : `did you mean ${near}?`}`
   }
   return `${key.includes('.') ? 'keys are nested' : 'unknown key'}: write ${asYaml(meant)}`
 }

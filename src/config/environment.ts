@@ -31,7 +31,7 @@ export function parseEnvironment(env: Readonly<Record<string, string | undefined
   const problems = unknown.sort().map((key) => {
     const meant = optionMeantBy(key)
     const near = meant === undefined ? nearest(key, [...known]) : environmentName(meant)
-    return `${showName(key)}: unknown variable; ${near === undefined ? 'see --help' : `did you mean ${near}?`}`
+    return `${showName(key)}: unknown variable; ${near === undefined ? 'see --help-all' : `did you mean ${near}?`}`
   })
   return { given, problems }
 }

@@ -5,11 +5,12 @@ import { isOptionName, OPTION_NAMES, optionNamed, type OptionName } from './opti
 import { show, showName } from './invalid.ts'
 
 export interface Flags extends GivenValues {
-  /** Set by `--help` or `--version`, which print a text and exit. */
-  readonly info: 'help' | 'version' | undefined
+  /** Set by `--help`, `--help-all` or `--version`, which print a text and exit. */
+  readonly info: 'help' | 'help-all' | 'version' | undefined
 }
 
-const helpFlags = ['-h', '--help', '--help-long', '--help-man']
+const fullHelpFlags = ['--help-all', '--help-long', '--help-man']
+const helpFlags = ['-h', '--help', ...fullHelpFlags]
 
 /**
  * Accepts `--name=value`, `--name value`, `--switch`, `--no-switch` and `--switch=false`. Only list flags may be
@@ -20,7 +21,7 @@ export function parseFlags(argv: readonly string[]): Flags {
   let info: Flags['info']
   for (let at = 0; at < argv.length; at++) {
     const word = argv[at] ?? ''
-    if (helpFlags.includes(word)) info = 'help'
+    if (helpFlags.includes(word)) info = info === 'help-all' || fullHelpFlags.includes(word) ? 'help-all' : 'help'
     else if (word === '--version') info ??= 'version'
     else if (!isFlag(word)) rejectArgument(state, word, at === 0)
     else if (readFlag(state, word, argv[at + 1]) === 'with next') at++
@@ -133,7 +134,7 @@ function rejectArgument(state: State, word: string, isFirst: boolean): void {
 }
 
 function hintFor(word: string, isFirst: boolean): string {
-  if (word === 'help' || word === 'version') return `write --${word}`
+  if (word === 'help' || word === 'help-all' || word === 'version') return `write --${word}`
   const subcommand = subcommandMeantBy(word)
   if (subcommand !== undefined && isFirst) return `did you mean kafka-ha-exporter ${subcommand}?`
   return subcommand === undefined
@@ -146,7 +147,7 @@ function suggestion(spelled: string): string {
   const meant = optionMeantBy(name)
   const negated = no !== '' && meant !== undefined && optionNamed(meant).type.switch
   const near = meant === undefined ? nearest(spelled, allFlags()) : `--${negated ? 'no-' : ''}${meant}`
-  return near === undefined ? 'see --help' : `did you mean ${near}?`
+  return near === undefined ? 'see --help-all' : `did you mean ${near}?`
 }
 
 function isFlag(word: string): boolean {
@@ -164,5 +165,5 @@ function flagNamed(spelled: string): { name: OptionName; negated: boolean } | un
 
 function allFlags(): string[] {
   const negations = OPTION_NAMES.filter((name) => optionNamed(name).type.switch).map((name) => `--no-${name}`)
-  return [...OPTION_NAMES.map((name) => `--${name}`), ...negations, '--help', '--version']
+  return [...OPTION_NAMES.map((name) => `--${name}`), ...negations, '--help', '--help-all', '--version']
 }

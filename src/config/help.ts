@@ -1,20 +1,42 @@
-/** The text of `--help`, generated from the option table, and of `--version`. */
+/** The texts of `--help`, `--version` and `--help-all`, which is generated from the option table. */
 import { GROUPS, environmentName, OPTION_NAMES, optionNamed, type OptionName } from './options.ts'
 
 const width = 100
 const indent = ' '.repeat(6)
 
-const introduction = `usage: kafka-ha-exporter [<flags>]
-       kafka-ha-exporter check [<flags>]             (check a cluster once, and review its risks)
-       kafka-ha-exporter analyze [<flags>] FILE...   (outage timeline from log files)
-       kafka-ha-exporter status [<flags>] [URL...]   (cluster status from a running exporter)
-       kafka-ha-exporter may-stop [<flags>] BROKER   (is it safe to stop this broker now?)
-       kafka-ha-exporter failover-test BROKER        (measure a failover that you cause)
-       kafka-ha-exporter test-alert [<flags>]        (send a test alert)
-       kafka-ha-exporter reload [SOCKET]             (reload the exporter on this machine)
+const usage = `usage: kafka-ha-exporter [COMMAND] [<flags>]
+Without a command, runs the Prometheus exporter for Kafka and its status page.
 
-Prometheus exporter for Apache Kafka that stays accurate during an outage.
+Commands, each with its own --help:
+  check                 Check a cluster once, and review its risks.
+  status                Print the verdict of a running exporter.
+  may-stop BROKER       Is it safe to stop this broker now?
+  failover-test BROKER  Measure a failover that you cause.
+  analyze FILE...       Reconstruct an outage from log files.
+  test-alert            Send a test alert.
+  reload                Reload the exporter on this machine.
+`
 
+/** With the usage and the shell's next prompt, these fill a screen of 24 lines and 80 columns. */
+const commonFlags: readonly (readonly [name: OptionName, value: string, help: string])[] = [
+  ['kafka.server', 'HOST:PORT', 'Bootstrap server. Repeat it for several.'],
+  ['command-config', 'FILE', "TLS and SASL from Kafka's client.properties."],
+  ['kafka.controller', 'HOST:PORT', 'Each KRaft controller, to watch the quorum.'],
+  ['zookeeper.server', 'HOST:PORT', 'Each ZooKeeper server, to watch the quorum.'],
+  ['kafka.labels', 'NAME=VALUE', 'Name the cluster with kafka_cluster=NAME.'],
+  ['alert.webhook', 'URL', 'Send alerts to a chat, without Prometheus.'],
+  ['state.file', 'PATH', 'Keep incidents across restarts.'],
+  ['web.listen-address', optionNamed('web.listen-address').default, 'Address of the status page and /metrics.'],
+  ['config.file', 'FILE', 'YAML file with settings, or many clusters.'],
+]
+
+export function helpText(): string {
+  const line = (flag: string, help: string): string => `  ${flag.padEnd(30)}${help}\n`
+  const flags = commonFlags.map(([name, value, help]) => line(`--${name}=${value}`, help)).join('')
+  return `${usage}\nCommon flags:\n${flags}${line('--help-all', 'Show all flags and environment variables.')}`
+}
+
+const introduction = `${usage}
 Every flag has an environment variable, shown in brackets, and a key of the same name in the YAML
 file: --kafka.client-id, KAFKA_HA_KAFKA_CLIENT_ID and kafka: {client-id: ...}. A flag overrides the
 environment, which overrides the file. Flags marked + can be repeated or take a comma-separated
@@ -32,11 +54,12 @@ Examples:
       --sasl.enabled --sasl.mechanism=scram-sha512 --sasl.username=exporter
 `
 
-export function helpText(): string {
+export function fullHelpText(): string {
   const sections = GROUPS.map((group) => {
     const entries = OPTION_NAMES.filter((name) => optionNamed(name).group === group).map(entry)
     if (group === 'Configuration') {
-      entries.push('  --version', `${indent}Show the version.`, '  -h, --help', `${indent}Show this help.`)
+      entries.push('  --version', `${indent}Show the version.`, '  -h, --help', `${indent}Show the common flags.`)
+      entries.push('  --help-all', `${indent}Show this help.`)
     }
     return `${group}:\n${entries.join('\n')}\n`
   })

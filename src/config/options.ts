@@ -58,7 +58,7 @@ const anyValue: ValueType<unknown> = { placeholder: 'VALUE', parse: (given) => g
 const USE_LOG_LEVEL = "use --log.level to configure the exporter's log"
 
 /**
- * This table generates the flags, the environment variables, the YAML keys, `--help` (in this order) and
+ * This table generates the flags, the environment variables, the YAML keys, `--help-all` (in this order) and
  * docs/options.md (update it with `npx vitest run test/config/options.test.ts -u`). Each entry has a value type, a help
  * text and a default. An omitted default is false for a switch and empty otherwise.
  */
@@ -331,7 +331,7 @@ export const OPTIONS = {
 export interface Option<T = unknown> {
   readonly type: ValueType<T>
   readonly default: string
-  /** The option's heading in `--help`. */
+  /** The option's heading in `--help-all`. */
   readonly group: string
   readonly help: string
   /** A second environment variable, with lower precedence than the KAFKA_HA_ variable. */
@@ -380,7 +380,7 @@ export type OptionName = keyof typeof OPTIONS
 
 export const OPTION_NAMES = Object.keys(OPTIONS) as OptionName[]
 
-/** The headings of `--help`. */
+/** The headings of `--help-all`. */
 export const GROUPS: readonly string[] = [...new Set(OPTION_NAMES.map((name) => optionNamed(name).group))]
 
 export function isOptionName(name: string): name is OptionName {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { stringify } from 'yaml'
-import { helpText, versionText } from '../../src/config/help.ts'
+import { parseFlags } from '../../src/config/flags.ts'
+import { fullHelpText, helpText, versionText } from '../../src/config/help.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { environmentName, OPTION_NAMES, type OptionName, optionNamed, GROUPS } from '../../src/config/options.ts'
 
@@ -160,7 +161,26 @@ describe('the three spellings', () => {
 })
 
 describe('--help', () => {
-  const help = helpText()
+  it('fits a screen, and names --help-all', () => {
+    const lines = helpText().split('\n')
+    expect(lines.length).toBeLessThanOrEqual(24)
+    expect(lines.filter((line) => line.length >= 80)).toEqual([])
+    expect(helpText()).toContain('--help-all')
+  })
+
+  it.each([
+    ['--help', 'help'],
+    ['--help-all', 'help-all'],
+    ['--help-long', 'help-all'],
+    ['--help-man', 'help-all'],
+    ['--help-all -h --version', 'help-all'],
+  ])('%s selects %s', (words, info) => {
+    expect(parseFlags(words.split(' '))).toMatchObject({ info, problems: [] })
+  })
+})
+
+describe('--help-all', () => {
+  const help = fullHelpText()
 
   it('has every option with its variable, and every default', () => {
     for (const name of OPTION_NAMES) {
@@ -188,7 +208,7 @@ const page = new URL('../../docs/options.md', import.meta.url).pathname
 
 const head = `# Options
 
-Each option has three spellings:
+\`--help\` lists the common options, and \`--help-all\` all of them. Each option has three spellings:
 
 | where | spelling |
 | --- | --- |

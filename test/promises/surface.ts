@@ -13,7 +13,7 @@ import { runAnalyze } from '../../src/analyze/analyze.ts'
 import { parseConfigFile } from '../../src/config/config-file.ts'
 import { parseEnvironment } from '../../src/config/environment.ts'
 import { parseFlags } from '../../src/config/flags.ts'
-import { helpText } from '../../src/config/help.ts'
+import { fullHelpText } from '../../src/config/help.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { environmentName, OPTION_NAMES, optionNamed } from '../../src/config/options.ts'
 import { runCheck } from '../../src/cli/check.ts'
@@ -80,7 +80,7 @@ function flags(candidates: Entries): Entries {
   const spellings = OPTION_NAMES.flatMap((name) => [`--${name}`, `--no-${name}`])
   const isAccepted = (flag: string): boolean =>
     [[flag], [flag, 'value']].some((argv) => parseFlags(argv).problems.length === 0)
-  return [...spellings, ...flagsIn(helpText()), ...candidates].filter(isAccepted)
+  return [...spellings, ...flagsIn(fullHelpText()), ...candidates].filter(isAccepted)
 }
 
 function optionVariables(): Entries {
