@@ -23,16 +23,33 @@ const anchorsOf = (page: string): string[] => [
   ...[...textOf(page).matchAll(/<a id="([^"]+)">/g)].map(([, id = '']) => id),
 ]
 
+/** A page's links within the repository, each as a path from its root with an optional anchor. */
+const linksOf = (page: string): string[] =>
+  [...textOf(page).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)].map(([, link = '']) =>
+    link.startsWith('#') ? page + link : join(dirname(page), link),
+  )
+
+function isDead(link: string): boolean {
+  const [path = '', anchor] = link.split('#')
+  return !existsSync(join(root, path)) || (anchor !== undefined && !anchorsOf(path).includes(anchor))
+}
+
 it.each(pages)('every link in %s has a target', (page) => {
-  const links = [...textOf(page).matchAll(/\]\(([^)\s]+)\)/g)].map(([, link = '']) => link)
-  const dead = links.filter((link) => {
-    if (/^https?:/.test(link)) return false
-    const [path = '', anchor] = link.split('#')
-    const target = path === '' ? page : join(dirname(page), path)
-    if (!existsSync(join(root, target))) return true
-    return anchor !== undefined && !anchorsOf(target).includes(anchor)
-  })
-  expect(dead).toEqual([])
+  expect(linksOf(page).filter(isDead)).toEqual([])
+})
+
+// Bookmarks and wikis hold these links, so the list only grows. If you rename or move a section, leave
+// `<a id="OLD"></a>` at its subject, or beside a link to it.
+it('every page and anchor that was published still exists', () => {
+  const published = readFileSync(join(import.meta.dirname, 'published-links.txt'), 'utf8')
+  expect(published.trim().split('\n').filter(isDead)).toEqual([])
+})
+
+it('every page of the manual is in the index', () => {
+  const index = 'docs/README.md'
+  const decisions = linksOf('docs/decisions/README.md').filter((link) => link.startsWith('docs/decisions/'))
+  const listed = [index, ...linksOf(index), ...decisions]
+  expect(markdown('docs').filter((page) => !listed.includes(page))).toEqual([])
 })
 
 const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { scripts: object }
