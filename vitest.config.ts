@@ -1,8 +1,22 @@
+import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
 
 // No project sets `retry`: a retry would hide a wrong value. testbed/drills/retry.ts has the one exception.
 // Tests on real clusters assert timings, so they run one file at a time.
 const onClusters = { fileParallelism: false, testTimeout: 120_000, hookTimeout: 300_000, teardownTimeout: 60_000 }
+const withoutCluster = {
+  // With isolation, half of the run time goes into loading the same modules for each file.
+  isolate: false,
+  // The timeouts only catch tests that hang: a busy machine may be twenty times slower than an idle one.
+  testTimeout: 120_000,
+  hookTimeout: 120_000,
+  expect: { poll: { timeout: 60_000 } },
+  // The default is one worker fewer than cores, which would leave half of a two-core machine idle.
+  maxWorkers: '100%',
+}
+// A file's name selects its suite. CONTRIBUTING.md has the limits.
+const slow = 'test/**/*.slow.test.ts'
+const long = 'test/**/*.long.test.ts'
 // Needs tools that take minutes to build.
 const chart = 'test/deploy/chart.test.ts'
 // Needs Chromium.
@@ -15,19 +29,23 @@ export default defineConfig({
         test: {
           name: 'unit',
           include: ['test/**/*.test.{ts,mjs}'],
-          exclude: ['test/integration/**', chart, inBrowser],
-          // With isolation, half of the run time goes into loading the same modules for each file.
-          isolate: false,
-          // The timeouts only catch tests that hang: a busy machine may be twenty times slower than an idle one.
-          testTimeout: 120_000,
-          hookTimeout: 120_000,
-          expect: { poll: { timeout: 60_000 } },
-          // The default is one worker fewer than cores, which would leave half of a two-core machine idle.
-          maxWorkers: '100%',
+          exclude: ['test/integration/**', chart, inBrowser, slow, long],
           sequence: { groupOrder: 0 },
+          ...withoutCluster,
         },
       },
-      { test: { name: 'chart', include: [chart], testTimeout: 60_000, sequence: { groupOrder: 3 } } },
+      {
+        test: {
+          name: 'slow',
+          include: [slow],
+          sequence: { groupOrder: 1 },
+          ...withoutCluster,
+          // These files spend about half of their time waiting for sockets and child processes.
+          maxWorkers: Math.max(4, availableParallelism()),
+        },
+      },
+      { test: { name: 'long', include: [long], sequence: { groupOrder: 2 }, ...withoutCluster } },
+      { test: { name: 'chart', include: [chart], testTimeout: 60_000, sequence: { groupOrder: 5 } } },
       {
         test: {
           name: 'browser',
@@ -37,17 +55,17 @@ export default defineConfig({
           expect: { poll: { timeout: 60_000 } },
           // The tests without JavaScript wait for the real clock, so the other files run beside them.
           maxWorkers: 2,
-          sequence: { groupOrder: 4 },
+          sequence: { groupOrder: 6 },
         },
       },
       {
-        test: { name: 'gate', include: ['test/integration/gate.test.ts'], sequence: { groupOrder: 1 }, ...onClusters },
+        test: { name: 'gate', include: ['test/integration/gate.test.ts'], sequence: { groupOrder: 3 }, ...onClusters },
       },
       {
         test: {
           name: 'night',
           include: ['test/integration/night.test.ts'],
-          sequence: { groupOrder: 6 },
+          sequence: { groupOrder: 8 },
           ...onClusters,
         },
       },
@@ -55,7 +73,7 @@ export default defineConfig({
         test: {
           name: 'drills',
           include: ['test/integration/drills.test.ts'],
-          sequence: { groupOrder: 2 },
+          sequence: { groupOrder: 4 },
           ...onClusters,
         },
       },
@@ -63,7 +81,7 @@ export default defineConfig({
         test: {
           name: 'kubernetes',
           include: ['test/integration/kubernetes/*.test.ts'],
-          sequence: { groupOrder: 7 },
+          sequence: { groupOrder: 9 },
           ...onClusters,
           // A drain retries only every 5 s, and a test may need several.
           testTimeout: 420_000,
@@ -75,7 +93,7 @@ export default defineConfig({
           name: 'integration',
           include: ['test/integration/*.test.ts'],
           exclude: ['test/integration/{gate,drills,night}.test.ts'],
-          sequence: { groupOrder: 5 },
+          sequence: { groupOrder: 7 },
           ...onClusters,
         },
       },

@@ -1,6 +1,6 @@
 /**
  * Clusters of one file stay apart: in their secrets, in their files and in what a reload renews. The precedence of flags,
- * environment, defaults and entries has its property in fleet.test.ts.
+ * environment, defaults and entries has its property in fleet.slow.test.ts.
  */
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'

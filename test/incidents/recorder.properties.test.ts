@@ -1,6 +1,6 @@
 /**
  * What holds for the incidents of any history, including hangs, network faults and stalls.
- * recorder.test.ts compares the durations with the model's own account.
+ * recorder.long.test.ts compares the durations with the model's own account.
  */
 import fc from 'fast-check'
 import { expect, it } from 'vitest'

@@ -84,7 +84,7 @@ describe('the tables', () => {
     expect(short).toEqual([])
   })
 
-  // These restrictions and the limit of 2,048 characters bound the cost of a pattern. hostile.test.ts measures it.
+  // These restrictions and the limit of 2,048 characters bound the cost of a pattern. hostile.long.test.ts measures it.
   it('have anchored patterns without unbounded or nested repetition', () => {
     const sources = wordings.flatMap(({ wording }) =>
       [wording.pattern, wording.trace].flatMap((pattern) => pattern?.expression ?? []),
