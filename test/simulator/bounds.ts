@@ -22,7 +22,7 @@ export const bounds = {
   /** docs/drills.md, the oracle's "a topic's time without writes": within 3 s or 5 % of the producer's. */
   durationMs: 3_000,
   durationShare: 0.05,
-  /** docs/incidents.md, "How time is counted": a stall is first seen up to one calm poll of the offsets after it began. */
+  /** docs/verdicts.md, "How time is counted": a stall is first seen up to one calm poll of the offsets after it began. */
   stallStartMs: 5_000,
   /** docs/drills.md, "False alarms": a restart justifies one second of `critical` as the broker stops. */
   stopMs: 1_000,

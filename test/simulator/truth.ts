@@ -49,7 +49,7 @@ export class Truth {
   exitedAt = -Infinity
   /** Until then, the exporter may not have noticed the latest act. */
   unnoticedUntil = -Infinity
-  /** The exporter has an outdated min ISR. docs/may-stop.md: "the topic configs may be five minutes old". */
+  /** The exporter has an outdated min ISR. docs/verdicts.md: "the topic configs may be five minutes old". */
   hasStaleConfigs = false
   staleConfigsUntil = -Infinity
   /** A write has failed in a way that shows only to a client. docs/canary.md: "a leader with a hung disk". */

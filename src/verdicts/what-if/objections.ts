@@ -38,7 +38,7 @@ export type PremiseName =
   | 'started'
   | 'turn'
 
-/** The public name of an objection, as used by `--accept` and in the JSON. docs/may-stop.md explains each. */
+/** The public name of an objection, as used by `--accept` and in the JSON. docs/api.md explains each. */
 export type StopReason =
   | 'leaderless'
   | 'unwritable'

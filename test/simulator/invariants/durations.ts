@@ -22,7 +22,7 @@ function counterMs({ series }: Outputs, topic: string): number | undefined {
 export function* countersAgreeWithIncidents({ truth, outputs }: Moment): Iterable<Objection> {
   if (!isOutageOver(truth)) return
   const incidents = outputs.exporter.incidents()
-  // docs/incidents.md: an incident takes back the time in which only the exporter could not reach a broker, and a
+  // docs/verdicts.md: an incident takes back the time in which only the exporter could not reach a broker, and a
   // counter cannot. The counter may then be higher, but never lower.
   const mayBeHigher = truth.hiddenUntil > 0
   for (const { name } of truth.cluster.setup.topics) {
@@ -50,7 +50,7 @@ export function* failoversAgreeWithIncidents({ truth, outputs }: Moment): Iterab
   const from = storyTimeOf(Date.parse(failover.from))
   const until = failover.until === undefined ? Infinity : storyTimeOf(Date.parse(failover.until))
   if (![...truth.outages.values()].flat().every((outage) => outage.from <= until && outage.until >= from)) return
-  // docs/status.md, "Failovers": time counts only if the record's server has a replica of the partition.
+  // docs/verdicts.md, "Failovers": time counts only if the record's server has a replica of the partition.
   const isUnrelated = ({ topic, replicas }: Partition): boolean =>
     !failover.members.some(({ kind, id }) => kind === 'broker' && replicas.includes(Number(id))) &&
     truth.outages.has(topic)

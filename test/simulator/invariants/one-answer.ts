@@ -3,7 +3,7 @@ import type { StopAnswer } from '../exporter.ts'
 import type { Moment, Objection } from './invariant.ts'
 import { stopActions } from './safe-yes.ts'
 
-/** The reasons of docs/may-stop.md that say that partitions would lose their leader or their writes. */
+/** The reasons of docs/api.md that say that partitions would lose their leader or their writes. */
 const partitionReasons: readonly string[] = [
   'leaderless',
   'unwritable',
@@ -16,7 +16,7 @@ function partitionReasonOf({ reasons }: StopAnswer): string | undefined {
   return reasons.find(({ reason }) => partitionReasons.includes(reason))?.reason
 }
 
-/** docs/status.md: "Tolerates 1 broker failure: whichever broker fails, every partition stays writable". */
+/** docs/status.md: "Tolerates 1 broker failure: whichever broker fails, every partition still accepts writes". */
 export function* marginAgreesWithMayStop({ outputs }: Moment): Iterable<Objection> {
   const { margin, turns = [] } = outputs.status
   // With a turn, may-stop counts servers as down that are still running.
@@ -45,7 +45,7 @@ export function* seriesAgreeWithMayStop({ outputs }: Moment): Iterable<Objection
   }
 }
 
-/** docs/may-stop.md: the plan has a `text` "if the first round must wait". */
+/** docs/api.md: the plan has a `text` "if the first round must wait". */
 export function* planAgreesWithMayStop({ truth, outputs }: Moment): Iterable<Objection> {
   const { steps: [first] = [], text } = outputs.plan
   // The plan needs facts that were just read, so it notices a failure sooner than a question to may-stop does.

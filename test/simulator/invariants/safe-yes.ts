@@ -57,7 +57,7 @@ export function* stopIsSafe(
     (each) => each.kind === 'broker' && stopActions.includes(each.action) && each.targets.join() === ids.join(),
   )?.action
   if ((action === 'stop' || action === 'kill') && effects.extraMs.some((ms) => ms < 0)) return
-  // docs/status.md, "Disks": a restart waits "if a partition depends on the broker and another replica can still catch up".
+  // docs/verdicts.md, "Next steps": a restart waits "if a partition depends on the broker and another replica can still catch up".
   const unavoidable = action === 'restart' ? effectsOf(truth, ids, 'after all other repairs').extraMs : []
   const maxMs = truth.cluster.timeouts.sessionMs + bounds.afterSessionMs
   const harmed = partitions.filter(
