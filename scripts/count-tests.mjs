@@ -12,6 +12,11 @@ const files = reports
 const countOf = (tests, ...wanted) => tests.filter(({ status }) => wanted.includes(status)).length
 const skipped = (tests) => tests.length - countOf(tests, 'passed', 'failed')
 
+const secondsOf = ({ startTime, endTime }) => (endTime - startTime) / 1000
+console.log('The ten slowest files:')
+for (const file of files.toSorted((a, b) => secondsOf(b) - secondsOf(a)).slice(0, 10))
+  console.log(`${secondsOf(file).toFixed(0).padStart(5)} s  ${relative(process.cwd(), file.name)}`)
+
 if (missing.length > 0) console.log(`no report ${missing.join(', ')}`)
 for (const { name, message, assertionResults: tests } of files) {
   const file = relative(process.cwd(), name)

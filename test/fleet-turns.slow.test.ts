@@ -5,9 +5,9 @@ import { describe, expect, it, vi } from 'vitest'
 import type { FleetCluster } from '../src/web/fleet-contract.ts'
 import { fleetJudges } from '../src/web/pod-judges.ts'
 import { fakeKafka, runningApp, temporaryDirectory } from './reload/running-app.ts'
-import { useSteppedClock } from './support/stepped-clock.ts'
+import { useFastClock } from './support/stepped-clock.ts'
 
-useSteppedClock()
+useFastClock(10)
 
 const [a, b, c] = ['/clusters/a', '/clusters/b', '/clusters/c']
 const entry = (servers: readonly string[]) => ({ kafka: { server: servers } })

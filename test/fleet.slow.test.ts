@@ -7,9 +7,9 @@ import { fleetCapacity } from '../src/sources/capacity.ts'
 import { receiver, textsOf } from './alerts/watched.ts'
 import { fakeKafka, runningApp, temporaryDirectory } from './reload/running-app.ts'
 import { series as seriesOrNone, value } from './support/exposition.ts'
-import { useSteppedClock } from './support/stepped-clock.ts'
+import { useFastClock } from './support/stepped-clock.ts'
 
-useSteppedClock()
+useFastClock(10)
 
 const [a, b] = ['/clusters/a', '/clusters/b']
 const entry = ({ servers }: { readonly servers: readonly string[] }, more: object = {}) => ({

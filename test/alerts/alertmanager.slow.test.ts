@@ -10,6 +10,7 @@ import { findPrograms } from '../../testbed/monitoring/programs.ts'
 import { startWebhook, type Webhook } from '../../testbed/monitoring/webhook.ts'
 import { freePorts } from '../../testbed/ports.ts'
 import { waitUntil } from '../../testbed/wait.ts'
+import { maySkip, optionalTools } from '../support/optional-tools.ts'
 import { rules } from './rules.ts'
 
 const file = new URL('../../alerts/alertmanager.yaml', import.meta.url).pathname
@@ -74,9 +75,8 @@ describe('the inhibit rules', () => {
 })
 
 const { alertmanager } = findPrograms()
-const isMissing = alertmanager === undefined && process.env['CI'] !== 'true'
 
-describe.skipIf(isMissing)('amtool', () => {
+describe.skipIf(maySkip && optionalTools.amtool.isMissing)('amtool', () => {
   const amtool = (...args: readonly string[]): string => {
     const { status, stdout, stderr } = spawnSync('amtool', args, { encoding: 'utf8' })
     expect(stderr).not.toContain('error')
@@ -177,7 +177,7 @@ describe.skipIf(isMissing)('amtool', () => {
 
 // Cluster x has every alert firing. Cluster y has only one consequence, without its cause. Cluster z has a degraded broker.
 // The job `fleet` has the clusters pay and shop in one process, and a second exporter of pay.
-describe.skipIf(isMissing)('a real Alertmanager', () => {
+describe.skipIf(maySkip && optionalTools.Alertmanager.isMissing)('a real Alertmanager', () => {
   const directory = mkdtempSync(join(tmpdir(), 'alertmanager-'))
   const muted = new Set(pairs.map(({ consequence }) => consequence))
   const expected = rules.map(({ alert }) => alert).filter((alert) => !muted.has(alert))

@@ -1,10 +1,10 @@
-/** Static checks of the shipped rules and their runbook, and the promtool tests in alerts/tests. */
+/** Static checks of the shipped rules and their runbook. */
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { targetLabels, unknownNames as unknown } from '../support/names.ts'
 import { namesUsedBy } from '../support/promql.ts'
-import { describeWithPromtool, promtool, promtoolTest } from '../support/promtool.ts'
+import { describeWithPromtool, promtool } from '../support/promtool.ts'
 import { labelsOf } from '../support/contract.ts'
 import {
   canarySloFile,
@@ -15,7 +15,6 @@ import {
   recordings,
   ruleFile,
   rules,
-  rulesFor,
   rulesIn,
   ruleTests,
 } from './rules.ts'
@@ -189,13 +188,4 @@ describeWithPromtool('promtool', () => {
   it('accepts the rules with the lag exporters’ names', () => {
     expect(promtool(['check', 'rules', '--lint=all', '--lint-fatal', lagExportersFile]).isOk).toBe(true)
   })
-
-  it.each(ruleTests.map((ruleTest) => [ruleTest.file, ruleTest.test.name, ruleTest] as const))(
-    '%s: %s',
-    (_file, _name, { interval, all, test }) => {
-      const { isOk, text } = promtoolTest({ evaluation_interval: interval, tests: [test] }, rulesFor(test, all))
-      expect(text).toContain('SUCCESS')
-      expect(isOk).toBe(true)
-    },
-  )
 })

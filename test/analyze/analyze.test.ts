@@ -4,12 +4,8 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { runAnalyze } from '../../src/analyze/analyze.ts'
-import { cpuMsSince } from '../support/cpu.ts'
-import { run, analyzeFiles } from './run.ts'
+import { analyzeFiles, expired, run } from './run.ts'
 import { Readable, Writable } from 'node:stream'
-
-const expired = (time: string, session = '0x300138012d60000'): string =>
-  `[2024-02-23 ${time}] INFO Expiring session ${session}, timeout of 18000ms exceeded (org.apache.zookeeper.server.ZooKeeperServer)\n`
 
 let directory: string
 beforeAll(() => {
@@ -151,18 +147,6 @@ describe('hostile lines', () => {
     const { code, out } = await run(['-'], input)
     expect(code).toBe(out.includes('nothing to analyze') ? 1 : 0)
     expect(out).toMatch(/NO (LOG LINES WERE|LINE WITH A TIMESTAMP WAS) READ|WHAT HAPPENED/)
-  })
-  it('take linear time: 60,000 sessions that expire at the same moment', async () => {
-    const costOf = async (count: number): Promise<number> => {
-      const lines = Array.from({ length: count }, (_, i) => expired('01:08:13,397', `0x${(i + 4096).toString(16)}`))
-      const start = process.cpuUsage()
-      const { out } = await run(['-'], lines.join(''))
-      expect(out).toContain('Session 0x1000 expired')
-      return cpuMsSince(start)
-    }
-    const short = await costOf(15_000)
-    // Quadratic work would take sixteen times as long.
-    expect(await costOf(60_000)).toBeLessThan(9 * short)
   })
   it('do not hide the lines around a line of 3 MB', async () => {
     const { out } = await run(

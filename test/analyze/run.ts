@@ -42,3 +42,7 @@ export const analyzeFiles = (...argv: readonly string[]): Promise<AnalyzeJson> =
 
 /** Like `analyzeFiles`, for a log on standard input. */
 export const analyzeInput = (text: string): Promise<AnalyzeJson> => jsonReport(['-'], text)
+
+/** ZooKeeper's log line for an expired session. */
+export const expired = (time: string, session = '0x300138012d60000'): string =>
+  `[2024-02-23 ${time}] INFO Expiring session ${session}, timeout of 18000ms exceeded (org.apache.zookeeper.server.ZooKeeperServer)\n`

@@ -6,7 +6,7 @@ import { createServer as createHttps } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { makeTlsMaterial, type TlsMaterial } from '../web/tls-material.ts'
 
 let files: TlsMaterial
@@ -61,12 +61,13 @@ it.each(['TLSv1.2', 'TLSv1.3'] as const)(
   },
 )
 
-it('fails if the server never responds', async () => {
+// The check's deadline runs on the real clock of another process, so the tests that wait for it run together.
+it.concurrent('fails if the server never responds', async () => {
   const silent = createHttp(() => undefined)
   expect(await runCheck(silent, {})).toBe(1)
 })
 
-it('does not count a proxy response as healthy', async () => {
+it.concurrent('does not count a proxy response as healthy', async () => {
   const proxy = createHttp((_, response) => response.writeHead(502).end()).listen(0, '127.0.0.1')
   await once(proxy, 'listening')
   const { port } = proxy.address() as AddressInfo
@@ -95,13 +96,13 @@ describe.runIf(process.platform === 'linux')('beside a running exporter', () => 
   const broken = 'web: {'
   const moved = 'web: {listen-address: "127.0.0.1:1"}'
 
-  it.each<[why: string, file: string, server: string, afterwards: string, code: number]>([
+  it.concurrent.for<[why: string, file: string, server: string, afterwards: string, code: number]>([
     ['passes after a failed reload', broken, plain, '', 0],
     ['passes with TLS after a failed reload', broken, withTls, '', 0],
     ['passes while a new address waits for a restart', moved, plain, '', 0],
     ['fails if it hangs after a failed reload', broken, plain, hang, 1],
     ['fails if it hangs, with TLS', broken, withTls, hang, 1],
-  ])('%s', async (_, file, server, afterwards, expected) => {
+  ])('%s', async ([, file, server, afterwards, expected], { onTestFinished }) => {
     const directory = mkdtempSync(join(tmpdir(), 'healthcheck-'))
     const at = (name: string): string => join(directory, name)
     const script = `const read = require('node:fs').readFileSync

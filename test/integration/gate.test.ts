@@ -1,7 +1,13 @@
+import { describe } from 'vitest'
+import { missingTools } from '../../testbed/distribution.ts'
 import { GATE, QUICK } from '../drills/plan.ts'
 import { drillsHold } from '../drills/suite.ts'
+import { maySkip } from '../support/optional-tools.ts'
 
 const wanted = process.env['DRILLS'] ?? ''
 if (wanted !== '' && wanted !== 'gate') throw new Error(`DRILLS=${wanted}: the only value is gate`)
 
-for (const cluster of wanted === 'gate' ? GATE : QUICK) drillsHold(cluster)
+for (const cluster of wanted === 'gate' ? GATE : QUICK) {
+  const isSkipped = maySkip && wanted === '' && (await missingTools(cluster.kafka)) !== undefined
+  describe.skipIf(isSkipped)('a real cluster', () => drillsHold(cluster))
+}

@@ -5,12 +5,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { stringify } from 'yaml'
+import { maySkip, optionalTools } from './optional-tools.ts'
 
-const isMissing = spawnSync('promtool', ['--version']).error !== undefined
+const { isMissing } = optionalTools.promtool
 
 /** A suite that needs promtool. If promtool is missing, the suite is skipped locally and fails in CI. */
 export function describeWithPromtool(what: string, tests: () => void): void {
-  describe.skipIf(isMissing && process.env['CI'] !== 'true')(isMissing ? 'promtool is missing' : what, () => {
+  describe.skipIf(isMissing && maySkip)(isMissing ? 'promtool is missing' : what, () => {
     it('has promtool; on Debian: apt-get install --no-install-recommends prometheus', () => {
       expect(isMissing).toBe(false)
     })

@@ -27,15 +27,16 @@ export function useSteppedClock(): void {
 }
 
 /**
- * Like `useSteppedClock`, but 20 ms at a step, for tests that wait for seconds. The clock stands still while the disk
+ * Like `useSteppedClock`, but with longer steps, for tests that wait for seconds. The clock stands still while the disk
  * works, because that takes real time and not iterations.
  */
-export function useFastClock(): void {
+export function useFastClock(stepMs = 20): void {
   let timer: NodeJS.Timeout | undefined
   beforeEach(() => {
     vi.useFakeTimers({ toFake: [...toFake, 'Date'] })
     timer = real.setInterval(() => {
-      if (!process.getActiveResourcesInfo().some((name) => /^FSReq|CloseReq$/.test(name))) vi.advanceTimersByTime(20)
+      if (!process.getActiveResourcesInfo().some((name) => /^FSReq|CloseReq$/.test(name)))
+        vi.advanceTimersByTime(stepMs)
     }, 1)
   })
   afterEach(() => {
