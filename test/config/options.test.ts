@@ -234,7 +234,7 @@ truncates a password.
 \`--config.check\` prints the effective configuration as YAML, without secrets. For an invalid configuration it lists every error
 and exits with 2. Likely mistakes, such as an expired certificate or an ignored option, cause warnings. See also [reload](running.md#reload).
 
-This page is generated from \`src/config/options.ts\`: \`npx vitest run test/config/options.test.ts -u\`.
+This page is generated from \`src/config/options.ts\`: \`npm run docs\`.
 `
 
 const code = (text: string): string => (text === '' ? '' : `\`${text.replaceAll('|', '\\|')}\``)

@@ -9,6 +9,7 @@ import { acceptableReasons } from '../../src/verdicts/what-if/objections.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { restartOnly } from '../../src/reload/restart-only.ts'
 import { isPodOf } from '../../src/web/drain-order.ts'
+import { saveGettingStartedFiles } from '../docs/getting-started-files.ts'
 
 // Needs helm, kubeconform and KUBERNETES_SCHEMAS (scripts/chart-tools.sh).
 const source = 'deploy/helm/kafka-ha-exporter'
@@ -745,4 +746,24 @@ it.each([
   const { output, status } = helm(template('1.37.0'), values)
   expect(status).not.toBe(0)
   expect(output).toContain(message)
+})
+
+it.each([
+  ['direct.yml', ['KAFKA_HA_ALERT_WEBHOOK']],
+  ['operator.yml', ['ServiceMonitor', 'PrometheusRule', 'KafkaBrokerDown']],
+])('renders %s of docs/getting-started.md from the clone', (file, parts) => {
+  saveGettingStartedFiles(directory)
+  const files = ['values.yml', file].flatMap((name) => ['--values', join(directory, name)])
+  const resources = render({}, [...template('1.37.0'), ...files], source)
+  for (const part of parts) expect(JSON.stringify(resources)).toContain(part)
+  expect(resources.find(({ kind }) => kind === 'Deployment')?.metadata.name).toBe('kafka-ha-exporter')
+  const config = resources.map(({ data }) => data?.['config.yaml'] ?? '').join('')
+  expect(
+    loadConfig(
+      ['--config.file=config.yaml'],
+      {},
+      () => Buffer.from(config),
+      (path) => !/\.\w+$/.test(path),
+    ),
+  ).toMatchObject({ ok: true })
 })

@@ -1,0 +1,38 @@
+/** The machine's configurations in docs/getting-started.md. test/deploy/chart.test.ts renders those for Kubernetes. */
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { afterAll, expect, it } from 'vitest'
+import { loadConfig } from '../../src/config/load.ts'
+import { findProgram } from '../../testbed/monitoring/programs.ts'
+import { describeWithPromtool, promtool } from '../support/promtool.ts'
+import { gettingStarted, saveGettingStartedFiles } from './getting-started-files.ts'
+
+const clone = mkdtempSync(join(tmpdir(), 'getting-started-'))
+saveGettingStartedFiles(clone)
+symlinkSync(resolve('alerts'), join(clone, 'alerts'))
+writeFileSync(join(clone, 'webhook.txt'), 'https://chat.example.com/slack\n')
+afterAll(() => rmSync(clone, { recursive: true }))
+
+it("the exporter accepts every command's flags and files without a warning", () => {
+  const commands = [...gettingStarted.matchAll(/^node dist\/main\.js (?:check |test-alert )?([^#\n]+)/gm)]
+  expect(commands).toHaveLength(5)
+  for (const [, flags = ''] of commands) {
+    const loaded = loadConfig(flags.trim().split(' '), {}, (path) => readFileSync(join(clone, path)))
+    expect(loaded, flags).toMatchObject({ ok: true, warnings: [], config: { labels: { kafka_cluster: 'shop' } } })
+  }
+})
+
+describeWithPromtool('prometheus.yml', () => {
+  it('is valid, and loads the rules', () => {
+    const { isOk, text } = promtool(['check', 'config', join(clone, 'prometheus.yml')])
+    expect(isOk, text).toBe(true)
+    expect(text).toContain('1 rule files found')
+  })
+})
+
+it.skipIf(findProgram(['amtool']) === undefined)('amtool accepts alertmanager.yml', () => {
+  const { stdout } = spawnSync('amtool', ['check-config', join(clone, 'alertmanager.yml')], { encoding: 'utf8' })
+  expect(stdout).toContain('SUCCESS')
+})
