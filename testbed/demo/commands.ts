@@ -28,10 +28,20 @@ export type Command =
   | { readonly kind: 'fault'; readonly fault: Fault; readonly brokers: readonly number[]; readonly text: string }
   | { readonly kind: 'act'; readonly act: Act; readonly units: readonly Unit[]; readonly text: string }
   | { readonly kind: 'wait'; readonly seconds: number; readonly text: string }
+  | { readonly kind: 'tour'; readonly text: string }
   | { readonly kind: 'status' | 'help' | 'quit' }
 
 export const NODES = 3
-const WORDS: readonly string[] = [...ACTS, ...Object.keys(FAULTS), 'failover-test', 'wait', 'status', 'help', 'quit']
+const WORDS: readonly string[] = [
+  ...ACTS,
+  ...Object.keys(FAULTS),
+  'failover-test',
+  'tour',
+  'wait',
+  'status',
+  'help',
+  'quit',
+]
 const MAX_WAIT_S = 3_600
 const USUAL_ROLES = rolesOf('zookeeper')
 
@@ -58,11 +68,11 @@ export function parseCommand(line: string, roles: readonly Role[] = USUAL_ROLES)
     )
   }
   if (word === 'wait') return { kind: 'wait', seconds: secondsOf(text, argument), text }
-  if (word !== 'status' && word !== 'help' && word !== 'quit') {
+  if (word !== 'tour' && word !== 'status' && word !== 'help' && word !== 'quit') {
     throw new Error(`${text}: unknown command ${word}; ${didYouMean(word, WORDS)}`)
   }
   if (argument !== undefined) throw new Error(`${text}: ${word} takes no argument`)
-  return { kind: word }
+  return word === 'tour' ? { kind: word, text } : { kind: word }
 }
 
 /** Parses commands separated by semicolons, so that a typo is reported before any command runs. */

@@ -1,8 +1,10 @@
 /** The demo's interactive prompt. */
-import { clearLine, createInterface, cursorTo } from 'node:readline'
+import { clearLine, createInterface, cursorTo, type Interface } from 'node:readline'
 import type { ReadStream } from 'node:tty'
 import { parseCommand, type Command } from './commands.ts'
 import { perform, type Session } from './session.ts'
+
+const FIRST_COMMAND_MS = 5_000
 
 export interface Terminal {
   readonly input: NodeJS.ReadableStream & Partial<Pick<ReadStream, 'isTTY'>>
@@ -19,48 +21,72 @@ export interface Conversation {
 
 /**
  * Commands are queued and run one at a time. At a terminal, `status`, `help` and `quit` skip the queue. From a pipe all
- * commands run in order, and the demo exits when the queue is empty.
+ * commands run in order, and the demo exits when the queue is empty. A pipe without commands gets the tour.
  */
-export function openConversation({ input, output }: Terminal): Conversation {
+export function openConversation({ input, output }: Terminal, run = perform): Conversation {
   const isTerminal = input.isTTY === true
-  const lines = createInterface({ input, output, prompt: 'demo> ', terminal: isTerminal })
-  // Input that arrives before `hold` adds its listener would be lost.
-  lines.pause()
+  // Opened only by `hold`: until then, it would swallow input and Ctrl-C.
+  let opened: Interface | undefined
+  let silence: NodeJS.Timeout | undefined
   const say = (line: string): void => {
     if (isTerminal) {
       cursorTo(output, 0)
       clearLine(output, 0)
     }
     output.write(`${line}\n`)
-    if (isTerminal) lines.prompt(true)
+    if (isTerminal) opened?.prompt(true)
   }
   const hold = (session: Session): Promise<void> =>
-    new Promise((resolve) => {
+    new Promise((resolve, reject) => {
+      const lines = createInterface({ input, output, prompt: 'demo> ', terminal: isTerminal })
+      opened = lines
       let queue = Promise.resolve()
+      let hasCommands = false
+      let hasToured = false
       const done = async (command: Command): Promise<void> => {
         try {
-          if (!(await perform(command, session))) resolve()
+          if (!(await run(command, session))) resolve()
         } catch (error) {
           if (!session.signal.aborted) say(messageOf(error))
         }
       }
+      const tourIfSilent = (): void => {
+        if (hasCommands || hasToured || session.signal.aborted) return
+        hasToured = true
+        say('There is no terminal and no command, so the demo runs the tour and exits.')
+        queue = run({ kind: 'tour', text: 'tour' }, session).then(() => {
+          if (!hasCommands) resolve()
+        }, reject)
+      }
       lines.on('line', (line) => {
         const command = parseOrExplain(line, session)
+        if (isTerminal) lines.prompt()
         if (command === undefined) return
+        hasCommands = true
         const isAct = 'text' in command
         if (isTerminal && !isAct) void done(command)
         else queue = queue.then(() => (session.signal.aborted ? undefined : done(command)))
-        if (isTerminal) lines.prompt()
       })
       lines.on('SIGINT', resolve)
       lines.on('close', () => {
-        if (isTerminal) resolve()
-        else void queue.then(resolve)
+        opened = undefined
+        if (isTerminal) {
+          output.write('\n')
+          resolve()
+          return
+        }
+        tourIfSilent()
+        // The verdict on the last command comes after that command is done.
+        void queue.then(() => session.watch.settle()).then(resolve)
       })
       if (isTerminal) lines.prompt()
-      lines.resume()
+      else silence = setTimeout(tourIfSilent, FIRST_COMMAND_MS)
     })
-  return { say, hold, close: () => lines.close() }
+  const close = (): void => {
+    clearTimeout(silence)
+    opened?.close()
+  }
+  return { say, hold, close }
 }
 
 function parseOrExplain(line: string, { cluster, say }: Session): Command | undefined {

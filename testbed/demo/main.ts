@@ -5,13 +5,13 @@
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { startCluster } from '../cluster.ts'
+import { getDistribution } from '../distribution.ts'
 import { reexecInObserver } from '../observer.ts'
 import { exitWithNpm } from '../parent.ts'
 import type { Cluster } from '../types.ts'
 import { createTestTopic } from '../test-topic.ts'
 import { startMonitoring, type Monitoring } from '../monitoring/monitoring.ts'
 import { findPrograms, missingPrograms } from '../monitoring/programs.ts'
-import { waitUntil } from '../wait.ts'
 import { AlertWatch } from './alert-watch.ts'
 import { HELP, parseCommandLine, type DemoOptions } from './command-line.ts'
 import type { Command } from './commands.ts'
@@ -20,11 +20,9 @@ import { startExporter, type Exporter } from './exporter.ts'
 import { introduction } from './introduction.ts'
 import { perform, type Session } from './session.ts'
 import { Watch } from './watch.ts'
-import { changesBetween } from './watched.ts'
 
 const BUILT = fileURLToPath(new URL('../../dist/main.js', import.meta.url))
 const CANARY_FLAGS = ['--canary.topic=canary', '--canary.create-topic']
-const SETTLE_DEADLINE_MS = 15_000
 
 async function main(): Promise<number> {
   let options: DemoOptions | undefined
@@ -43,10 +41,12 @@ async function main(): Promise<number> {
     const code = await reexecInObserver([options.cluster.kafka])
     if (code !== undefined) return code
   }
+  await getDistribution(options.cluster.kafka)
   console.log(`Starting ${serversOf(options.cluster)}, Kafka ${options.cluster.kafka} ...`)
   if (options.webhook !== undefined) console.log('The alerts of this demo will be sent to your webhook.')
-  const cluster = await startCluster({ ...options.cluster, interBrokerListener: true })
+  const cluster = await startCluster({ ...options.cluster, interBrokerListener: true, quickStart: true })
   try {
+    console.log('Starting the exporter ...')
     await createTestTopic(cluster)
     const exporter = await startExporter(
       cluster,
@@ -66,6 +66,7 @@ async function main(): Promise<number> {
     }
   } finally {
     await cluster.destroy()
+    console.log('The cluster has been stopped, and its files deleted.')
   }
 }
 
@@ -96,7 +97,8 @@ async function demonstrate(
   const alerts = monitoring && new AlertWatch(monitoring.prometheus, (change) => say(`${watch.elapsed()} ${change}`))
   try {
     watch.start()
-    await settle(watch)
+    await watch.settle()
+    watch.printsSeries = true
     console.log(introduction(cluster, exporter, monitoring))
     alerts?.start()
     const session: Session = { cluster, exporter, watch, say, signal: over.signal }
@@ -125,24 +127,15 @@ async function follow(script: readonly Command[], session: Session): Promise<Err
       session.say(`> ${'text' in command ? command.text : command.kind}`)
       if (!(await perform(command, session))) break
     }
+    await session.watch.settle()
     return undefined
   } catch (error) {
     return error instanceof Error ? error : new Error(String(error))
   }
 }
 
-/** Waits until the metrics have not changed for a second, so that later changes are the result of a command. */
-async function settle(watch: Watch): Promise<void> {
-  let before = watch.sample
-  const isSettled = (): boolean => {
-    const now = watch.sample
-    const isSame = before !== undefined && now !== undefined && changesBetween(before, now).length === 0
-    before = now
-    return isSame
-  }
-  await waitUntil('the metrics to settle', isSettled, SETTLE_DEADLINE_MS, 1_000)
-}
-
+// The reader of a pipe, such as `head`, has exited.
+process.stdout.on('error', () => process.exit(1))
 exitWithNpm()
 try {
   process.exit(await main())

@@ -5,11 +5,13 @@ import type { Command, Fault } from './commands.ts'
 import type { Exporter } from './exporter.ts'
 import { failoverTest } from './failover-test.ts'
 import { statusText } from '../../src/status/text.ts'
+import { tour } from './tour.ts'
 import { readStatus, type Watch } from './watch.ts'
 
 export const HELP = `  kill kafka1      crash it (kill -9)              start kafka1     start it again
   stop kafka2      shut it down (SIGTERM)          pause kafka3     suspend it (SIGSTOP)
   resume kafka3    continue it (SIGCONT)           wait 20          wait for 20 s
+  tour             crash two brokers, and bring them back
   status           show the servers and the exporter's status
   help             show this text                  quit             stop everything and exit
 
@@ -54,6 +56,9 @@ export async function perform(command: Command, session: Session): Promise<boole
     case 'failover-test':
       watch.restartClock()
       await failoverTest(command.act, command.broker, session)
+      return true
+    case 'tour':
+      await tour(session)
       return true
     case 'wait':
       await sleep(command.seconds * 1_000, undefined, { signal })

@@ -1,16 +1,21 @@
 /** Polls /metrics and the status four times a second, and prints each change with the time since the last command. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Status } from '../../src/status/status-json.ts'
 import { verdictLine } from '../../src/status/text.ts'
 import { changesBetween, isSameVerdict, readSample, type Sample } from './watched.ts'
 
 const EVERY_MS = 250
 const SCRAPE_DEADLINE_MS = 2_000
+const MAX_SETTLE_S = 15
 
 export class Watch {
+  /** If false, only verdicts are printed. */
+  printsSeries = false
   readonly #url: string
   readonly #print: (line: string) => void
   #sample: Sample | undefined
   #verdict = ''
+  #level: Status['level'] = 'unknown'
   #since = performance.now()
   #isSilent = false
   #timer: NodeJS.Timeout | undefined
@@ -23,6 +28,21 @@ export class Watch {
 
   get sample(): Sample | undefined {
     return this.#sample
+  }
+
+  get level(): Status['level'] {
+    return this.#level
+  }
+
+  /** Waits until there is a verdict and the metrics have not changed for a second, or gives up. */
+  async settle(): Promise<void> {
+    for (let second = 0; second < MAX_SETTLE_S; second++) {
+      const before = this.#sample
+      await sleep(1_000)
+      const now = this.#sample
+      if (before && now && before !== now && this.#level !== 'unknown' && changesBetween(before, now).length === 0)
+        return
+    }
   }
 
   start(): void {
@@ -47,6 +67,7 @@ export class Watch {
     const began = performance.now()
     try {
       const [sample, status] = await Promise.all([scrape(this.#url), readStatus(this.#url)])
+      this.#level = status.level
       this.#printChanges(sample, verdictLine(status))
     } catch (error) {
       if (!this.#isSilent && !this.#isOver)
@@ -60,7 +81,7 @@ export class Watch {
   #printChanges(sample: Sample, verdict: string): void {
     if (this.#isOver) return
     this.#isSilent = false
-    const changes = this.#sample === undefined ? [] : changesBetween(this.#sample, sample)
+    const changes = this.#sample === undefined || !this.printsSeries ? [] : changesBetween(this.#sample, sample)
     this.#sample = sample
     for (const change of changes) this.#print(`${this.elapsed()} ${change}`)
     if (!isSameVerdict(this.#verdict, verdict)) this.#print(`${this.elapsed()} ${verdict}`)
