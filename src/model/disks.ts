@@ -23,6 +23,8 @@ export interface Disks {
   readonly brokers: ReadonlyMap<number, readonly LogDir[]>
   /** The brokers whose log directories are all cordoned, so that they take no new replicas. Absent if there are none. */
   readonly cordoned?: ReadonlySet<number>
+  /** The brokers that do not offer DescribeLogDirs, so that their empty list proves no missing ACL. Absent if none. */
+  readonly unsupported?: ReadonlySet<number>
   /** Absent while the topology is unknown. */
   readonly sizes?: Sizes | undefined
   /** The few largest topics of each online log directory, the largest first. */

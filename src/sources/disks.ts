@@ -41,6 +41,7 @@ export class DisksSource extends BrokerSource<TimedBrokerSetup> implements Sourc
     this.pool.retainOnly(brokers.map(({ address }) => address))
     const found = new Map<number, readonly LogDir[]>()
     const cordoned = new Set<number>()
+    const unsupported = new Set<number>()
     const sums = view.topology && new SizeSums(asReported(view.topology.value).partitions)
     await Promise.all(
       brokers.map(async ({ id, address, text }) => {
@@ -50,7 +51,10 @@ export class DisksSource extends BrokerSource<TimedBrokerSetup> implements Sourc
           this.pace.deadlineMs - requestMarginMs,
           'optional',
         )
-        if (answer === notOffered) found.set(id, [])
+        if (answer === notOffered) {
+          found.set(id, [])
+          unsupported.add(id)
+        }
         if (!answer.ok) return
         // Do not count a denied request as an error, because the missing ACL is already reported. The source
         // `reassignments` needs the same ACL, and reports it in kafka_ha_access_denied.
@@ -85,7 +89,13 @@ export class DisksSource extends BrokerSource<TimedBrokerSetup> implements Sourc
     const sizes = sums?.finish()
     const leftMs = this.pace.deadlineMs - (performance.now() - startedAt)
     const largest = sums && sizes && (await this.#uploads.withBacklogs(sums.largest, sizes, view, leftMs / 2))
-    return { brokers: found, sizes, largest, ...(cordoned.size > 0 && { cordoned }) }
+    return {
+      brokers: found,
+      sizes,
+      largest,
+      ...(cordoned.size > 0 && { cordoned }),
+      ...(unsupported.size > 0 && { unsupported }),
+    }
   }
 
   /** Sets the pace according to the volume that will be full first. */

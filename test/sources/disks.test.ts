@@ -1,6 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { apiKeys } from '../../src/kafka/api.ts'
 import { DisksSource } from '../../src/sources/disks.ts'
+import { mayDescribeCluster } from '../../src/verdicts/brokers/access.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { allUp, knownBrokersOf } from '../support/clusters.ts'
 import { plain } from '../support/connections.ts'
@@ -44,6 +45,21 @@ it('reports the log directories of each responding broker, including an offline 
     ]),
   })
   expect(counters.failures).toEqual([[brokers[3]?.text, 'closed']])
+})
+
+it.each([
+  ['does not offer DescribeLogDirs', undefined, () => startBroker({ versions: { [apiKeys.Metadata]: [0, 9] } })],
+  ['denies it', false, () => brokerWith([], 31)],
+  ['lists a directory', true, () => brokerWith([{ path: '/data' }])],
+])('if a broker %s, Describe on the cluster is %s', async (_, expected, start) => {
+  const brokers = [await start()]
+  const source = new DisksSource({ connection: plain, clock, counters: new TestCounters(), pace: paceOf({}) })
+  onTestFinished(() => source.close())
+  const found = await source.observe(
+    pollOf(viewOf({ knownBrokers: knownBrokersOf(brokers), liveness: seen(allUp(brokers)) })),
+  )
+  expect(found?.brokers.size).toBe(1)
+  expect(mayDescribeCluster(viewOf({ disks: found && seen(found) }))).toBe(expected)
 })
 
 describe('the source polls', () => {

@@ -26,7 +26,8 @@ export function mayDescribeCluster({
 }: Pick<View, 'reassignments' | 'disks'>): boolean | undefined {
   const access = reassignments?.value.access
   if (access === 'granted' || access === 'refused') return access === 'granted'
-  return disks && [...disks.value.brokers.values()].every((directories) => directories.length > 0)
+  const asked = [...(disks?.value.brokers ?? [])].filter(([id]) => disks?.value.unsupported?.has(id) !== true)
+  return asked.length === 0 ? undefined : asked.every(([, directories]) => directories.length > 0)
 }
 
 export function judgeAccess(view: View): Access {
