@@ -48,6 +48,8 @@ export interface Ledger {
 
   /** Topic -> the sum of its closed periods without writes. */
   readonly closedMs: ReadonlyMap<string, number>
+  /** Since when (`mono` ms) the metadata has lacked a topic of `closedMs`. */
+  readonly unlistedSince: ReadonlyMap<string, number>
   /** The settled partition-seconds. */
   readonly partitionSeconds: { readonly unwritable: number; readonly unavailable: number }
   /** The length in seconds of each closed period in which a partition was unavailable. */
@@ -68,6 +70,7 @@ export const emptyLedger: Ledger = {
   hasLostBroker: false,
   lateIsr: undefined,
   closedMs: new Map(),
+  unlistedSince: new Map(),
   partitionSeconds: { unwritable: 0, unavailable: 0 },
   unavailableFor: emptyHistogram([1, 2.5, 5, 10, 20, 30, 60, 120, 300, 600, 1_800]),
   unwritten: nothingUnwritten,
@@ -216,13 +219,14 @@ function withPartitions(ledger: Ledger, health: PartitionHealth, { lostAgoMs, la
           endOf: () => now,
         })
   const finished = unavailable.partitionLengths.map((ms) => ms / 1_000)
-  return {
+  const next = {
     ...ledger,
     unwritable: unwritable.account,
     unavailable: unavailable.account,
     closedMs: withLengths(ledger.closedMs, unwritable.topicLengths, layout),
     unavailableFor: finished.length === 0 ? ledger.unavailableFor : observe(ledger.unavailableFor, finished),
   }
+  return healthBefore?.layout === layout ? next : withoutDeletedTopics(next, layout, current.at.mono)
 }
 
 /**
@@ -247,6 +251,21 @@ function withLengths(totals: Ledger['closedMs'], lengths: Ledger['closedMs'], la
     if (!topicsByName(layout).has(name)) next.delete(name)
   }
   return next
+}
+
+/** A topic that the metadata has lacked for this long was deleted. If it returns, its counter is a new series. */
+const deletedAfterMs = 86_400_000
+
+function withoutDeletedTopics(ledger: Ledger, layout: Layout, mono: number): Ledger {
+  const unlistedSince = new Map<string, number>()
+  let remaining: Map<string, number> | undefined
+  for (const name of ledger.closedMs.keys()) {
+    if (topicsByName(layout).has(name)) continue
+    const since = ledger.unlistedSince.get(name) ?? mono
+    if (mono - since < deletedAfterMs) unlistedSince.set(name, since)
+    else (remaining ??= new Map(ledger.closedMs)).delete(name)
+  }
+  return { ...ledger, closedMs: remaining ?? ledger.closedMs, unlistedSince }
 }
 
 /** `endedAt`: when `__consumer_offsets` took writes again (Unix ms), if that has just been booked. */
