@@ -8,12 +8,14 @@ import { readRecords } from './soak/records.ts'
 import { soak } from './soak/run.ts'
 
 const help = `Runs the built exporter on 20 fake clusters, with faults, reloads, churn of topics and groups, scrapes, page requests,
-direct alerts and state files. Exits with 1 if a healthy cluster looked broken, a fault was missed, or heap or handles grew.
+direct alerts and state files. Exits with 1 if a healthy cluster looked broken, a fault was missed, or heap, handles or state
+files grew. Incidents, the timeline and deleted topics are still filling after two hours, so their limits and the size of an entry
+are judged. bench:month runs until they are full. The machine must be quiet: an exporter without CPU time reports "unknown".
 
   npm run bench:soak -- [--minutes N] [--directory DIRECTORY]
   npm run bench:soak -- --judge DIRECTORY
 
-  --minutes N            default 90
+  --minutes N            default 120
   --directory DIRECTORY  for records.jsonl, the exporter's log and its state files; default: a new temporary one
   --judge DIRECTORY      only judges the records there, also those of a run that has not ended
 
@@ -21,7 +23,7 @@ SIGUSR2 makes the exporter write a heap snapshot into the directory.`
 
 const { values } = parseArgs({
   options: {
-    minutes: { type: 'string', default: '90' },
+    minutes: { type: 'string', default: '120' },
     directory: { type: 'string' },
     judge: { type: 'string' },
     help: { type: 'boolean' },

@@ -1,50 +1,57 @@
-/** Judges the records of a soak: its findings, and whether heap and handles are flat. */
+/** Judges the records of a soak: its findings, and whether heap, handles and state files are flat. */
+import { maxTopics } from '../../src/incidents/availability.ts'
+import { maxRecords } from '../../src/incidents/recorder.ts'
+import { maxSegments } from '../../src/incidents/timeline.ts'
 import { mebibyte } from '../fleet/exporter.ts'
 import { hasExited, type Sample, type SoakRecord } from './records.ts'
+import { judgeTrends, resourceMeasures, type Measure, type Outcome } from './trends.ts'
 
 type TimedSample = Sample & { readonly seconds: number }
 
-interface Measure {
-  readonly name: string
-  readonly of: (sample: Sample) => number
-  /** The growth from the last but one part of the run to the last that still counts as flat. Absent: not judged. */
-  readonly tolerance?: number
-}
-
 /**
- * Compiled code and bounded histories grow at first and then level off, while a leak goes on. So the run is cut into
- * parts, and only the growth between the last two is judged. Medians ignore what a fault holds for a moment.
+ * At one fault a minute, a cluster's timeline fills in about 100 minutes and its incidents in five hours. Deleted topics
+ * stay for up to 30 days. So the state files must grow, but only by more entries of the same size in these histories.
  */
-const parts = 6
-const minSamplesPerPart = 5
-const measures: readonly Measure[] = [
-  { name: 'heap, MiB', of: ({ heapBytes }) => heapBytes / mebibyte, tolerance: 0.02 },
-  { name: 'buffers, MiB', of: ({ externalBytes }) => externalBytes / mebibyte, tolerance: 0.05 },
-  { name: 'handles', of: ({ handles }) => handles, tolerance: 0.05 },
+const histories = [
+  ['incidents', maxRecords],
+  ['segments', maxSegments],
+  ['topics', maxTopics],
+] as const
+
+const otherStateBytes = ({ state }: Sample): number =>
+  histories.reduce((bytes, [name]) => bytes - state[name].bytes, state.bytes)
+
+const measures: readonly Measure<Sample>[] = [
+  ...resourceMeasures,
   { name: 'open files', of: ({ openFiles }) => openFiles, tolerance: 0.05 },
   // The allocator decides when it returns memory.
   { name: 'RSS, MiB', of: ({ rssBytes }) => rssBytes / mebibyte },
+  { name: 'state files, KiB', of: ({ state }) => state.bytes / 1_024 },
+  ...histories.flatMap(([name, limit]): Measure<Sample>[] => [
+    { name: `  ${name}, longest list`, of: ({ state }) => state[name].longest, limit },
+    { name: `  ${name}, bytes each`, of: ({ state }) => state[name].bytes / state[name].entries, tolerance: 0.05 },
+  ]),
+  { name: '  all else, KiB', of: (sample) => otherStateBytes(sample) / 1_024, tolerance: 0.05 },
 ]
 
 /** A stall is recorded up to 5 s after it ended, and a verdict takes a few polls to recover from it. */
 const aroundStallSeconds = 15
 const maxFindingsShown = 20
 
-export function judge(records: readonly SoakRecord[]): { readonly lines: readonly string[]; readonly passed: boolean } {
+export function judge(records: readonly SoakRecord[]): Outcome {
   const samples = records.filter((record): record is TimedSample => record.kind === 'sample')
   const renewed = records.find((record): record is TimedSample => record.kind === 'renewed')
   const findings = records.filter((record) => record.kind === 'finding')
   const unexplained = findings.filter(
     ({ seconds, text }) => text === hasExited || !records.some((record) => explains(record, seconds)),
   )
-  const isLongEnough = samples.length >= parts * minSamplesPerPart
-  const trends = isLongEnough ? measures.map((measure) => trendOf(measure, samples, renewed)) : []
+  const trends = judgeTrends(measures, samples)
   return {
-    passed: isLongEnough && unexplained.length === 0 && trends.every(({ grows }) => !grows),
+    passed: trends.passed && unexplained.length === 0,
     lines: [
       ...overview(samples),
-      isLongEnough ? `medians of ${parts} equal parts of the run:` : 'too short to judge growth',
-      ...trends.map(({ line }) => line),
+      ...trends.lines,
+      ...(renewed === undefined ? [] : [renewalLine(renewed)]),
       `${unexplained.length} findings, and ${findings.length - unexplained.length} while the bench itself stalled`,
       ...unexplained.slice(0, maxFindingsShown).map(({ seconds, text }) => `  at ${seconds} s: ${text}`),
     ],
@@ -69,21 +76,6 @@ function overview(samples: readonly TimedSample[]): readonly string[] {
   ]
 }
 
-function trendOf(
-  { name, of, tolerance = Infinity }: Measure,
-  samples: readonly Sample[],
-  renewed: Sample | undefined,
-): { readonly line: string; readonly grows: boolean } {
-  const boundary = (part: number): number => Math.round((part * samples.length) / parts)
-  const medians = Array.from({ length: parts }, (_, i) => median(samples.slice(boundary(i), boundary(i + 1)).map(of)))
-  const [before = 0, last = 0] = medians.slice(-2)
-  const grows = tolerance !== Infinity && !(last <= before * (1 + tolerance))
-  const figures = medians.map((value) => value.toFixed(1).padStart(7)).join('')
-  const verdict = tolerance === Infinity ? '' : grows ? 'GROWS' : 'flat'
-  const withoutHistory = renewed === undefined ? '' : `  with new clusters ${of(renewed).toFixed(1)}`
-  return { grows, line: `  ${name.padEnd(13)}${figures}  ${verdict.padEnd(5)}${withoutHistory}` }
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? NaN
+function renewalLine({ heapBytes, handles, openFiles }: Sample): string {
+  return `with new clusters: heap ${(heapBytes / mebibyte).toFixed(1)} MiB, ${handles} handles, ${openFiles} open files`
 }

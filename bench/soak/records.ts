@@ -2,12 +2,15 @@
 import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Probed } from '../fleet/exporter.ts'
+import type { StateSizes } from './state-sizes.ts'
 
 export interface Sample extends Probed {
   /** `renewed`: taken at the end, after every cluster was replaced by one without a history. */
   readonly kind: 'sample' | 'renewed'
   readonly rssBytes: number
   readonly openFiles: number
+  /** Of the clusters that are watched now. The file of a removed cluster stays on the disk. */
+  readonly state: StateSizes
   readonly cpuSeconds: number
   readonly load: number
   /** How often each thing has been done so far, such as `faults` and `scrapes`. */

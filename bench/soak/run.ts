@@ -1,5 +1,5 @@
 /** Runs a soak. Each activity repeats on its own, and a failure is recorded as a finding without ending the run. */
-import { mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync } from 'node:fs'
 import { loadavg } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -11,6 +11,7 @@ import { clusterName, FleetExporter, memoryOf, smallCluster, type LogLine, type 
 import { clusterCount, clustersAfter, faultOf, reloads, roles } from './plan.ts'
 import { startReceiver, type AlertLabels } from './receiver.ts'
 import { appendRecord, hasExited, type Entry, type Sample } from './records.ts'
+import { stateSizesOf } from './state-sizes.ts'
 
 const scrapeEveryMs = 15_000
 /** Long and short faults alternate. A long one lasts until its alerts fire. */
@@ -212,9 +213,18 @@ class Soak {
       ...probed,
       rssBytes: memoryOf(exporter.pid).rssBytes,
       openFiles: exporter.openFiles,
+      state: stateSizesOf(this.#stateFiles()),
       cpuSeconds: cpuSeconds(exporter.pid),
       load: loadavg()[0] ?? 0,
       counts: this.#counts,
+    })
+  }
+
+  /** A cluster that has just started has no file yet. */
+  #stateFiles(): readonly string[] {
+    return Object.keys(this.#clusters).flatMap((name) => {
+      const path = join(this.#directory, 'state', `${name}.json`)
+      return this.#hasStarted(name) || existsSync(path) ? [path] : []
     })
   }
 

@@ -22,7 +22,7 @@ const dayMs = 86_400_000
 /** Any other topic can be asked for by name. */
 const maxListedTopics = 1_000
 /** Deleted topics are kept only up to this total, which bounds memory if topics come and go without end. */
-const maxTopics = 100_000
+export const maxTopics = 100_000
 
 export interface Calendar {
   /** When counting began, and the time of the last judgement, on this calendar. */

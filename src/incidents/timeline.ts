@@ -28,7 +28,7 @@ export interface StoredLane extends Lane {
 
 export const timelineMs = 86_400_000
 /** More segments than this cannot be distinguished in a chart. */
-const maxSegments = 200
+export const maxSegments = 200
 /** Bounds memory if servers come and go with ever new ids. */
 const maxLanes = 1_000
 
