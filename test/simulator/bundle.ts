@@ -4,7 +4,9 @@
  * SIMULATOR_SRC names the src/ of another checkout to test. If its layout differs, SIMULATOR_ADAPTER names a copy of
  * exporter.ts that fits it.
  */
-import { readFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build, type Plugin } from 'esbuild'
@@ -37,4 +39,18 @@ export async function bundle(entry: string, outfile: string): Promise<void> {
     external: ['kerberos', '@aws-sdk/*'],
     plugins: [otherSource(process.env['SIMULATOR_SRC'], process.env['SIMULATOR_ADAPTER'])],
   })
+}
+
+/** Runs a file of this folder with this process's arguments and without the TypeScript loader. Returns its exit code. */
+export async function runBundled(entry: string, nodeFlags: readonly string[] = []): Promise<number> {
+  const directory = mkdtempSync(join(tmpdir(), 'simulator-'))
+  try {
+    const main = join(directory, 'main.mjs')
+    await bundle(entry, main)
+    // Nearly all objects die young, so a larger young generation saves most collections.
+    const args = ['--max-semi-space-size=64', ...nodeFlags, main, ...process.argv.slice(2)]
+    return spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1
+  } finally {
+    rmSync(directory, { recursive: true })
+  }
 }

@@ -1,6 +1,6 @@
 /**
- * The exporter as the simulator sees it: facts go in, and what users read comes out. This is the only file of the
- * simulator that imports from src/ outside src/model/, so it is the only one that has to follow a change of the layout.
+ * The exporter as the simulator sees it: facts go in, and what users read comes out. Apart from month/, this is
+ * the only file of the simulator that imports from src/ outside src/model/, and has to follow a change of the layout.
  */
 import { AlertSender } from '../../src/alerts/sender.ts'
 import { resultOf } from '../../src/check/result.ts'
@@ -71,6 +71,7 @@ export class Exporter {
   readonly #sender: AlertSender
   readonly #store: OnceJudgingStore
   readonly #view: View
+  readonly #incidents: IncidentLog
   readonly #setup: ExporterSetup
   #alerts: readonly Alert[] = []
 
@@ -78,6 +79,7 @@ export class Exporter {
     this.#setup = setup
     this.#store = new OnceJudgingStore({ clock: setup.clock, ...this.#settings(setup.canaryTopic) })
     const incidents = new IncidentLog(this.#store)
+    this.#incidents = incidents
     this.#sender = this.#senderOf(incidents)
     const effects = {
       refresh: () => Promise.resolve().then(setup.refresh),
@@ -86,6 +88,11 @@ export class Exporter {
       shortenCanaryInterval: () => undefined,
     }
     this.#view = viewOf(config, this.#store, logger, build, undefined, undefined, effects, incidents.recorder)
+  }
+
+  protected get parts() {
+    const store: Store = this.#store
+    return { store, incidents: this.#incidents, sender: this.#sender, view: this.#view }
   }
 
   #senderOf(incidents: IncidentLog): AlertSender {

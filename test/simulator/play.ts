@@ -106,7 +106,7 @@ function canSkip({ cluster, writes }: Truth, actedAt: number): boolean {
 }
 
 /** Time -> the acts that take effect in the second that begins then. */
-function scheduleOf({ acts }: Story): ReadonlyMap<number, readonly Act[]> {
+export function scheduleOf({ acts }: Pick<Story, 'acts'>): ReadonlyMap<number, readonly Act[]> {
   const schedule = new Map<number, readonly Act[]>()
   let at = 0
   for (const { after, ...act } of acts) {

@@ -233,6 +233,8 @@ export class BrokerFacts {
         observedAt,
       })
     }
+    for (const name of this.#topicConfigs.keys())
+      if (this.#partitionsOf(name).length === 0) this.#topicConfigs.delete(name)
     if (!hasRead && this.#configs !== undefined) return this.#configs
     for (const { id } of responding) {
       const [known, values] = [this.#brokerConfigs.get(id)?.values, this.#settings(id)]

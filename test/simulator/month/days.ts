@@ -1,0 +1,133 @@
+/** Plays day after day against one exporter, and checks each story with the simulator's invariants. */
+import { sources } from '../../../src/model/sources.ts'
+import { Prng } from '../../support/prng.ts'
+import { Checker } from '../checker.ts'
+import { createCluster, noteChange, stepMs, withTopics, type Cluster } from '../kafka/cluster.ts'
+import { step } from '../kafka/step.ts'
+import { Operator } from '../operator.ts'
+import { scheduleOf } from '../play.ts'
+import { Pollers } from '../sources/pollers.ts'
+import { brokerAddress, instantAt } from '../sources/world.ts'
+import { canaryTopic, type Setup } from '../story.ts'
+import { Truth } from '../truth.ts'
+import { groupsOf } from './groups.ts'
+import { LastingExporter } from './lasting-exporter.ts'
+import { churnPrefix, storiesOf, topicsOfHour, type DailyStory } from './plan.ts'
+
+const hourMs = 3_600_000
+/** This much of each hour is played, before its story if it has one. */
+export const calmSeconds = 20
+const scrapeEveryMs = 60_000
+const writeDeadlineMs = 60_000
+
+export class Days {
+  readonly findings: string[] = []
+  readonly counts = {
+    'seconds played': 0,
+    faults: 0,
+    turns: 0,
+    'alert messages': 0,
+    scrapes: 0,
+    'new topics and groups': 0,
+  }
+  readonly exporter: LastingExporter
+  readonly #cluster: Cluster
+  readonly #pollers: Pollers
+
+  constructor(setup: Setup, stateFile: string) {
+    this.#cluster = createCluster({ setup, acts: [] })
+    const pollers = new Pollers(this.#cluster, new Prng(0), true)
+    const exporterSetup = {
+      clock: () => instantAt(pollers.now),
+      bootstrapServers: this.#cluster.brokers.map(({ id }) => brokerAddress(id)),
+      canaryTopic,
+      refresh: () => pollers.refresh(),
+    }
+    this.#pollers = pollers
+    this.exporter = new LastingExporter(exporterSetup, stateFile, (text) => this.#find(text))
+    this.exporter.addSource('groups')
+    pollers.exporters.push(this.exporter)
+    pollers.start()
+  }
+
+  /** `day` counts from 0. */
+  async play(day: number): Promise<void> {
+    for (let hour = 0; hour < 24; hour++) {
+      this.#jumpTo(day * 24 + hour)
+      await this.#playCalm()
+      const story = storiesOf(day).find((each) => each.hour === hour)
+      if (story !== undefined) await this.#playStory(story)
+      if (story !== undefined || hour === 23) await this.exporter.stateFile.flush(writeDeadlineMs)
+    }
+  }
+
+  #jumpTo(hour: number): void {
+    const cluster = this.#cluster
+    const topics = topicsOfHour(hour)
+    const skippedMs = hour * hourMs - cluster.now
+    cluster.now += skippedMs
+    for (const broker of cluster.brokers)
+      broker.session &&= { ...broker.session, expiresAt: broker.session.expiresAt + skippedMs }
+    const lasting = cluster.partitions.filter(({ topic }) => !topic.startsWith(churnPrefix))
+    cluster.partitions = withTopics(lasting, topics)
+    noteChange(cluster)
+    this.counts['new topics and groups'] += topics.length
+  }
+
+  async #playCalm(): Promise<void> {
+    const { exporter } = this
+    exporter.beginStory()
+    for (let second = 0; second < calmSeconds; second++) await this.#playSecond()
+    const { level, summary } = exporter.status()
+    if (level !== 'ok') this.#find(`the healthy cluster is ${level}: ${summary}`)
+    for (const { name } of exporter.firingAlerts()) this.#find(`${name} fires for the healthy cluster`)
+    for (const { title } of exporter.incidents()) this.#find(`the healthy cluster has an incident: ${title}`)
+  }
+
+  async #playStory({ name, isFault, acts }: DailyStory): Promise<void> {
+    const [cluster, { exporter, counts }] = [this.#cluster, this]
+    const truth = new Truth(cluster)
+    truth.isAllPlanned = !isFault
+    const operator = new Operator(truth, [exporter])
+    const checker = new Checker(truth, true)
+    const schedule = scheduleOf({ acts })
+    exporter.beginStory()
+    for (let ms = stepMs; ms <= Math.max(...schedule.keys()); ms += stepMs) {
+      for (const act of schedule.get(ms) ?? []) operator.perform(act, checker.status)
+      operator.startStoppedBrokers()
+      await this.#playSecond()
+      truth.observe(this.#pollers.brokers.hasStaleConfigs)
+      exporter.atOneInstant(() => checker.check(exporter, undefined, []))
+      await operator.continueRoll((id, answer) => {
+        checker.checkTurn(exporter, id, answer)
+        counts.turns++
+      })
+    }
+    const [incidents, messages] = [exporter.incidents().length, exporter.messages.length]
+    for (const { signature, detail } of checker.violations.values()) this.#find(`${name}: ${signature}: ${detail}`)
+    if (operator.isBusy) this.#find(`${name} has not finished`)
+    if (incidents !== 1) this.#find(`${name} has ${incidents} incidents`)
+    if (isFault ? messages < 2 : messages > 0) this.#find(`${name} has ${messages} alert messages`)
+    counts['alert messages'] += messages
+    if (isFault) counts.faults++
+  }
+
+  async #playSecond(): Promise<void> {
+    const [cluster, pollers, { exporter }] = [this.#cluster, this.#pollers, this]
+    const isDue = (everyMs: number): boolean => cluster.now % everyMs === 2 * stepMs
+    step(cluster)
+    pollers.beginSecond()
+    pollers.pollUntil(cluster.now + stepMs - 1)
+    if (isDue(sources.groups.pace.calmMs)) exporter.accept('groups', groupsOf(pollers.brokers), instantAt(pollers.now))
+    await exporter.tick()
+    this.counts['seconds played']++
+    if (!isDue(scrapeEveryMs)) return
+    await exporter.scrape()
+    this.counts.scrapes++
+  }
+
+  #find(text: string): void {
+    const hour = Math.floor(this.#cluster.now / hourMs)
+    this.findings.push(`day ${1 + Math.floor(hour / 24)}, hour ${hour % 24}: ${text}`)
+  }
+}
