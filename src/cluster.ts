@@ -326,7 +326,8 @@ const noEffects: Effects = {
   shortenCanaryInterval: () => undefined,
 }
 
-const familiesFor = memoize((config: Config, build: BuildInfo, exporterState: () => ExporterState, logger: Logger) => {
+/** Not keyed by the configuration: the first one outlives a removed cluster, and would keep it in memory. */
+const familiesFor = memoize((exporterState: () => ExporterState, config: Config, build: BuildInfo, logger: Logger) => {
   const families = familiesOf(config, build, exporterState)
   for (const { label, renamedTo, families: names, todo } of collisionsOf(families, config.labels)) {
     const fields = { label, renamed_to: renamedTo, families: names.join(','), todo }
@@ -358,7 +359,7 @@ export function viewOf(
   lagHistory = new LagHistory(),
 ): ClusterView {
   const currentConfig = typeof config === 'function' ? config : () => config
-  const currentFamilies = (): readonly Family[] => familiesFor(currentConfig(), build, exporterState, logger)
+  const currentFamilies = (): readonly Family[] => familiesFor(exporterState, currentConfig(), build, logger)
   // Warn about collisions at the start, and not at the first scrape.
   currentFamilies()
   let isInstantHeld = false
