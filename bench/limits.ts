@@ -1,37 +1,43 @@
-/** `npm run bench:limits`: whether the verdicts on one very large cluster are right, and who is slow if they are not. */
+/** `npm run bench:limits`: whether one very large cluster gets whole scrapes, a known verdict and timely news of a kill. */
 import { mkdtempSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { maxTimelyPartitions } from '../src/verdicts/faults/unknowns.ts'
 import type { Status } from '../src/status/status-json.ts'
+import { maxTimelyPartitions } from '../src/verdicts/faults/unknowns.ts'
+import { waitUntil } from '../testbed/wait.ts'
 import type { Command } from './fake-cluster/commands.ts'
 import { startFakeCluster } from './fake-cluster/start.ts'
-import { FleetExporter, mebibyte } from './fleet/exporter.ts'
+import { clustersAt, FleetExporter, mebibyte, smallCluster } from './fleet/exporter.ts'
+import { scrape, type Scrape } from './limits/scrape.ts'
 import { usageOf } from './peers/measure.ts'
 
-const help = `The built exporter on one fake cluster of 30 brokers: healthy, while a broker is dead, and after it has come back. Asks for
-the status every second, and prints each new answer, and how long exporter and fake were blocked at most.
+const help = `The built exporter on one fake cluster of 30 brokers: healthy, while a broker is dead, and after it has come back.
+Asks for the status every second, and scrapes every 5 s. A scrape is whole if it has both offsets of every partition.
+Offsets are absent until a new leader has reported them, so each state also prints when its first whole scrape began.
 
-  npm run bench:limits -- [--partitions N] [--seconds N] [--scrape] [--check] [--command 'NODE MAIN']
+  npm run bench:limits -- [--partitions N] [--fleet] [--seconds N] [--check] [--command 'NODE MAIN']
 
-  --partitions N         default 1000000
-  --seconds N            length of each of the three states, default 40
-  --scrape               also scrapes once in each state
+  --partitions N         default ${maxTimelyPartitions}
+  --fleet                as a member of a fleet, beside 9 small clusters
+  --seconds N            length of each of the three states, default 30
   --check                exits with 1 if a request failed, a running broker was called down, or a state ends with the wrong level.
-                         Above ${maxTimelyPartitions} partitions a state may also end as unknown, and the status must name that limit
+                         Up to ${maxTimelyPartitions} partitions also if a scrape is not whole, a verdict is unknown, or the kill takes over 2 s
   --command 'NODE MAIN'  another build, or Node's flags: 'node --max-old-space-size=256 dist/main.js'`
 
 const victim = 3
 /** A broker that has come back may still be shown as down for this long. */
 const returnsWithinMs = 5_000
+const maxKillMs = 2_000
+const scrapeEveryMs = 5_000
+const giveUpAfterMs = 90_000
 
 const { values } = parseArgs({
   options: {
-    partitions: { type: 'string', default: '1000000' },
-    seconds: { type: 'string', default: '40' },
-    scrape: { type: 'boolean' },
+    partitions: { type: 'string', default: String(maxTimelyPartitions) },
+    fleet: { type: 'boolean' },
+    seconds: { type: 'string', default: '30' },
     check: { type: 'boolean' },
     command: { type: 'string' },
     help: { type: 'boolean' },
@@ -42,61 +48,108 @@ if (values.help === true) {
   process.exit()
 }
 
-const isAboveLimit = Number(values.partitions) > maxTimelyPartitions
+const partitions = Number(values.partitions)
+const stateMs = Number(values.seconds) * 1_000
+const isAboveLimit = partitions > maxTimelyPartitions
 const limitText = `at most ${maxTimelyPartitions.toLocaleString('en-US')}`
+const seconds = (ms: number): string => `${(ms / 1_000).toFixed(2)} s`
+const isWhole = ({ withOffsets }: Scrape): boolean => withOffsets === partitions
+const isKnown = ({ status }: Answer): boolean => status !== undefined && status.level !== 'unknown'
 
-const fake = await startFakeCluster({ brokers: 30, partitions: values.partitions })
+const fake = await startFakeCluster({ brokers: 30, partitions })
+const neighbours = values.fleet === true ? await startFakeCluster({ ...smallCluster, clusters: 9 }) : undefined
+const member = neighbours && 'large'
 const directory = mkdtempSync(join(tmpdir(), 'limits-'))
-const settings = { kafka: { server: fake.servers[0]?.slice(0, 3) } }
+const large = { kafka: { server: fake.servers[0]?.slice(0, 3) } }
+const settings = neighbours ? { clusters: { ...clustersAt(neighbours.servers), large } } : large
 const exporter = await FleetExporter.start({ directory, settings, isProbed: true, command: values.command?.split(' ') })
-const faults = [
-  await watch('healthy', 'ok', [], () => false),
-  await watch('broker dead', 'warning', [{ do: 'kill', broker: victim, elect: true }], () => true),
-  await watch('broker back', 'ok', [{ do: 'revive', broker: victim }, { do: 'heal' }], (ms) => ms < returnsWithinMs),
-].reduce((sum, count) => sum + count)
-await exporter.stop()
-await fake.stop()
-console.log(`${faults} wrong or missing answers; the exporter's log is in ${directory}`)
-process.exit(values.check === true && faults > 0 ? 1 : 0)
+const metricsUrl = `${exporter.url}${member === undefined ? '' : `/clusters/${member}`}/metrics`
 
-/** Returns the number of wrong or missing answers. */
-async function watch(
-  state: string,
-  finalLevel: string,
-  commands: readonly Command[],
-  victimMayBeDown: (afterMs: number) => boolean,
-): Promise<number> {
-  console.log(state)
-  let fakeStalledMs = 0
-  const send = async (command: Command): Promise<void> => {
-    fakeStalledMs = Math.max(fakeStalledMs, Number((await fake.send(command))['stalledMs']))
-  }
-  for (const command of commands) await send(command)
+const isReady = async (): Promise<boolean> => isKnown(await ask(false)) && isWhole(await scrape(metricsUrl))
+console.log(`first verdict and whole scrape ${seconds(await timeUntil(isReady, 1_000))} after the start`)
+const healthy = await watch('healthy', 'ok', () => false)
+await send({ do: 'kill', broker: victim })
+const killMs = await timeUntil(async () => downIn(await exporter.status(member)).includes(victim), 50)
+// The election is a step of its own, so that the time that the fake needs for it does not hide a part of `killMs`.
+await send({ do: 'kill', broker: victim, elect: true })
+const dead = await watch('broker dead', 'warning', () => true)
+await send({ do: 'revive', broker: victim })
+await send({ do: 'heal' })
+const states = [healthy, dead, await watch('broker back', 'ok', (ms) => ms < returnsWithinMs)]
+const { peakBytes } = usageOf(exporter.pid)
+await Promise.all([exporter.stop(), fake.stop(), neighbours?.stop()])
+
+const scrapes = states.flatMap((state) => state.scrapes)
+const answers = states.flatMap((state) => state.answers)
+const wrong = answers.filter(({ isRight }) => !isRight).length + states.filter((state) => !state.endsRight).length
+const times = scrapes.map(({ ms }) => ms).sort((a, b) => a - b)
+console.log(`
+${partitions} partitions${member === undefined ? '' : ', in a fleet'}
+  whole scrapes    ${scrapes.filter(isWhole).length} of ${scrapes.length}; median ${seconds(times[times.length >> 1] ?? Number.NaN)}, slowest ${seconds(Math.max(...times))}
+  known verdicts   ${answers.filter(isKnown).length} of ${answers.length}; ${wrong} wrong or missing
+  kill shown in    ${seconds(killMs)}
+  peak RSS         ${Math.round(peakBytes / mebibyte)} MiB
+The exporter's log is in ${directory}`)
+const isTimely = scrapes.every(isWhole) && answers.every(isKnown) && killMs <= maxKillMs
+process.exit(values.check === true && (wrong > 0 || !(isTimely || isAboveLimit)) ? 1 : 0)
+
+/** Returns the longest time for which the fake was blocked since the previous command. */
+async function send(command: Command): Promise<number> {
+  return Number((await fake.send(command))['stalledMs'])
+}
+
+/** Infinity if the condition is not met in time. */
+function timeUntil(isMet: () => Promise<boolean>, everyMs: number): Promise<number> {
   const startedAt = performance.now()
+  return waitUntil('the exporter', isMet, giveUpAfterMs, everyMs).then(
+    () => performance.now() - startedAt,
+    () => Infinity,
+  )
+}
+
+async function watch(state: string, finalLevel: string, victimMayBeDown: (afterMs: number) => boolean) {
+  console.log(state)
   const cpuBefore = usageOf(exporter.pid).cpuSeconds
-  let [faults, slowestMs] = [0, 0]
-  let last: Answer | undefined
-  while (performance.now() - startedAt < Number(values.seconds) * 1_000) {
-    const askedAt = performance.now()
-    const answer = await ask(victimMayBeDown(askedAt - startedAt))
-    slowestMs = Math.max(slowestMs, performance.now() - askedAt)
-    if (!answer.isRight) faults++
-    if (answer.text !== last?.text)
-      console.log(`  ${((performance.now() - startedAt) / 1_000).toFixed(0).padStart(3)} s  ${answer.text}`)
-    last = answer
-    await sleep(1_000)
-  }
-  if (!endsRight(last?.status, finalLevel)) faults++
-  if (values.scrape === true) await scrape()
-  await send({ do: 'counts' })
+  const [answers, scrapes] = await Promise.all([askRepeatedly(victimMayBeDown), scrapeRepeatedly()])
+  const fakeStalledMs = await send({ do: 'counts' })
   const { peakBytes, cpuSeconds } = usageOf(exporter.pid)
   const { longestGapMs, heapBytes, externalBytes } = await exporter.probe()
   const [peak, heap, buffers] = [peakBytes, heapBytes, externalBytes].map((bytes) => Math.round(bytes / mebibyte))
   console.log(
-    `  blocked at most: exporter ${longestGapMs} ms, fake ${fakeStalledMs} ms; slowest status ${slowestMs.toFixed(0)} ms\n` +
+    `  blocked at most: exporter ${longestGapMs} ms, fake ${fakeStalledMs} ms\n` +
       `  ${(cpuSeconds - cpuBefore).toFixed(1)} s of CPU, peak RSS ${peak} MiB, heap ${heap} MiB, buffers ${buffers} MiB; load ${loadavg()[0]?.toFixed(1)}`,
   )
-  return faults
+  return { answers, scrapes, endsRight: endsRight(answers.at(-1)?.status, finalLevel) }
+}
+
+function printAfter(ms: number, text: string): void {
+  console.log(`  ${(ms / 1_000).toFixed(0).padStart(3)} s  ${text}`)
+}
+
+async function askRepeatedly(victimMayBeDown: (afterMs: number) => boolean): Promise<readonly Answer[]> {
+  const startedAt = performance.now()
+  const answers: Answer[] = []
+  while (performance.now() - startedAt < stateMs) {
+    const answer = await ask(victimMayBeDown(performance.now() - startedAt))
+    if (answer.text !== answers.at(-1)?.text) printAfter(performance.now() - startedAt, answer.text)
+    answers.push(answer)
+    await sleep(1_000)
+  }
+  return answers
+}
+
+async function scrapeRepeatedly(): Promise<readonly Scrape[]> {
+  const startedAt = performance.now()
+  const scrapes: Scrape[] = []
+  do {
+    await sleep(Math.max(0, scrapeEveryMs - (scrapes.at(-1)?.ms ?? 0)))
+    const afterMs = performance.now() - startedAt
+    const done = await scrape(metricsUrl)
+    if (!isWhole(done)) printAfter(afterMs, `NOT WHOLE: offsets of ${done.withOffsets} partitions; ${done.detail}`)
+    else if (!scrapes.some(isWhole)) printAfter(afterMs, `a whole scrape: ${(done.bytes / 1e6).toFixed(0)} MB`)
+    scrapes.push(done)
+  } while (performance.now() - startedAt + scrapeEveryMs < stateMs)
+  return scrapes
 }
 
 /** Above the limit the level may be unknown, if the headline gives the limit as the reason. It may never be wrong. */
@@ -113,24 +166,19 @@ interface Answer {
   readonly status?: Status
 }
 
+/** `nodes` lists those with a problem first. */
+function downIn({ nodes }: Status): readonly unknown[] {
+  return nodes.flatMap(({ servers }) => servers).flatMap(({ state, id }) => (state === 'down' ? [id] : []))
+}
+
 async function ask(victimMayBeDown: boolean): Promise<Answer> {
   try {
-    // `nodes` lists those with a problem first.
-    const status = await exporter.status()
-    const { level, summary, nodes } = status
-    const down = nodes.flatMap(({ servers }) => servers).filter(({ state }) => state === 'down')
-    const wrong = down.filter(({ id }) => !(victimMayBeDown && id === victim)).length
+    const status = await exporter.status(member)
+    const { level, summary } = status
+    const wrong = downIn(status).filter((id) => !(victimMayBeDown && id === victim)).length
     const text = `${wrong > 0 ? `WRONG, ${wrong} running brokers are down: ` : ''}${level}: ${summary.slice(0, 200)}`
     return { text, isRight: wrong === 0, status }
   } catch (error) {
     return { text: `NO ANSWER: ${String(error)}`, isRight: false }
   }
-}
-
-async function scrape(): Promise<void> {
-  const startedAt = performance.now()
-  const { body } = await fetch(`${exporter.url}/metrics`, { headers: { 'Accept-Encoding': 'identity' } })
-  let bytes = 0
-  for await (const chunk of body ?? []) bytes += (chunk as Uint8Array).length
-  console.log(`  a scrape: ${(bytes / 1e6).toFixed(0)} MB in ${((performance.now() - startedAt) / 1_000).toFixed(1)} s`)
 }

@@ -2,8 +2,10 @@
 import { appendFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { maxPartitionsOfMember } from '../../src/sources/capacity.ts'
 import type { RunningFake } from '../fake-cluster/start.ts'
 import { smallCluster, type FleetExporter, type Settings } from '../fleet/exporter.ts'
+import { scrape } from '../limits/scrape.ts'
 import { deadDomain } from './name-server.ts'
 
 export const troubled = 'troubled'
@@ -52,7 +54,7 @@ export const cases: readonly Case[] = [
   { name: 'endless-responses', shape: smallCluster, trouble: flood(30_000_000), shows: /reason="protocol"/ },
   {
     name: 'large-and-failing',
-    shape: { brokers: 12, partitions: 100_000 },
+    shape: { brokers: 30, partitions: maxPartitionsOfMember },
     async trouble({ fake, exporter, signal }) {
       while (!signal.aborted) {
         await fake.send({ do: 'kill', broker: 3, elect: true })
@@ -60,10 +62,10 @@ export const cases: readonly Case[] = [
         await sleep(4_000)
         await fake.send({ do: 'revive', broker: 3 })
         await fake.send({ do: 'heal' })
-        await sleep(4_000)
+        await Promise.all([scrape(`${exporter.url}/clusters/${troubled}/metrics`), sleep(4_000)])
       }
     },
-    shows: /"total":100000/,
+    shows: new RegExp(`"total":${maxPartitionsOfMember}`),
   },
   {
     name: 'too-large',

@@ -1,0 +1,46 @@
+/** Scrapes an exposition that may be larger than a string can be, and counts the partitions that have offsets. */
+import { once } from 'node:events'
+import { get, type IncomingMessage } from 'node:http'
+
+const deadlineMs = 60_000
+const newline = 0x0a
+const ofSources = /^kafka_ha_source_(up|duration_seconds|errors_total)\{.*source="(offsets|topology)".*\} (?!0$).*$/gm
+
+export interface Scrape {
+  readonly ms: number
+  readonly bytes: number
+  /** The series of the high watermark or of the log start offset, whichever are fewer. */
+  readonly withOffsets: number
+  /** Explains missing offsets: the exporter's series on its polls, or the error of the request. */
+  readonly detail: string
+}
+
+export async function scrape(url: string): Promise<Scrape> {
+  const startedAt = performance.now()
+  let [bytes, newest, oldest] = [0, 0, 0]
+  const details: string[] = []
+  try {
+    const request = get(url, { agent: false, signal: AbortSignal.timeout(deadlineMs) })
+    const [response] = (await once(request, 'response')) as [IncomingMessage]
+    let rest = Buffer.alloc(0)
+    for await (const chunk of response as AsyncIterable<Buffer>) {
+      bytes += chunk.length
+      const all = Buffer.concat([rest, chunk])
+      const lines = all.toString('latin1', 0, all.lastIndexOf(newline) + 1)
+      rest = all.subarray(lines.length)
+      newest += occurrences(lines, 'kafka_topic_partition_current_offset{')
+      oldest += occurrences(lines, 'kafka_topic_partition_oldest_offset{')
+      if (lines.includes('kafka_ha_source_')) details.push(...(lines.match(ofSources) ?? []))
+    }
+  } catch (error) {
+    return { ms: performance.now() - startedAt, bytes, withOffsets: 0, detail: String(error) }
+  }
+  const detail = details.slice(0, 8).join(', ').replaceAll('kafka_ha_source_', '')
+  return { ms: performance.now() - startedAt, bytes, withOffsets: Math.min(newest, oldest), detail }
+}
+
+function occurrences(text: string, part: string): number {
+  let count = 0
+  for (let at = text.indexOf(part); at >= 0; at = text.indexOf(part, at + part.length)) count++
+  return count
+}
