@@ -22,7 +22,7 @@ export interface SourceStatus {
 }
 
 export interface OverLimit {
-  /** For example `it has more than 100,000 partitions`. */
+  /** For example `it has more than 300,000 partitions`. */
   readonly detail: string
   readonly advice: string
 }

@@ -7,12 +7,14 @@ import type { FactName, View } from '../model/view.ts'
 import { nextLongSlice, nextSlice, overload } from '../net/event-loop.ts'
 import type { FrameBudget } from '../net/framer.ts'
 
-/** The verdicts on one change are computed in one piece. Up to this size, that delays other clusters by less than 1 s. */
-const maxPartitionsOfMember = 100_000
+/** The verdicts on one change are computed in one piece. bench:isolation measures how that delays other clusters. */
+export const maxPartitionsOfMember = 300_000
 /** Each broker takes a dozen connections, and a probe every second. */
 const maxBrokersOfMember = 500
 /** Beyond this, one core cannot poll and render all partitions in time. */
 const maxPartitionsOfFleet = 500_000
+/** Leaves room for one cluster of the largest size, however many small ones there are. */
+const maxReserved = maxPartitionsOfFleet - maxPartitionsOfMember
 
 /** The memory that a process needs without partitions, and for each partition at its peak: see bench:memory. */
 const baseBytes = 128 * 2 ** 20
@@ -101,8 +103,8 @@ export class FleetCapacity {
   }
 
   /**
-   * A cluster keeps what it has, and may grow into what the others leave. Half of the capacity is reserved in equal
-   * parts, so that a large cluster cannot take the room that a small one needs to start or to add a topic.
+   * A cluster keeps what it has, and may grow into what the others leave. Up to half of the capacity is reserved in
+   * equal parts, so that a large cluster cannot take the room that a small one needs to start or to add a topic.
    */
   #limitOf(allowance: Allowance): Limit {
     if ([...this.#taken.keys()].indexOf(allowance) >= this.#clusters) {
@@ -114,7 +116,7 @@ export class FleetCapacity {
         advice: 'Raise the memory limit, or move this cluster to another exporter.',
       }
     }
-    const reserved = Math.floor(this.#partitions / 2 / this.#taken.size)
+    const reserved = Math.floor(Math.min(this.#partitions / 2, maxReserved) / this.#taken.size)
     const others = [...this.#taken].flatMap(([other, taken]) => (other === allowance ? [] : [taken]))
     const free = others.reduce((left, taken) => left - taken, this.#partitions)
     const unreserved = others.reduce((left, taken) => left - Math.max(taken, reserved), this.#partitions)

@@ -13,10 +13,11 @@ function fleetOf(count: number, memoryBytes?: number) {
 
 describe('the capacity of a fleet', () => {
   it.each<[number | undefined, number, string]>([
-    [undefined, 100_000, 'no memory limit: the limit for one cluster'],
-    [0, 100_000, 'some versions of Node report no limit as 0'],
-    [2 ** 64, 100_000, 'and others as the largest number'],
-    [512 * mebibyte, 100_000, 'the documented limit for 100,000 partitions'],
+    [undefined, 300_000, 'no memory limit: the limit for one cluster'],
+    [0, 300_000, 'some versions of Node report no limit as 0'],
+    [2 ** 64, 300_000, 'and others as the largest number'],
+    [1_536 * mebibyte, 300_000, 'the documented limit for 300,000 partitions'],
+    [512 * mebibyte, 114_000, 'the documented limit for 100,000 partitions'],
     [256 * mebibyte, 37_000, "the chart's default"],
     [64 * mebibyte, 10_000, 'small clusters always fit'],
   ])('with %s bytes a cluster may have %d partitions: %s', (memoryBytes, partitions) => {
@@ -35,6 +36,11 @@ describe('the capacity of a fleet', () => {
     const { take } = fleetOf(10)
     expect([0, 1, 2, 3].map((index) => take(index, 100_000))).toEqual([true, true, true, false])
     expect([4, 5, 6, 7, 8, 9].every((index) => take(index, 25_000))).toBe(true)
+  })
+
+  it.each([2, 10, 200])('has room for a cluster of the largest size among %d', (count) => {
+    const { allowances } = fleetOf(count)
+    expect(allowances.every((allowance, index) => allowance.take(index === 0 ? 300_000 : 1_000))).toBe(true)
   })
 
   it('refuses a cluster that is added to a full fleet, until another is removed', () => {

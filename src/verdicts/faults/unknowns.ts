@@ -90,8 +90,8 @@ export function blind({ view }: Situation): readonly Detection[] {
   return [{ ...present, subject: { source: 'topology' }, holds: view.topology === undefined }]
 }
 
-/** The largest size that passed bench:limits with half a core. At twice this size, offsets went stale after a failover. */
-export const maxTimelyPartitions = 100_000
+/** The largest size at which bench:limits requires whole scrapes, a known verdict and a kill shown in 2 s. */
+export const maxTimelyPartitions = 300_000
 
 /** The detail is the number of partitions. */
 export function tooLarge({ history }: Situation): readonly Detection<number>[] {
