@@ -26,7 +26,7 @@ export interface Pace {
   readonly alertMs: number
   readonly deadlineMs: number
   readonly maxAgeMs: number
-  /** The source may block the event loop for at most 1/`busyShare` of the time. Default: 10. */
+  /** The source may block the event loop for at most 1/`busyShare` of the time, unless its fact would go stale. Default: 10. */
   readonly busyShare?: number
 }
 

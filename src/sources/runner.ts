@@ -186,20 +186,19 @@ export class Runner<Fact> {
 
   async #poll(): Promise<void> {
     const { clock, report, view } = this.#deps
-    const { pace } = this.#source
     this.#isPolling = true
     this.#isTriggered = false
     this.#startedAt = performance.now()
     const startedAt = clock()
     const shared = this.#takeRefresh(startedAt.mono)
     const poll = (this.#current = new RunningPoll(view(), shared?.startedAt))
-    // Start inside `then`, so that a synchronous exception from the source also becomes a rejection.
-    const polling = Promise.resolve()
-      .then(() => this.#source.observe(poll))
-      .then(
-        (fact) => ({ fact, failure: undefined }),
-        (error: unknown) => ({ fact: undefined, failure: { reason: 'internal' as const, detail: String(error) } }),
-      )
+    // Start inside a promise, so that a synchronous exception from the source also becomes a rejection.
+    const polling = new Promise<Fact | undefined>((resolve) => resolve(this.#source.observe(poll))).then(
+      (fact) => ({ fact, failure: undefined }),
+      (error: unknown) => ({ fact: undefined, failure: { reason: 'internal' as const, detail: String(error) } }),
+    )
+    // Read only now, because a source adapts its deadline to the cluster's size as the poll begins.
+    const { pace } = this.#source
     const outcome = await deadline(poll.unlessAborted(polling), pace.deadlineMs)
     if (outcome === undefined) poll.abort()
     const slice = this.#deps.sliceToReport?.()
@@ -223,10 +222,11 @@ export class Runner<Fact> {
 
   /** When the next poll starts, on the clock of `performance.now`. */
   #nextPollAt(): number {
-    this.#cooldownMs = Math.max(minGapMs, this.#deps.takeBusyMs() * (this.#source.pace.busyShare ?? defaultBusyShare))
+    const { alertMs, calmMs, deadlineMs, maxAgeMs, busyShare = defaultBusyShare } = this.#source.pace
+    // After an expensive poll, the next one must still be able to finish before the fact goes stale.
+    this.#cooldownMs = Math.max(minGapMs, Math.min(this.#deps.takeBusyMs() * busyShare, maxAgeMs - deadlineMs))
     const cooledDownAt = this.#startedAt + this.#cooldownMs
     if (this.#isTriggered) return cooledDownAt
-    const { alertMs, calmMs } = this.#source.pace
     const beat = this.#wasAlert && calmMs >= longBeatMs ? longBeatMs : beatMs
     this.#wasAlert = this.#deps.mode() === 'alert'
     if (this.#wasAlert) return Math.max(this.#startedAt + alertMs, cooledDownAt)

@@ -1,5 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { paceForSize, sources } from '../../src/model/sources.ts'
 import { emptyView } from '../../src/model/view.ts'
+import { Runner } from '../../src/sources/runner.ts'
 import { after, Polls, never } from '../support/polls.ts'
 
 // Keep `setImmediate` real, because on vitest's clock it would take a millisecond.
@@ -69,6 +71,39 @@ describe('pace', () => {
     )
     polls.mode = 'alert'
     expect(seconds(await polls.started(4_500))).toEqual([0, 2, 4])
+  })
+
+  it('the pause after an expensive poll leaves the next one time to finish before the fact goes stale', async () => {
+    const polls: Polls = new Polls(async () => {
+      polls.busyMs += 2_000
+      return after(2_000, 'fact')
+    })
+    expect(seconds(await polls.started(24_500))).toEqual([0, 12, 24])
+  })
+
+  it('a deadline that the source extends as the poll begins applies to that poll', async () => {
+    const source = {
+      apis: [],
+      pace: sources.offsets.pace,
+      observe() {
+        this.pace = paceForSize(this.pace, 1_000_000)
+        return after(5_000, 'fact')
+      },
+    }
+    const report = vi.fn()
+    new Runner(source, {
+      clock: () => ({ mono: performance.now(), wall: Date.now() }),
+      view: () => emptyView,
+      mode: () => 'calm',
+      takeBusyMs: () => 0,
+      report,
+      onUnexpectedError: report,
+    }).start()
+    await vi.advanceTimersByTimeAsync(3_500)
+    // An expired deadline takes effect in the next iteration of the event loop.
+    await new Promise((resolve) => setImmediate(resolve))
+    await vi.advanceTimersByTimeAsync(2_000)
+    expect(report.mock.calls).toMatchObject([[{ fact: 'fact' }]])
   })
 
   it('each poll gets the current view', async () => {
