@@ -13,13 +13,14 @@ import type { ListedTopic } from './list-offsets.ts'
 
 /** A sanity limit, far above the number of disks in any server. */
 const maxDirectories = 10_000
+const minReplicaBytes = 21
 
 /** The replicas in a directory, in columns. */
 export interface ReplicaSizes {
   readonly topics: readonly ListedTopic[]
   /** The partition's number, or -1 for a future replica. */
-  readonly partitions: readonly number[]
-  readonly bytes: readonly number[]
+  readonly partitions: ArrayLike<number>
+  readonly bytes: ArrayLike<number>
 }
 
 export interface LogDir {
@@ -60,10 +61,11 @@ export function decodeDescribeLogDirs(response: Buffer, version: number): Result
   return readResponse(`DescribeLogDirs v${version}`, response, flexible, (reader): LogDirs => {
     reader.skip(4) // throttle_time_ms
     const topLevelErrorCode = version >= 3 ? reader.int16() : undefined
+    const readReplicas = replicaReader(reader, flexible)
     const directories = reader.list(flexible, flexible ? 5 : 8, maxDirectories, (): LogDir => ({
       errorCode: reader.int16(),
       path: reader.string(flexible),
-      ...readReplicas(reader, flexible),
+      ...readReplicas(),
       totalBytes: version >= 4 ? reader.int64IfKnown() : undefined,
       usableBytes: version >= 4 ? reader.int64IfKnown() : undefined,
       ...(version >= 5 && reader.boolean() && { isCordoned: true }),
@@ -75,20 +77,31 @@ export function decodeDescribeLogDirs(response: Buffer, version: number): Result
   })
 }
 
-function readReplicas(reader: Reader, flexible: boolean): Pick<LogDir, 'size' | 'replicas'> {
-  const topics: ListedTopic[] = []
-  const partitions: number[] = []
-  const bytes: number[] = []
-  reader.each(flexible, flexible ? 3 : 6, undefined, () => {
-    const topic = reader.string(flexible)
-    const first = bytes.length
-    reader.each(flexible, 21, undefined, () => {
-      const partition = reader.int32()
-      bytes.push(Math.max(0, reader.int64()))
-      reader.skip(8) // offset_lag
-      partitions.push(reader.boolean() ? -1 : partition)
-    })
-    if (bytes.length > first) topics.push({ topic, first, end: bytes.length })
-  })
-  return { size: bytes.reduce((sum, size) => sum + size, 0), replicas: { topics, partitions, bytes } }
+/** Returns a function that reads the replicas of the next directory. All directories share two columns. */
+function replicaReader(reader: Reader, flexible: boolean): () => Pick<LogDir, 'size' | 'replicas'> {
+  const partitions = new Int32Array(Math.floor(reader.remaining / minReplicaBytes))
+  const bytes = new Float64Array(partitions.length)
+  let row = 0
+  return () => {
+    const topics: ListedTopic[] = []
+    const start = row
+    let size = 0
+    for (let t = reader.count(flexible, flexible ? 3 : 6); t > 0 && reader.ok(); t--) {
+      const topic = reader.string(flexible)
+      const first = row
+      for (let p = reader.count(flexible, minReplicaBytes); p > 0 && reader.ok(); p--, row++) {
+        const partition = reader.int32()
+        const replicaSize = Math.max(0, reader.int64())
+        reader.skip(8) // offset_lag
+        partitions[row] = reader.boolean() ? -1 : partition
+        bytes[row] = replicaSize
+        size += replicaSize
+        reader.tags(flexible)
+      }
+      reader.tags(flexible)
+      if (row > first) topics.push({ topic, first: first - start, end: row - start })
+    }
+    const replicas = { topics, partitions: partitions.subarray(start, row), bytes: bytes.subarray(start, row) }
+    return { size, replicas }
+  }
 }

@@ -5,8 +5,8 @@ const zero = 0x30
 /** The maximum length of a JavaScript number as text. */
 export const maxNumberLength = 25
 
-/** `copy` moves four bytes at a time, so every buffer needs three spare bytes at its end. */
-const padding = 3
+/** `copy` moves eight bytes at a time, so every buffer needs seven spare bytes at its end. */
+const padding = 7
 
 /** Text that was encoded as UTF-8 once, to be copied many times. */
 export class EncodedText {
@@ -57,11 +57,12 @@ export class Bytes {
 
   /**
    * Copies `from[start .. end)`. For a few dozen bytes, this is several times faster than a byte loop or `Buffer.copy`.
+   * A float keeps its bits unless it is NaN. A NaN ends in 0xff, or in 0x7f after a byte from 0xf0: neither is UTF-8.
    */
   copy({ view: from }: EncodedText, start: number, end: number): void {
     const to = this.#view
     let at = this.#length
-    for (let i = start; i < end; i += 4, at += 4) to.setInt32(at, from.getInt32(i, true), true)
+    for (let i = start; i < end; i += 8, at += 8) to.setFloat64(at, from.getFloat64(i, true), true)
     this.#length += end - start
   }
 

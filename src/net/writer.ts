@@ -7,8 +7,8 @@ export class Writer {
   #bytes = Buffer.allocUnsafe(256)
   #at = 0
 
-  /** Reserves `size` bytes, and calls `write` to fill them. */
-  #put(size: number, write: (bytes: Buffer, at: number) => void): this {
+  /** Reserves `size` bytes, and returns their position. May replace `#bytes`, so call it before reading that field. */
+  #reserve(size: number): number {
     const at = this.#at
     if (at + size > this.#bytes.length) {
       const larger = Buffer.allocUnsafe(Math.max(this.#bytes.length * 2, at + size))
@@ -16,29 +16,37 @@ export class Writer {
       this.#bytes = larger
     }
     this.#at = at + size
-    write(this.#bytes, at)
-    return this
+    return at
   }
 
   int8(value: number): this {
-    return this.#put(1, (bytes, at) => bytes.writeInt8(value, at))
+    const at = this.#reserve(1)
+    this.#bytes.writeInt8(value, at)
+    return this
   }
 
   int16(value: number): this {
-    return this.#put(2, (bytes, at) => bytes.writeInt16BE(value, at))
+    const at = this.#reserve(2)
+    this.#bytes.writeInt16BE(value, at)
+    return this
   }
 
   int32(value: number): this {
-    return this.#put(4, (bytes, at) => bytes.writeInt32BE(value, at))
+    const at = this.#reserve(4)
+    this.#bytes.writeInt32BE(value, at)
+    return this
   }
 
   int64(value: bigint): this {
-    return this.#put(8, (bytes, at) => bytes.writeBigInt64BE(value, at))
+    const at = this.#reserve(8)
+    this.#bytes.writeBigInt64BE(value, at)
+    return this
   }
 
   uvarint(value: number): this {
-    if (value < 0x80) return this.#put(1, (bytes, at) => bytes.writeUInt8(value, at))
-    return this.#put(1, (bytes, at) => bytes.writeUInt8((value & 0x7f) | 0x80, at)).uvarint(Math.floor(value / 128))
+    const at = this.#reserve(1)
+    this.#bytes.writeUInt8(value < 0x80 ? value : (value & 0x7f) | 0x80, at)
+    return value < 0x80 ? this : this.uvarint(Math.floor(value / 128))
   }
 
   /** Writes an array length. null writes a null array. */
@@ -51,11 +59,16 @@ export class Writer {
     const length = text === null ? -1 : Buffer.byteLength(text)
     if (flexible) this.uvarint(length + 1)
     else this.int16(length)
-    return text === null ? this : this.#put(length, (bytes, at) => bytes.write(text, at, 'utf8'))
+    if (text === null) return this
+    const at = this.#reserve(length)
+    this.#bytes.write(text, at, 'utf8')
+    return this
   }
 
   raw(bytes: Buffer): this {
-    return this.#put(bytes.length, (all, at) => bytes.copy(all, at))
+    const at = this.#reserve(bytes.length)
+    bytes.copy(this.#bytes, at)
+    return this
   }
 
   tags(flexible: boolean): this {

@@ -312,10 +312,11 @@ export function lastKnown(last: Offsets | undefined, layout: Layout): Omit<Offse
     leaderEpoch: new Int32Array(length).fill(-1),
   }
   if (last === undefined) return columns
-  const rows = mapRows(last.layout, layout)
+  const rows = last.layout === layout ? undefined : mapRows(last.layout, layout)
   for (const name of ['latest', 'earliest', 'answeredBy', 'observedAt'] as const) {
     const [from, to] = [last[name], columns[name]]
-    for (let row = 0; row < length; row++) to[row] = from[rows[row] ?? -1] ?? to[row] ?? 0
+    if (rows === undefined) to.set(from)
+    else for (let row = 0; row < length; row++) to[row] = from[rows[row] ?? -1] ?? to[row] ?? 0
   }
   return columns
 }

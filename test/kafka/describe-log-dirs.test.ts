@@ -28,8 +28,8 @@ describe.each([1, 2, 3, 4, 5])('DescribeLogDirs v%i', (version) => {
         { topic: 'orders', first: 0, end: 2 },
         { topic: 'bills', first: 2, end: 3 },
       ],
-      partitions: [0, 1, 0],
-      bytes: [2 ** 33, 5, 7],
+      partitions: Int32Array.of(0, 1, 0),
+      bytes: Float64Array.of(2 ** 33, 5, 7),
     })
     expect(decoded).toMatchObject({
       errorCode: 0,
@@ -38,6 +38,12 @@ describe.each([1, 2, 3, 4, 5])('DescribeLogDirs v%i', (version) => {
         { path: '/data/2', errorCode: 56, size: 0, totalBytes: undefined, usableBytes: undefined },
       ],
     })
+  })
+
+  it('numbers the replicas of each directory from 0', () => {
+    const body = describeLogDirsBody(version, [...directories, ...directories])
+    const decoded = valueOf(decodeDescribeLogDirs(body, version)).directories
+    expect(decoded.slice(2)).toEqual(decoded.slice(0, 2))
   })
 
   it('reports an ACL denial, even before v3, where the broker sends no error code', () => {
