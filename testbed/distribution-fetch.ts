@@ -3,7 +3,8 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { atExit } from './at-exit.ts'
-import { isMissing, run } from './run.ts'
+import { findProgram } from './monitoring/programs.ts'
+import { run } from './run.ts'
 import { isAlive } from './process-identity.ts'
 import { waitUntil } from './wait.ts'
 
@@ -16,9 +17,10 @@ const PROGRESS_MS = 10_000
  * installed. With `artifact`, fetches only that jar.
  */
 export async function fetchWithMaven(version: string, libs: string, artifact?: string): Promise<boolean> {
-  if (!(await hasMaven())) return false
+  if (!hasMaven()) return false
   mkdirSync(dirname(libs), { recursive: true })
   const lock = `${libs}.lock`
+  if (existsSync(lock)) console.error(`testbed: waiting for another download of Kafka ${version} (${lock})`)
   await waitUntil(`another download of Kafka ${version} (${lock})`, () => takeLock(lock), DOWNLOAD_DEADLINE_MS, 500)
   const unlock = atExit(() => rmSync(lock, { force: true }))
   try {
@@ -42,14 +44,8 @@ export function takeLock(file: string): boolean {
   }
 }
 
-export async function hasMaven(): Promise<boolean> {
-  try {
-    await run('mvn', ['-v'], { deadlineMs: 30_000 })
-    return true
-  } catch (error) {
-    if (isMissing(error)) return false
-    throw error
-  }
+export function hasMaven(): boolean {
+  return findProgram(['mvn']) !== undefined
 }
 
 async function download(version: string, libs: string, artifact: string | undefined): Promise<void> {

@@ -120,7 +120,7 @@ export async function missingTools(version = defaultVersion()): Promise<string |
   const hasJars = kafkaHome()?.version === version || existsSync(join(cacheRoot(), version))
   const found = `found ${java ?? 'none'}${javaCommand() === 'java' ? '' : ' in JAVA_HOME'}`
   const needsJava = java === undefined || java < oldest
-  const needsMaven = !hasJars && !(await hasMaven())
+  const needsMaven = !hasJars && !hasMaven()
   const tools = [
     ...(needsJava ? [{ name: `Java ${oldest} or newer (${found})`, apt: 'default-jdk-headless' }] : []),
     ...(needsMaven ? [{ name: 'Maven', apt: 'maven' }] : []),
