@@ -216,7 +216,7 @@ const head = `# Options
 | environment | \`KAFKA_HA_KAFKA_CLIENT_ID=ID\` |
 | YAML file (\`--config.file\`) | \`kafka: { client-id: ID }\` |
 
-A flag overrides the environment, which overrides the file, which overrides [client.properties](running.md#clientproperties). Options marked + can be repeated or take a comma-separated list.
+A flag overrides the environment, which overrides the file, which overrides [client.properties](authentication.md#clientproperties). Options marked + can be repeated or take a comma-separated list.
 Prefix a switch with \`--no-\` to disable it. For a subcommand's flags, see its \`--help\`. For many clusters, see [fleet](fleet.md).
 
 \`\`\`yaml
