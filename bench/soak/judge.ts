@@ -21,11 +21,19 @@ const histories = [
 const otherStateBytes = ({ state }: Sample): number =>
   histories.reduce((bytes, [name]) => bytes - state[name].bytes, state.bytes)
 
+/** Measured with Node 20: an incident of 4.8 kB in the state file takes 4.7 kB of heap, and its description 6.8 kB. */
+const heapPerIncidentByte = 2.4
+
 const measures: readonly Measure<Sample>[] = [
   ...resourceMeasures,
   { name: 'open files', of: ({ openFiles }) => openFiles, tolerance: 0.05 },
   // The allocator decides when it returns memory.
   { name: 'RSS, MiB', of: ({ rssBytes }) => rssBytes / mebibyte },
+  // An estimate, which shows whether the incidents explain a heap that grows.
+  {
+    name: 'heap less incidents, MiB',
+    of: ({ heapBytes, state }) => (heapBytes - heapPerIncidentByte * state.incidents.bytes) / mebibyte,
+  },
   { name: 'state files, KiB', of: ({ state }) => state.bytes / 1_024 },
   ...histories.flatMap(([name, limit]): Measure<Sample>[] => [
     { name: `  ${name}, longest list`, of: ({ state }) => state[name].longest, limit },

@@ -99,7 +99,7 @@ export async function play(story: Story, options: PlayOptions = {}): Promise<rea
 }
 
 /** A failure needs the bound for a stall to show. Any other change shows in a few seconds. */
-function canSkip({ cluster, writes }: Truth, actedAt: number): boolean {
+export function canSkip({ cluster, writes }: Truth, actedAt: number): boolean {
   const { now, changedAt } = cluster
   const isShowing = writes.some(({ outcome, since }) => outcome !== 'ok' && now - since <= bounds.stallMs)
   return !isShowing && now - Math.max(changedAt, actedAt + stepMs) > 2 * stepMs && now % coarseStepMs !== 0

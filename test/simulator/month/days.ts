@@ -5,7 +5,7 @@ import { Checker } from '../checker.ts'
 import { createCluster, noteChange, stepMs, withTopics, type Cluster } from '../kafka/cluster.ts'
 import { step } from '../kafka/step.ts'
 import { Operator } from '../operator.ts'
-import { scheduleOf } from '../play.ts'
+import { canSkip, scheduleOf } from '../play.ts'
 import { Pollers } from '../sources/pollers.ts'
 import { brokerAddress, instantAt } from '../sources/world.ts'
 import { canaryTopic, type Setup } from '../story.ts'
@@ -16,7 +16,7 @@ import { churnPrefix, storiesOf, topicsOfHour, type DailyStory } from './plan.ts
 
 const hourMs = 3_600_000
 /** This much of each hour is played, before its story if it has one. */
-export const calmSeconds = 20
+export const calmSeconds = 8
 const scrapeEveryMs = 60_000
 const writeDeadlineMs = 60_000
 
@@ -33,6 +33,8 @@ export class Days {
   readonly exporter: LastingExporter
   readonly #cluster: Cluster
   readonly #pollers: Pollers
+  #groupsDueAt = 0
+  #scrapeDueAt = 0
 
   constructor(setup: Setup, stateFile: string) {
     this.#cluster = createCluster({ setup, acts: [] })
@@ -77,7 +79,10 @@ export class Days {
   async #playCalm(): Promise<void> {
     const { exporter } = this
     exporter.beginStory()
-    for (let second = 0; second < calmSeconds; second++) await this.#playSecond()
+    for (let second = 0; second < calmSeconds; second++) {
+      this.#step()
+      await this.#watch()
+    }
     const { level, summary } = exporter.status()
     if (level !== 'ok') this.#find(`the healthy cluster is ${level}: ${summary}`)
     for (const { name } of exporter.firingAlerts()) this.#find(`${name} fires for the healthy cluster`)
@@ -92,11 +97,15 @@ export class Days {
     const checker = new Checker(truth, true)
     const schedule = scheduleOf({ acts })
     exporter.beginStory()
+    let actedAt = cluster.now
     for (let ms = stepMs; ms <= Math.max(...schedule.keys()); ms += stepMs) {
       for (const act of schedule.get(ms) ?? []) operator.perform(act, checker.status)
+      if (schedule.has(ms)) actedAt = cluster.now
       operator.startStoppedBrokers()
-      await this.#playSecond()
+      this.#step()
       truth.observe(this.#pollers.brokers.hasStaleConfigs)
+      if (!checker.isWaiting && canSkip(truth, actedAt)) continue
+      await this.#watch()
       exporter.atOneInstant(() => checker.check(exporter, undefined, []))
       await operator.continueRoll((id, answer) => {
         checker.checkTurn(exporter, id, answer)
@@ -112,16 +121,23 @@ export class Days {
     if (isFault) counts.faults++
   }
 
-  async #playSecond(): Promise<void> {
-    const [cluster, pollers, { exporter }] = [this.#cluster, this.#pollers, this]
-    const isDue = (everyMs: number): boolean => cluster.now % everyMs === 2 * stepMs
-    step(cluster)
-    pollers.beginSecond()
-    pollers.pollUntil(cluster.now + stepMs - 1)
-    if (isDue(sources.groups.pace.calmMs)) exporter.accept('groups', groupsOf(pollers.brokers), instantAt(pollers.now))
-    await exporter.tick()
+  #step(): void {
+    step(this.#cluster)
+    this.#pollers.beginSecond()
     this.counts['seconds played']++
-    if (!isDue(scrapeEveryMs)) return
+  }
+
+  /** Lets the exporter see the current second. */
+  async #watch(): Promise<void> {
+    const [{ now }, pollers, { exporter }] = [this.#cluster, this.#pollers, this]
+    pollers.pollUntil(now + stepMs - 1)
+    if (now >= this.#groupsDueAt) {
+      this.#groupsDueAt = now + sources.groups.pace.calmMs
+      exporter.accept('groups', groupsOf(pollers.brokers), instantAt(pollers.now))
+    }
+    await exporter.tick()
+    if (now < this.#scrapeDueAt) return
+    this.#scrapeDueAt = now + scrapeEveryMs
     await exporter.scrape()
     this.counts.scrapes++
   }

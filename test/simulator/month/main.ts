@@ -14,8 +14,9 @@ const help = `Runs one store with its incidents, journal, alerts, turns, scrapes
 faults and a rolling restart, and each hour new topics and groups. Exits with 1 if an invariant is violated on any day, or if heap,
 handles, series or the state file grow in the last sixth of the run.
 
-The faults, the restarts and the first ${calmSeconds} s of each hour are played second by second. Then both clocks jump to the next hour, which
-the exporter records as time not observed. The sources are simulated, so no socket is open: bench:soak covers those.
+The faults, the restarts and the first ${calmSeconds} s of each hour are played, about 20 minutes a day; while nothing changes in a fault or
+a restart, the exporter sees every fourth second. Then both clocks jump to the next hour, which the exporter records as time not
+observed. The sources are simulated, so handles are only timers and file requests: bench:soak covers sockets.
 
   npm run bench:month -- [--days N] [--mode zookeeper|kraft|elr]
 
@@ -53,6 +54,7 @@ async function run(dayCount: number, mode: Setup['mode'], stateFile: string): Pr
   for (let day = 0; day < dayCount; day++) {
     await days.play(day)
     samples.push({ series: await exporter.scrape(), state: stateSizesOf([stateFile]), ...(await resources()) })
+    console.error(`day ${day + 1}: ${findings.at(-1) ?? 'no finding'}`)
   }
   const counts = Object.entries({ ...days.counts, 'journal entries': exporter.journalEntries })
   const { user, system } = process.cpuUsage()

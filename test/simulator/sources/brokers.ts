@@ -125,7 +125,7 @@ export class BrokerFacts {
     const registered = cluster.brokers.filter(({ session }) => session !== undefined)
     for (const { id } of registered) this.#discovered.add(id)
     if (partitions !== this.listed) [this.listed, this.layout] = [partitions, layoutOf(partitions)]
-    const replicasKey = partitions.map(({ replicas }) => replicas.join()).join(' ')
+    const replicasKey = partitions.map(({ topic, replicas }) => `${topic}:${replicas.join()}`).join(' ')
     const lastReplicas = replicasKey === this.#replicasKey ? this.lastTopology?.partitions.replicas : undefined
     this.#replicasKey = replicasKey
     const key = [
