@@ -52,7 +52,8 @@ const partitions = Number(values.partitions)
 const stateMs = Number(values.seconds) * 1_000
 const isAboveLimit = partitions > maxTimelyPartitions
 const limitText = `at most ${maxTimelyPartitions.toLocaleString('en-US')}`
-const seconds = (ms: number): string => `${(ms / 1_000).toFixed(2)} s`
+const seconds = (ms: number): string =>
+  ms === Infinity ? `over ${giveUpAfterMs / 1_000} s` : `${(ms / 1_000).toFixed(2)} s`
 const isWhole = ({ withOffsets }: Scrape): boolean => withOffsets === partitions
 const isKnown = ({ status }: Answer): boolean => status !== undefined && status.level !== 'unknown'
 
@@ -66,7 +67,8 @@ const exporter = await FleetExporter.start({ directory, settings, isProbed: true
 const metricsUrl = `${exporter.url}${member === undefined ? '' : `/clusters/${member}`}/metrics`
 
 const isReady = async (): Promise<boolean> => isKnown(await ask(false)) && isWhole(await scrape(metricsUrl))
-console.log(`first verdict and whole scrape ${seconds(await timeUntil(isReady, 1_000))} after the start`)
+const readyMs = await timeUntil(isReady, 1_000)
+console.log(`first verdict and whole scrape ${seconds(readyMs)} after the start`)
 const healthy = await watch('healthy', 'ok', () => false)
 await send({ do: 'kill', broker: victim })
 const killMs = await timeUntil(async () => downIn(await exporter.status(member)).includes(victim), 50)
@@ -90,8 +92,9 @@ ${partitions} partitions${member === undefined ? '' : ', in a fleet'}
   kill shown in    ${seconds(killMs)}
   peak RSS         ${Math.round(peakBytes / mebibyte)} MiB
 The exporter's log is in ${directory}`)
-const isTimely = scrapes.every(isWhole) && answers.every(isKnown) && killMs <= maxKillMs
-process.exit(values.check === true && (wrong > 0 || !(isTimely || isAboveLimit)) ? 1 : 0)
+const hasFailed = wrong > 0 || killMs === Infinity || scrapes.some((done) => done.hasFailed)
+const isTimely = readyMs < Infinity && scrapes.every(isWhole) && answers.every(isKnown) && killMs <= maxKillMs
+process.exit(values.check === true && (hasFailed || !(isTimely || isAboveLimit)) ? 1 : 0)
 
 /** Returns the longest time for which the fake was blocked since the previous command. */
 async function send(command: Command): Promise<number> {

@@ -9,6 +9,7 @@ const ofSources = /^kafka_ha_source_(up|duration_seconds|errors_total)\{.*source
 export interface Scrape {
   readonly ms: number
   readonly bytes: number
+  readonly hasFailed: boolean
   /** The series of the high watermark or of the log start offset, whichever are fewer. */
   readonly withOffsets: number
   /** Explains missing offsets: the exporter's series on its polls, or the error of the request. */
@@ -22,6 +23,7 @@ export async function scrape(url: string): Promise<Scrape> {
   try {
     const request = get(url, { agent: false, signal: AbortSignal.timeout(deadlineMs) })
     const [response] = (await once(request, 'response')) as [IncomingMessage]
+    if (response.statusCode !== 200) throw new Error(`status ${response.resume().statusCode ?? 0}`)
     let rest = Buffer.alloc(0)
     for await (const chunk of response as AsyncIterable<Buffer>) {
       bytes += chunk.length
@@ -33,10 +35,10 @@ export async function scrape(url: string): Promise<Scrape> {
       if (lines.includes('kafka_ha_source_')) details.push(...(lines.match(ofSources) ?? []))
     }
   } catch (error) {
-    return { ms: performance.now() - startedAt, bytes, withOffsets: 0, detail: String(error) }
+    return { ms: performance.now() - startedAt, bytes, hasFailed: true, withOffsets: 0, detail: String(error) }
   }
   const detail = details.slice(0, 8).join(', ').replaceAll('kafka_ha_source_', '')
-  return { ms: performance.now() - startedAt, bytes, withOffsets: Math.min(newest, oldest), detail }
+  return { ms: performance.now() - startedAt, bytes, hasFailed: false, withOffsets: Math.min(newest, oldest), detail }
 }
 
 function occurrences(text: string, part: string): number {
