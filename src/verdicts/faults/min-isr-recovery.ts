@@ -1,5 +1,5 @@
 /** Finds the partitions under min ISR that have enough replicas on running brokers. */
-import { listHas, listOf } from '../../model/int-lists.ts'
+import { listHas } from '../../model/int-lists.ts'
 import { neededInSync } from '../partitions/min-isr.ts'
 import type { Situation } from '../situation.ts'
 import { affectedRows } from './faults.ts'
@@ -13,9 +13,16 @@ export function awaitingCatchUp(situation: Situation): { partitions: number; fol
   let partitions = 0
   for (let row = 0; row < layout.partition.length; row++) {
     if (!isAffected(row)) continue
-    const running = listOf(replicas, row).filter((id) => situation.judgement.brokers.get(id)?.state === 'up')
-    const behind = running.filter((id) => !listHas(isr, row, id))
-    if (behind.length === 0 || running.length < neededInSync(known.minIsr, known.partitions, row)) continue
+    // A plain loop, because filtering typed arrays is slow, and every partition may be affected.
+    let running = 0
+    const behind: number[] = []
+    for (let i = replicas.starts[row] ?? 0; i < (replicas.starts[row + 1] ?? 0); i++) {
+      const id = replicas.values[i] ?? -1
+      if (situation.judgement.brokers.get(id)?.state !== 'up') continue
+      running++
+      if (!listHas(isr, row, id)) behind.push(id)
+    }
+    if (behind.length === 0 || running < neededInSync(known.minIsr, known.partitions, row)) continue
     partitions++
     for (const id of behind) followers.add(id)
   }
