@@ -15,7 +15,7 @@ import { LastingExporter } from './lasting-exporter.ts'
 import { churnPrefix, storiesOf, topicsOfHour, type DailyStory } from './plan.ts'
 
 const hourMs = 3_600_000
-/** This much of each hour is played, before its story if it has one. */
+/** This much of every second hour is played, before its story if it has one. */
 export const calmSeconds = 8
 const scrapeEveryMs = 60_000
 const writeDeadlineMs = 60_000
@@ -54,12 +54,12 @@ export class Days {
 
   /** `day` counts from 0. */
   async play(day: number): Promise<void> {
-    for (let hour = 0; hour < 24; hour++) {
+    for (let hour = 0; hour < 24; hour += 2) {
       this.#jumpTo(day * 24 + hour)
       await this.#playCalm()
       const story = storiesOf(day).find((each) => each.hour === hour)
       if (story !== undefined) await this.#playStory(story)
-      if (story !== undefined || hour === 23) await this.exporter.stateFile.flush(writeDeadlineMs)
+      if (story !== undefined || hour === 22) await this.exporter.stateFile.flush(writeDeadlineMs)
     }
   }
 

@@ -10,12 +10,12 @@ import type { Setup } from '../story.ts'
 import { calmSeconds, Days } from './days.ts'
 import { setupOf } from './plan.ts'
 
-const help = `Runs one store with its incidents, journal, alerts, turns, scrapes and state file on the simulator's clock. Each day has four
-faults and a rolling restart, and each hour new topics and groups. Exits with 1 if an invariant is violated on any day, or if heap,
+const help = `Runs one store with its incidents, journal, alerts, turns, scrapes and state file on the simulator's clock. Each day has two
+faults and a rolling restart, and every second hour new topics and groups. Exits with 1 if an invariant is violated on any day, or if heap,
 handles, series or the state file grow in the last sixth of the run.
 
-The faults, the restarts and the first ${calmSeconds} s of each hour are played, about 20 minutes a day; while nothing changes in a fault or
-a restart, the exporter sees every fourth second. Then both clocks jump to the next hour, which the exporter records as time not
+The faults, the restarts and the first ${calmSeconds} s of every second hour are played, about 11 minutes a day; while nothing changes in a fault or
+a restart, the exporter sees every fourth second. Then both clocks jump ahead, which the exporter records as time not
 observed. The sources are simulated, so handles are only timers and file requests: bench:soak covers sockets.
 
   npm run bench:month -- [--days N] [--mode zookeeper|kraft|elr]

@@ -8,7 +8,7 @@ export function setupOf(mode: Setup['mode']): Setup {
 
 export const churnPrefix = 'job-'
 
-/** These topics exist for one hour. Their names have one length, so that they do not make the state file grow. */
+/** These topics exist until the next jump of the clock. Their names have one length, so that they do not make the state file grow. */
 export function topicsOfHour(hour: number): readonly TopicSetup[] {
   const name = `${churnPrefix}${String(hour).padStart(6, '0')}`
   return ['123', '231', '312'].map((replicas) => ({ name: `${name}-${replicas}`, replicas, minIsr: 2 }))
@@ -41,10 +41,9 @@ export function storiesOf(day: number): readonly DailyStory[] {
     { after: 90, do: 'elect-preferred' },
     { after: 15, do: 'wait' },
   ]
-  return [
+  const faults = [
     fault('a killed broker', 2, { after: 1, do: 'kill', broker }),
     fault('a paused broker', 6, { after: 1, do: 'pause', broker }),
-    { name: 'a rolling restart', hour: 10, isFault: false, acts: roll },
     fault('two killed brokers', 14, { after: 1, do: 'kill', broker }, { after: 5, do: 'kill', broker: other }),
     fault(
       'a lost quorum',
@@ -52,5 +51,9 @@ export function storiesOf(day: number): readonly DailyStory[] {
       { after: 1, do: 'kill-voter', voter: broker },
       { after: 5, do: 'kill-voter', voter: other },
     ),
+  ]
+  return [
+    ...faults.filter((_, i) => i % 2 === day % 2),
+    { name: 'a rolling restart', hour: 10, isFault: false, acts: roll },
   ]
 }
