@@ -136,7 +136,12 @@ async function add(exporter: FleetExporter, others: RunningFake, top: Settings, 
 
 function untilOk(exporter: FleetExporter, index: number): Promise<void> {
   const name = clusterName(index)
-  return waitUntil(`${name} is ok`, async () => (await exporter.status(name)).level === 'ok', 30_000, 200)
+  const isOk = async (): Promise<boolean> => {
+    const { level, summary } = await exporter.status(name)
+    if (level !== 'ok') throw new Error(`${level}: ${summary}`)
+    return true
+  }
+  return waitUntil(`${name} is ok`, isOk, 30_000, 200)
 }
 
 /** What the exporter says of the troubled cluster, which may be an error. */

@@ -84,8 +84,9 @@ export class ClusterState {
   }
 }
 
+/** Differs between processes, because a fleet warns of two clusters with one ID. */
 export function clusterIdOf(index: number): string {
-  return `fake-cluster-${String(index).padStart(10, '0')}`
+  return `fake-cluster-${process.pid}-${index}`
 }
 
 function topicName(number: number): string {
