@@ -26,7 +26,7 @@ const { metafile } = await build({
   },
   // Optional peer dependencies are not bundled. Users who need them install them next to the exporter.
   external: Object.keys(peerDependencies),
-  plugins: [requireBuiltIns()],
+  plugins: [requireBuiltIns(), omitLegacyCharsets()],
   // Bundled CommonJS packages load Node's built-in modules with `require`, which an ES module lacks.
   banner: {
     js: "import { createRequire as requireOf } from 'node:module'\nconst require = requireOf(import.meta.url)",
@@ -82,6 +82,15 @@ function requireBuiltIns() {
       )
       onLoad({ filter: /^node:/, namespace }, ({ path }) => ({ contents: `module.exports = require('${path}')` }))
     },
+  }
+}
+
+/** Express brings half a megabyte of tables for charsets such as Big5. Its JSON parser accepts only Unicode. */
+function omitLegacyCharsets() {
+  const filter = /iconv-lite[\\/]encodings[\\/](dbcs-data|sbcs-data-generated)\.js$/
+  return {
+    name: 'omit-legacy-charsets',
+    setup: ({ onLoad }) => onLoad({ filter }, () => ({ contents: 'module.exports = {}' })),
   }
 }
 

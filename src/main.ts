@@ -60,9 +60,15 @@ const commands: Readonly<Record<string, () => Promise<number>>> = {
   async '/opt/kafka-exporter/kafka_exporter_run.sh'() {
     const onHangup = surviveHangups()
     const { strimziEnvironment } = await import('./cli/strimzi.ts')
-    const { run } = await import('./cli/serve.ts')
+    const { run } = await loadExporter()
     return run([], strimziEnvironment(env), onHangup)
   },
+}
+
+async function loadExporter() {
+  const { startWithSmallHeap } = await import('./cli/heap.ts')
+  startWithSmallHeap()
+  return import('./cli/serve.ts')
 }
 
 async function runExporter(): Promise<number> {
@@ -75,7 +81,7 @@ async function runExporter(): Promise<number> {
     process.stdout.write(info === 'version' ? `${versionText(buildInfo)}\n` : help())
     return 0
   }
-  const { run } = await import('./cli/serve.ts')
+  const { run } = await loadExporter()
   return run(argv, env, onHangup)
 }
 

@@ -17,6 +17,7 @@ import { proxyWarnings } from '../net/proxy.ts'
 import { ConfigFiles, type Valid } from '../reload/config-files.ts'
 import { clustersOf } from '../reload/restart-only.ts'
 import { serveReloads } from '../reload/socket.ts'
+import { growHeapAsNeeded } from './heap.ts'
 import { stopSignal, type OnHangup } from './signals.ts'
 
 const exitCodes = { ok: 0, failed: 1, badConfiguration: 2 } as const
@@ -44,9 +45,9 @@ export async function run(argv: readonly string[], env: NodeJS.ProcessEnv, onHan
   }
   // Make Node 20 wait longer before it JIT-compiles a function, as newer versions do by default. Compiling code that
   // runs only twice a second costs more CPU than it saves.
-  if (process.version.startsWith('v20.')) setFlagsFromString('--interrupt-budget=500000')
-  // By default the heap grows to four times its live size between collections, which is 170 MiB more for 100 clusters.
-  if (loaded.clusters !== undefined) setFlagsFromString('--heap-growing-percent=30')
+  if (process.version.startsWith('v20.') && !process.execArgv.some((flag) => /interrupt[-_]budget=/.test(flag)))
+    setFlagsFromString('--interrupt-budget=500000')
+  growHeapAsNeeded(loaded.clusters !== undefined)
   const logger = createLogger(config.log)
   for (const warning of warnings) logStartupMessage(logger, 'warn', warning)
   const app = createApp(config, logger, buildInfo, { files, warningsOf })
