@@ -44,9 +44,10 @@ export function growHeapAsNeeded(isFleet: boolean, runtime = thisProcess): void 
     return
   }
   const timer = setInterval(() => {
-    if (!isLarge(runtime)) return
-    setRates('large', runtime)
-    clearInterval(timer)
+    const size = isLarge(runtime) ? 'large' : 'small'
+    // Also if still small: on Node 20 and 22, starting a worker thread resets the young generation's rate.
+    setRates(size, runtime)
+    if (size === 'large') clearInterval(timer)
   }, checkEveryMs).unref()
 }
 

@@ -83,7 +83,7 @@ function refuse(...lines: readonly string[]): number {
 function systemdHints({ contents }: ConfigFiles, env: NodeJS.ProcessEnv): readonly string[] {
   const isDenied = [...contents.values()].some((content) => 'code' in content && content.code === 'EACCES')
   return isDenied && env['SYSTEMD_EXEC_PID'] === String(process.pid)
-    ? ['If only root may read the file, pass it with LoadCredential=: see "Under systemd" in docs/running.md']
+    ? ['If only root may read the file, pass it with LoadCredential=: see docs/install.md#systemd']
     : []
 }
 

@@ -311,8 +311,10 @@ function logsConfig(validator: Validator, cluster: string | undefined): LogsConf
   if (positions !== undefined && all.includes(positions))
     validator.problem(['logs.positions'], 'is one of the followed logs: use a separate file')
   const timeZone = settings['logs.time-zone'] || undefined
-  const choice = validator.once(`zone ${timeZone ?? ''}`, () => chooseTimeZone(timeZone))
-  if (all.length > 0 && choice.ok && choice.warning !== undefined) validator.warn('logs.time-zone', choice.warning)
+  if (all.length > 0 && timeZone !== undefined) {
+    const choice = validator.once(`zone ${timeZone}`, () => chooseTimeZone(timeZone))
+    if (choice.ok && choice.warning !== undefined) validator.warn('logs.time-zone', choice.warning)
+  }
   return {
     kafka,
     zookeeper,

@@ -459,7 +459,9 @@ export function directoryInsteadOfFile(path: string, example: string): string {
 }
 
 export function checkTimeZone(zone: string): Invalid | undefined {
-  const choice = chooseTimeZone(zone || undefined)
+  // The machine's zone needs no check, and looking it up loads 5 MiB of locale data.
+  if (zone === '') return undefined
+  const choice = chooseTimeZone(zone)
   return choice.ok ? undefined : { problem: choice.message }
 }
 

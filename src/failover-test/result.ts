@@ -1,6 +1,6 @@
 /** Judges a failover test, and puts its progress and its result into words. */
 import type { FailoverTestStatus } from '../model/failover-test.ts'
-import { brokers, capitalize, list, records } from '../model/text.ts'
+import { brokers, capitalize, list, records, thousands } from '../model/text.ts'
 import { serversText } from '../model/turns.ts'
 import type { Measurement } from './measurement.ts'
 
@@ -154,7 +154,7 @@ function figuresText(test: Measurement): readonly string[] {
     sentences.push(`Writes stalled for ${bound}${seconds(writes.longest.ms).toFixed(1)} s.`)
   }
   if (writes !== undefined && lostRecordsOf(test) !== undefined) {
-    const [lost, all] = [writes.lost, writes.acknowledged].map((number) => number.toLocaleString('en-US'))
+    const [lost, all] = [writes.lost, writes.acknowledged].map(thousands)
     sentences.push(`${lost} of ${all} acknowledged records lost.`)
   }
   if (recoveryMs !== undefined) {

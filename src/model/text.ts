@@ -7,9 +7,14 @@ export function count(number: number, what: string): string {
   return `${number} ${what}${number === 1 ? '' : 's'}`
 }
 
+/** `12,300`. Integers avoid `toLocaleString`, whose first call adds 5 MiB of locale data to the resident memory. */
+export function thousands(number: number): string {
+  return Number.isSafeInteger(number) ? String(number).replace(/\B(?=(\d{3})+$)/g, ',') : number.toLocaleString('en-US')
+}
+
 /** `1 record`, `12,300 records`. */
 export function records(number: number): string {
-  return `${number.toLocaleString('en-US')} record${number === 1 ? '' : 's'}`
+  return `${thousands(number)} record${number === 1 ? '' : 's'}`
 }
 
 /** `90 s`, `12 min`, `5 h`, `3 days`. */

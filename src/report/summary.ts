@@ -14,7 +14,7 @@ import type {
   Span,
   TopicImpact,
 } from '../model/incident.ts'
-import { capitalize, count, records } from '../model/text.ts'
+import { capitalize, count, records, thousands } from '../model/text.ts'
 import type { TimeZone } from '../model/time-zone.ts'
 import { clockText, dateText, momentText, preciseClockText, timeSince, zoneText } from './time.ts'
 
@@ -220,7 +220,7 @@ export function figuresOf(incident: Incident, now: number): Figure[] {
       tone: categories[incident.category].tone,
     }
   }
-  const number = (amount: number): string => amount.toLocaleString('en-US')
+  const number = thousands
   // An outage without a known topic must not read as "no topic was affected".
   const areTopicsKnown = topics.length > 0 || (incident.kind !== 'outage' && incident.kind !== 'unconfirmed')
   // As in the opening sentence, internal topics count only if no user topic was affected.

@@ -1,6 +1,6 @@
 /** The tables of amounts in an incident's report. The HTML and the Markdown only lay them out, so they always agree. */
 import type { Evidence, Incident } from '../model/incident.ts'
-import { count, records, truncate } from '../model/text.ts'
+import { count, records, truncate, thousands } from '../model/text.ts'
 import { measuredText } from './summary.ts'
 
 export interface AmountRow {
@@ -26,11 +26,7 @@ export const topicsTable = (incident: Incident): AmountTable => ({
   rows: incident.topics.map(({ topic, isInternal, unwritableMs, unreadableMs, partitions, evidence }) => ({
     name: topic,
     tag: isInternal ? 'internal' : undefined,
-    amounts: [
-      measuredText(unwritableMs, incident),
-      measuredText(unreadableMs, incident),
-      partitions.toLocaleString('en-US'),
-    ],
+    amounts: [measuredText(unwritableMs, incident), measuredText(unreadableMs, incident), thousands(partitions)],
     evidence,
   })),
   notes: [

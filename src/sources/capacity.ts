@@ -6,6 +6,7 @@ import { maxPartitions } from '../kafka/metadata.ts'
 import type { FactName, View } from '../model/view.ts'
 import { nextLongSlice, nextSlice, overload } from '../net/event-loop.ts'
 import type { FrameBudget } from '../net/framer.ts'
+import { thousands } from '../model/text.ts'
 
 /** The verdicts on one change are computed in one piece. bench:isolation measures how that delays other clusters. */
 export const maxPartitionsOfMember = 300_000
@@ -98,7 +99,7 @@ export class FleetCapacity {
 
   get #adviceIfFull(): string {
     const todo = this.#partitions < maxPartitionsOfFleet ? 'Raise its memory limit, or move' : 'Move'
-    const total = this.#partitions.toLocaleString('en-US')
+    const total = thousands(this.#partitions)
     return `This exporter has room for ${total} partitions in all. ${todo} this cluster to another exporter.`
   }
 

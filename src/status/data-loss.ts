@@ -1,7 +1,7 @@
 /** The wording of lost records and unclean leader elections. */
 import type { IncompleteCheck, TopicEvent, Truncation, UncheckedReason, UncleanElection } from '../model/data-loss.ts'
 import { groupBy } from '../model/group-by.ts'
-import { count, list, ranges, records, truncate } from '../model/text.ts'
+import { count, list, ranges, records, truncate, thousands } from '../model/text.ts'
 import type { Wording } from './finding.ts'
 
 const maxTopicLength = 60
@@ -20,7 +20,7 @@ export function truncationText(events: readonly Truncation[]): Wording {
     }))
     .sort((a, b) => b.lost - a.lost)
   const topics = byTopic.map(({ topic, topicEvents, lost }) =>
-    byTopic.length === 1 ? `${topic} (${placeText(topicEvents)})` : `${topic} (${lost.toLocaleString('en-US')})`,
+    byTopic.length === 1 ? `${topic} (${placeText(topicEvents)})` : `${topic} (${thousands(lost)})`,
   )
   const lost = records(recordsOf(events)).replace(' ', ' committed ')
   return {

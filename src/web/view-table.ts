@@ -1,5 +1,6 @@
 /** The table of the views for groups, risks and the exporter. On a phone, each row becomes a block of labelled values. */
 import { markup, type Html, type HtmlValue } from '../model/html.ts'
+import { thousands } from '../model/text.ts'
 
 export interface Column<Row> {
   readonly title: string
@@ -29,7 +30,7 @@ export const tableCss = `
 
 export const unknownCell = markup`<span class="quiet">unknown</span>`
 
-export const numberText = (number: number): string => number.toLocaleString('en-US')
+export const numberText = thousands
 
 /** The first column is the heading of its row. `name` is for screen readers. */
 export function dataTable<Row>(name: string, columns: readonly Column<Row>[], rows: readonly Row[]): Html {

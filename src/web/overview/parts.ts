@@ -18,6 +18,4 @@ export function scrollable(label: string, content: Html): Html {
   return markup`<div class="wide" tabindex="0" role="region" aria-label="${label}">${content}</div>`
 }
 
-export function thousands(number: number): string {
-  return number.toLocaleString('en-US')
-}
+export { thousands } from '../../model/text.ts'
