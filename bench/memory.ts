@@ -10,12 +10,13 @@ import { usageOf } from './peers/measure.ts'
 const help = `Memory of the built exporter on a fake cluster of 12 brokers with three replicas: healthy, while a broker is dead and
 its partitions are led by others, and after it has come back. Scraped every 5 s.
 
-  npm run bench:memory -- [--partitions N[,N...]] [--groups N] [--seconds N] [--rounds N] [--cgroup DIRECTORY]
+  npm run bench:memory -- [--partitions N[,N...]] [--groups N] [--seconds N] [--rounds N] [--node PATH] [--cgroup DIRECTORY]
 
   --partitions LIST    default 1000,10000,50000,100000
   --groups N           consumer groups with 50 commits each, default 0
   --seconds N          length of each of the three states, default 30
   --rounds N           how often the broker dies and comes back, default 1
+  --node PATH          the Node.js binary that runs the exporter
   --cgroup DIRECTORY   runs the exporter in this control group, which you have made and given a memory limit`
 
 const scrapeEveryMs = 5_000
@@ -29,6 +30,7 @@ const { values } = parseArgs({
     groups: { type: 'string', default: '0' },
     seconds: { type: 'string', default: '30' },
     rounds: { type: 'string', default: '1' },
+    node: { type: 'string', default: process.execPath },
     cgroup: { type: 'string' },
     help: { type: 'boolean' },
   },
@@ -44,7 +46,7 @@ async function measure(partitions: number): Promise<void> {
   const cluster = await startFakeCluster({ brokers: 12, partitions, groups: values.groups, 'group-commits': 50 })
   const [port = 0] = await freePorts(1)
   const servers = cluster.ports.map((broker) => `--kafka.server=127.0.0.1:${broker}`)
-  const exporter = await startExporter([process.execPath, 'dist/main.js', ...servers], port)
+  const exporter = await startExporter([values.node, 'dist/main.js', ...servers], port)
   try {
     const healthy = await watch(exporter)
     let dead = healthy

@@ -8,6 +8,7 @@ import { PermanentFailure, waitUntil } from '../testbed/wait.ts'
 import {
   budgetsOf,
   isMet,
+  memoryBudget,
   formatBudgets,
   formatSeconds,
   formatState,
@@ -16,7 +17,7 @@ import {
 } from './peers/report.ts'
 import { HELP, parseOptions, UsageError, type Options } from './peers/options.ts'
 import { killAndWatch, killed, untilLeaderless, untilLed } from './peers/outage.ts'
-import { paceCost, untilCalm, runPhase, watchRefreshes, scrape, requestsDuring } from './peers/measure.ts'
+import { paceCost, untilCalm, runPhase, watchRefreshes, scrape, requestsDuring, usageOf } from './peers/measure.ts'
 import { createTopics, lostWith, MeasuredExporter } from './peers/cluster.ts'
 
 /** The deadline of the whole benchmark. All child processes exit with this process. */
@@ -49,7 +50,7 @@ async function bench(options: Options): Promise<boolean> {
     const [ourPort = 0, peerPort = 0] = await freePorts(2)
     const ours = await MeasuredExporter.start(
       'kafka-ha-exporter',
-      process.execPath,
+      options.node ?? process.execPath,
       ['dist/main.js', ...servers],
       ourPort,
     )
@@ -80,7 +81,7 @@ async function compare(stage: Stage): Promise<boolean> {
   const outage = await measure(stage, 'outage', lost, Math.max(1, options.rounds - 2))
   print(formatState(outage))
 
-  const budgets = budgetsOf([healthy, outage])
+  const budgets = [...budgetsOf([healthy, outage]), memoryBudget(usageOf(ours.pid).peakBytes)]
   print(formatBudgets(budgets))
   if (options.json !== undefined) {
     const { kafka, topics } = options

@@ -7,6 +7,7 @@ requests, CPU and memory, healthy and with two of three brokers killed. Takes ab
   npm run bench:peers -- --peer PATH [options]
 
   --peer PATH         the kafka_exporter binary
+  --node PATH         the Node.js binary that runs this exporter, default: the one that runs the bench
   --kafka VERSION     default 3.9.1
   --topics N          default 500
   --partitions N      of each topic, default 8
@@ -19,6 +20,7 @@ Exit code 2: wrong usage; 1: it could not be run, or with --check a budget was m
 
 export interface Options {
   readonly peer: string
+  readonly node: string | undefined
   readonly kafka: string
   readonly topics: number
   readonly partitions: number
@@ -32,11 +34,12 @@ export class UsageError extends Error {
 }
 
 export function parseOptions(argv: readonly string[]): Options | 'help' {
-  const { peer, kafka, topics, partitions, rounds, json, check, help } = parseStrictly(argv)
+  const { peer, node, kafka, topics, partitions, rounds, json, check, help } = parseStrictly(argv)
   if (help === true) return 'help'
   if (peer === undefined) throw new UsageError('--peer PATH of a kafka_exporter binary is needed')
   return {
     peer,
+    node,
     kafka,
     topics: count('topics', topics),
     partitions: count('partitions', partitions),
@@ -57,6 +60,7 @@ function parseStrictly(argv: readonly string[]) {
       args: [...argv],
       options: {
         peer: { type: 'string' },
+        node: { type: 'string' },
         kafka: { type: 'string', default: '3.9.1' },
         topics: { type: 'string', default: '500' },
         partitions: { type: 'string', default: '8' },

@@ -120,6 +120,11 @@ export function budgetsOf(states: readonly StateFigures[]): readonly Budget[] {
   ])
 }
 
+/** The bound is the limit in Strimzi's example for kafka_exporter. */
+export function memoryBudget(peakBytes: number): Budget {
+  return { what: 'peak RSS in MiB', measured: peakBytes / 1_048_576, bound: 128, kind: 'at most' }
+}
+
 export function isMet({ measured, bound, kind }: Budget): boolean {
   if (measured === undefined) return false
   return kind === 'at least' ? measured >= bound : measured <= bound
