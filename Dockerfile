@@ -42,6 +42,8 @@ LABEL org.opencontainers.image.title="kafka-ha-exporter" \
       org.opencontainers.image.licenses="Apache-2.0"
 WORKDIR /app
 ENV NODE_ENV=production
+# Otherwise glibc keeps freed memory for each thread, about 10 MiB in all.
+ENV MALLOC_ARENA_MAX=1
 COPY --from=build /app/package.json ./package.json
 COPY --from=build /app/dist ./dist
 # Only a package.json for each package of dist/sbom.cdx.json, because Syft ignores an SBOM in an image by default.

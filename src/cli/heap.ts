@@ -10,6 +10,8 @@ import { setFlagsFromString } from 'node:v8'
 /** A process that outgrows this despite a small heap has much to do, and frequent collections would slow it down. */
 const largeRssBytes = 150 * 2 ** 20
 const checkEveryMs = 2_000
+/** Older versions limit the young generation to 32 MiB, and reset its growth rate when a worker thread starts. */
+const minNodeMajor = 24
 
 const rates = {
   small: { young: 1, oldPercent: 20 },
@@ -20,13 +22,19 @@ const rates = {
 } as const
 
 export interface Runtime {
+  readonly nodeMajor: number
+  /** Whether Maglev, V8's mid-tier compiler, is on by default. */
+  readonly hasMaglev: boolean
   /** The flags that the user gave to Node. */
   readonly nodeFlags: string
   readonly setFlag: (flag: string) => void
   readonly rssBytes: () => number
 }
 
+const nodeMajor = Number.parseInt(process.versions.node)
 const thisProcess: Runtime = {
+  nodeMajor,
+  hasMaglev: nodeMajor >= 24 && Reflect.get(process.config.variables, 'v8_enable_maglev') === 1,
   nodeFlags: [...process.execArgv, process.env['NODE_OPTIONS'] ?? ''].join(' '),
   setFlag: setFlagsFromString,
   rssBytes: () => process.memoryUsage.rss(),
@@ -34,7 +42,7 @@ const thisProcess: Runtime = {
 
 /** Call before the exporter's modules load, because loading them already grows the young generation. */
 export function startWithSmallHeap(runtime = thisProcess): void {
-  setRates('small', runtime)
+  if (runtime.nodeMajor >= minNodeMajor) setRates('small', runtime)
 }
 
 /** Lets the heap grow: at once for a fleet, and for a single cluster when it turns out to be large. */
@@ -43,11 +51,11 @@ export function growHeapAsNeeded(isFleet: boolean, runtime = thisProcess): void 
     setRates('fleet', runtime)
     return
   }
+  if (runtime.nodeMajor < minNodeMajor) return
   const timer = setInterval(() => {
-    const size = isLarge(runtime) ? 'large' : 'small'
-    // Also if still small: on Node 20 and 22, starting a worker thread resets the young generation's rate.
-    setRates(size, runtime)
-    if (size === 'large') clearInterval(timer)
+    if (!isLarge(runtime)) return
+    setRates('large', runtime)
+    clearInterval(timer)
   }, checkEveryMs).unref()
 }
 
@@ -60,8 +68,11 @@ function isLarge({ rssBytes }: Runtime): boolean {
   }
 }
 
-function setRates(size: keyof typeof rates, { nodeFlags, setFlag }: Runtime): void {
+function setRates(size: keyof typeof rates, { nodeFlags, hasMaglev, setFlag }: Runtime): void {
   const { young, oldPercent } = rates[size]
   if (!/semi[-_]space/.test(nodeFlags)) setFlag(`--semi-space-growth-factor=${young}`)
   if (!/heap[-_]growing/.test(nodeFlags)) setFlag(`--heap-growing-percent=${oldPercent}`)
+  // Maglev's code and working memory take 5 to 15 MiB. The other compilers still run.
+  if (hasMaglev && !/maglev|jitless|lite[-_]mode|max[-_]opt|optimizing/.test(nodeFlags))
+    setFlag(size === 'small' ? '--no-maglev' : '--maglev')
 }

@@ -5,9 +5,11 @@ beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
 /** Returns a function that reads the growth rates of the young and the old generation ten seconds later. */
-function start({ nodeFlags = '', isFleet = false, mebibytes = (): number => 110 }) {
+function start({ nodeMajor = 24, nodeFlags = '', isFleet = false, mebibytes = (): number => 110 }) {
   const flags = new Map<string | undefined, number>()
   const runtime = {
+    nodeMajor,
+    hasMaglev: false,
     nodeFlags,
     rssBytes: () => mebibytes() * 2 ** 20,
     setFlag: (flag: string) => void flags.set(flag.split('=')[0], Number(flag.split('=')[1])),
@@ -41,6 +43,24 @@ it.each([
   ['--max-old-space-size=256', [1, 20]],
 ])("does not override the user's %s", (nodeFlags, expected) => {
   expect(start({ nodeFlags })()).toEqual(expected)
+})
+
+it('changes only the rates of a fleet before Node 24', () => {
+  expect(start({ nodeMajor: 22 })()).toEqual([undefined, undefined])
+  expect(start({ nodeMajor: 22, isFleet: true })()).toEqual([2, 30])
+})
+
+it.each([
+  ['', ['--no-maglev', '--maglev']],
+  ['--no-maglev', []],
+  ['--jitless', []],
+])('turns Maglev off while small, unless the user chose the compilers: "%s"', (nodeFlags, expected) => {
+  const flags: string[] = []
+  const setFlag = (flag: string) => void flags.push(flag)
+  const runtime = { nodeMajor: 24, hasMaglev: true, nodeFlags, rssBytes: () => 0, setFlag }
+  startWithSmallHeap(runtime)
+  growHeapAsNeeded(true, runtime)
+  expect(flags.filter((flag) => flag.includes('maglev'))).toEqual(expected)
 })
 
 it('stays small if the RSS cannot be read', () => {
