@@ -134,6 +134,7 @@ export function listOffsetsCall(
   position: Position,
 ): Call<ListedOffsets> | undefined {
   const starts = topicStarts(layout, rows)
+  const names = starts.slice(0, -1).map((start) => topicNameOf(layout, rows[start] ?? 0))
   const isTime = position === newestTimestamp
   const replicaId = position === replicaLogEnd || isTime ? debuggingReplicaId : consumerReplicaId
   const isolationLevel = position === lastStable ? 1 : 0 // read_committed or read_uncommitted
@@ -145,7 +146,7 @@ export function listOffsetsCall(
     body.count(starts.length - 1, flexible)
     for (let t = 0; t + 1 < starts.length; t++) {
       const [from = 0, to = 0] = [starts[t], starts[t + 1]]
-      body.string(topicNameOf(layout, rows[from] ?? 0), flexible).count(to - from, flexible)
+      body.string(names[t] ?? '', flexible).count(to - from, flexible)
       for (let i = from; i < to; i++) {
         body.int32(layout.partition[rows[i] ?? 0] ?? 0)
         if (version >= 4) body.int32(-1) // current_leader_epoch: accept any epoch
@@ -159,7 +160,7 @@ export function listOffsetsCall(
     'ListOffsets',
     needed === undefined ? supportedBy(versions) : { ...supported, oldest: needed, newest: needed },
     write,
-    (response, version) => decodeListOffsets(response, version, starts.length - 1, isTime),
+    (response, version) => decodeListOffsets(response, version, names, isTime),
   )
 }
 
@@ -176,11 +177,14 @@ function topicStarts(layout: Layout, rows: Int32Array): readonly number[] {
   return [...starts, rows.length]
 }
 
-/** `maxTopics` is the number of topics in the request. With `isTime`, timestamps are read instead of offsets. */
+/**
+ * `requested` lists the topics of the request, whose order most brokers keep. With `isTime`, timestamps are read instead
+ * of offsets.
+ */
 export function decodeListOffsets(
   response: Buffer,
   version: number,
-  maxTopics?: number,
+  requested?: readonly string[],
   isTime = false,
 ): Result<ListedOffsets> {
   const flexible = version >= supported.flexibleFrom
@@ -188,13 +192,14 @@ export function decodeListOffsets(
     if (version >= 2) reader.skip(4) // throttle_time_ms
     const rows = new OffsetRows(response, minPartitionBytes)
     const leaderEpochs = new Int32Array(Math.floor(response.length / minPartitionBytes))
-    const topics = reader.count(flexible, flexible ? 3 : 6, maxTopics)
+    const topics = reader.count(flexible, flexible ? 3 : 6, requested?.length)
     for (let t = 0; t < topics && reader.ok(); t++) {
-      const topic = reader.string(flexible)
+      const topic = reader.expectedString(flexible, requested?.[t] ?? '')
       const first = rows.count
       const count = reader.count(flexible, minPartitionBytes)
       for (let p = 0; p < count && reader.ok(); p++) {
-        const [partition, errorCode] = [reader.int32(), reader.int16()]
+        const partition = reader.int32()
+        const errorCode = reader.int16()
         if (!isTime) reader.skip(8) // timestamp
         rows.add(partition, reader.int64(), errorCode)
         if (isTime) reader.skip(8) // offset

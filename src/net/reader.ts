@@ -177,6 +177,22 @@ export class Reader {
     return this.nullableString(flexible) ?? ''
   }
 
+  /**
+   * Reads a string, and returns `expected` itself if that is the same ASCII text. This allocates nothing, and a map
+   * finds its own key much faster than a copy of it.
+   */
+  expectedString(flexible: boolean, expected: string): string {
+    const length = flexible ? this.uvarint() - 1 : this.int16()
+    if (length !== expected.length) return this.#text(length, 'string') ?? ''
+    const at = this.#take(length, 'string')
+    if (at < 0) return ''
+    for (let i = 0; i < length; i++) {
+      // A byte outside ASCII is negative, so it never matches.
+      if (this.#view.getInt8(at + i) !== expected.charCodeAt(i)) return this.#bytes.toString('utf8', at, at + length)
+    }
+    return expected
+  }
+
   /** Skips a nullable string without decoding it. */
   skipString(flexible: boolean): void {
     const length = flexible ? this.uvarint() - 1 : this.int16()

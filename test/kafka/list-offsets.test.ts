@@ -148,3 +148,13 @@ it.each([
   ])
   expect(listOffsetsVersion(versions)).toBe(expected)
 })
+
+it.for([1, 6])('v%i: takes the names of topics from the response, whatever was requested', (version) => {
+  const names = ['same', 'ab', 'longer', 'é']
+  const reply = listOffsetsBody(
+    version,
+    names.map((topic) => ({ topic, partitions: [] })),
+  )
+  const { topics } = valueOf(decodeListOffsets(reply, version, ['same', 'ac', 'long', 'Ã©']))
+  expect(topics.map(({ topic }) => topic)).toEqual(names)
+})
