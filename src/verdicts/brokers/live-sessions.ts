@@ -61,13 +61,15 @@ function expiryOf(
 ): LiveSession['expiry'] {
   const leader = view.zookeeper && leadingServer(view.zookeeper.value)
   if (leader === undefined) return undefined
+  const timeoutMs = known.timeoutMs ?? configuredSessionTimeoutMs(view.configs?.value, broker)
+  const answeredAt = history.responseTimes.get(broker)?.answeredWall ?? Number.NaN
+  const canEstimate = brokers.get(broker)?.state === 'down' && timeoutMs !== undefined && !Number.isNaN(answeredAt)
   const { announced } = known
   if (announced !== undefined && now.mono - announced.at.mono <= sessionMaxAgeMs) {
-    const isOld = leader.epoch !== undefined && announced.epoch !== undefined && announced.epoch < leader.epoch
-    return isOld ? undefined : { at: announced.expiresAt, basis: 'dump' }
+    if (leader.epoch !== undefined && announced.epoch !== undefined && announced.epoch < leader.epoch) return undefined
+    // A broker that responded after the dump may have renewed its session since, so the dump's time can be far too early.
+    const isOutdated = canEstimate && announced.at.wall < answeredAt && !isNotRenewed(known)
+    if (!isOutdated || announced.expiresAt >= answeredAt + timeoutMs) return { at: announced.expiresAt, basis: 'dump' }
   }
-  const timeoutMs = known.timeoutMs ?? configuredSessionTimeoutMs(view.configs?.value, broker)
-  const answeredAt = history.responseTimes.get(broker)?.answeredWall
-  if (brokers.get(broker)?.state !== 'down' || timeoutMs === undefined || answeredAt === undefined) return undefined
-  return Number.isNaN(answeredAt) ? undefined : { at: answeredAt + timeoutMs, basis: 'estimate' }
+  return canEstimate ? { at: answeredAt + timeoutMs, basis: 'estimate' } : undefined
 }

@@ -343,6 +343,16 @@ describe('a live session', () => {
     })
   })
 
+  it.for([
+    { why: 'may have been renewed since', timeoutMs: 18_000, at: 29_000, basis: 'estimate' },
+    { why: 'was already running out', timeoutMs: 30_000, at: 13_000, basis: 'dump' },
+  ])('of a broker that died 10 s after the dump: $why', ({ timeoutMs, at, basis }) => {
+    const steps = registered().connections({ '0xa': timeoutMs }).at(11_000).arrives('liveness', { targets: new Map() })
+    steps.verdicts = new Map([[1, { state: 'down', reason: 'refused' }]])
+    expect(steps.at(11_500).shown().get(1)?.expiry).toEqual({ at: instant(at).wall, basis })
+    expect(steps.at(12_000).dumps({ 1: '0xa' }).shown().get(1)?.expiry?.basis).toBe('dump')
+  })
+
   it('has an estimated expiry time if the broker is silent and there is no dump', () => {
     const steps = new Steps().at(1_000).ensemble().arrives('liveness', { targets: new Map() }).znodes({ 1: '0xa' })
     steps.connections({ '0xa': 6_000 })
