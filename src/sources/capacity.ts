@@ -10,6 +10,8 @@ import { thousands } from '../model/text.ts'
 
 /** The verdicts on one change are computed in one piece. bench:isolation measures how that delays other clusters. */
 export const maxPartitionsOfMember = 300_000
+/** A larger cluster gets only spare room. So it never displaces a cluster that fitted in 1.0.0, which had this limit. */
+const maxPartitionsWithPriority = 100_000
 /** Each broker takes a dozen connections, and a probe every second. */
 const maxBrokersOfMember = 500
 /** Beyond this, one core cannot poll and render all partitions in time. */
@@ -103,10 +105,20 @@ export class FleetCapacity {
     return `This exporter has room for ${total} partitions in all. ${todo} this cluster to another exporter.`
   }
 
+  #free(others: readonly number[]): number {
+    return others.reduce((left, taken) => left - taken, this.#partitions)
+  }
+
   /**
    * A cluster keeps what it has, and may grow into what the others leave. Up to half of the capacity is reserved in
    * equal parts, so that a large cluster cannot take the room that a small one needs to start or to add a topic.
    */
+  #room(own: number, others: readonly number[], reserveLimit: number): number {
+    const reserved = Math.floor(Math.min(this.#partitions / 2, reserveLimit) / this.#taken.size)
+    const unreserved = this.#free(others.map((taken) => Math.max(taken, reserved)))
+    return Math.max(unreserved, Math.min(reserved, this.#free(others)), own)
+  }
+
   #limitOf(allowance: Allowance): Limit {
     if ([...this.#taken.keys()].indexOf(allowance) >= this.#clusters) {
       const noRoom = `its memory limit has room for only ${this.#clusters} clusters`
@@ -117,11 +129,12 @@ export class FleetCapacity {
         advice: 'Raise the memory limit, or move this cluster to another exporter.',
       }
     }
-    const reserved = Math.floor(Math.min(this.#partitions / 2, maxReserved) / this.#taken.size)
+    const own = this.#taken.get(allowance) ?? 0
     const others = [...this.#taken].flatMap(([other, taken]) => (other === allowance ? [] : [taken]))
-    const free = others.reduce((left, taken) => left - taken, this.#partitions)
-    const unreserved = others.reduce((left, taken) => left - Math.max(taken, reserved), this.#partitions)
-    const room = Math.max(unreserved, Math.min(reserved, free), this.#taken.get(allowance) ?? 0)
+    const withPriority = (taken: number): number => (taken <= maxPartitionsWithPriority ? taken : 0)
+    const priorityRoom = this.#room(withPriority(own), others.map(withPriority), Infinity)
+    const spareRoom = Math.min(this.#room(own, others, maxReserved), this.#free(others))
+    const room = spareRoom > maxPartitionsWithPriority ? spareRoom : Math.min(priorityRoom, maxPartitionsWithPriority)
     const ownExporter = 'Watch it with an exporter of its own, without `clusters:`.'
     return {
       partitions: Math.min(room, maxPartitionsOfMember),

@@ -43,6 +43,15 @@ describe('the capacity of a fleet', () => {
     expect(allowances.every((allowance, index) => allowance.take(index === 0 ? 300_000 : 1_000))).toBe(true)
   })
 
+  it('refuses a cluster of more than 100,000 partitions first, even if it responded first', () => {
+    const { take, allowances } = fleetOf(5)
+    expect(take(0, 250_000)).toBe(true)
+    expect([1, 2, 3, 4].map((index) => take(index, 80_000))).toEqual([true, true, true, true])
+    expect(take(0, 250_000)).toBe(false)
+    allowances[4]?.release()
+    expect(take(0, 250_000)).toBe(true)
+  })
+
   it('refuses a cluster that is added to a full fleet, until another is removed', () => {
     const { capacity, take, allowances } = fleetOf(2, roomFor38000)
     expect([take(0, 19_000), take(1, 19_000)]).toEqual([true, true])
