@@ -25,7 +25,10 @@ export default tseslint.config(
   },
   { files: ['**/*.js', '**/*.mjs'], ...tseslint.configs.disableTypeChecked },
   { files: ['**/*.mjs', '**/*.js'], languageOptions: { globals: { process: 'readonly', console: 'readonly' } } },
-  { files: ['testbed/**', 'bench/**', 'scripts/**', 'dashboards/**'], rules: { 'no-console': 'off' } },
+  {
+    files: ['testbed/**', 'bench/**', 'scripts/**', 'dashboards/**', 'test/simulator/month/main.ts'],
+    rules: { 'no-console': 'off' },
+  },
   // The SDK deprecates the classic dashboard format, but only that format opens in every Grafana version.
   { files: ['dashboards/**', 'test/dashboards/**'], rules: { '@typescript-eslint/no-deprecated': 'off' } },
   {
