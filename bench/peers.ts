@@ -9,6 +9,7 @@ import {
   budgetsOf,
   isMet,
   memoryBudget,
+  scrapeBudget,
   formatBudgets,
   formatSeconds,
   formatState,
@@ -81,7 +82,12 @@ async function compare(stage: Stage): Promise<boolean> {
   const outage = await measure(stage, 'outage', lost, Math.max(1, options.rounds - 2))
   print(formatState(outage))
 
-  const budgets = [...budgetsOf([healthy, outage]), memoryBudget(usageOf(ours.pid).peakBytes)]
+  const budgets = [
+    ...budgetsOf([healthy, outage]),
+    scrapeBudget(healthy),
+    scrapeBudget(outage),
+    memoryBudget(usageOf(ours.pid).peakBytes),
+  ]
   print(formatBudgets(budgets))
   if (options.json !== undefined) {
     const { kafka, topics } = options

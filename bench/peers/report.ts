@@ -94,7 +94,9 @@ interface Budget {
 }
 
 const timesFaster = { healthy: 20, outage: 200 } as const
-const requestsOfRefresh = 7
+const timesFasterScrape = { healthy: 100, outage: 1_000 } as const
+/** One Metadata, and three ListOffsets for each broker: log start offset, high watermark and log end offset. */
+const requestsOfRefresh = 10
 const probes = 3
 
 export function budgetsOf(states: readonly StateFigures[]): readonly Budget[] {
@@ -118,6 +120,16 @@ export function budgetsOf(states: readonly StateFigures[]): readonly Budget[] {
       kind: 'at most' as const,
     },
   ])
+}
+
+export function scrapeBudget({ state, peer, ours }: StateFigures): Budget {
+  const measured = ratio(peer.scrapeMs?.median, ours.scrapeMs?.median)
+  return {
+    what: `${state}: kafka_exporter's scrape / ours`,
+    measured,
+    bound: timesFasterScrape[state],
+    kind: 'at least',
+  }
 }
 
 /** The bound is the limit in Strimzi's example for kafka_exporter. */

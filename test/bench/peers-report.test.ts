@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import {
   budgetsOf,
   isMet,
+  scrapeBudget,
   formatBudgets,
   formatSeconds,
   formatState,
@@ -45,13 +46,25 @@ function state(name: StateFigures['state'], refreshMs: number, peerMs: number, r
 
 describe('budgets', () => {
   it.each([
-    { why: '20 times is just enough', name: 'healthy', refresh: 50, peer: 1_000, requests: 7, met: [true, true, true] },
+    {
+      why: '20 times is just enough',
+      name: 'healthy',
+      refresh: 50,
+      peer: 1_000,
+      requests: 10,
+      met: [true, true, true],
+    },
     { why: 'a little less is not', name: 'healthy', refresh: 50, peer: 999, requests: 7, met: [false, true, true] },
     { why: '200 times in the outage', name: 'outage', refresh: 50, peer: 10_000, requests: 3, met: [true, true, true] },
     { why: '199.98 are too few', name: 'outage', refresh: 50, peer: 9_999, requests: 3, met: [false, true, true] },
-    { why: 'one request too many', name: 'healthy', refresh: 10, peer: 1_000, requests: 8, met: [true, false, true] },
+    { why: 'one request too many', name: 'healthy', refresh: 10, peer: 1_000, requests: 11, met: [true, false, true] },
   ] as const)('$name: $why', ({ name, refresh, peer, requests, met }) => {
     expect(budgetsOf([state(name, refresh, peer, requests)]).map(isMet)).toEqual(met)
+  })
+
+  it('a scrape must be 100 times as fast, and 1,000 times in the outage', () => {
+    const states = [state('healthy', 50, 1_200, 10), state('healthy', 50, 1_199, 10), state('outage', 50, 11_999, 4)]
+    expect(states.map(scrapeBudget).map(isMet)).toEqual([true, false, false])
   })
 
   it('a failed measurement misses its budget', () => {
