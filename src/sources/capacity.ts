@@ -75,13 +75,24 @@ export class FleetCapacity {
       limit: () => this.#limitOf(allowance),
       take: (partitions) => {
         const fits = this.#taken.has(allowance) && partitions <= this.#limitOf(allowance).partitions
-        if (fits) this.#taken.set(allowance, partitions)
+        if (fits) this.#record(allowance, partitions)
         return fits
       },
       release: () => void this.#taken.delete(allowance),
     }
-    this.#taken.set(allowance, 0)
+    this.#record(allowance, 0)
     return allowance
+  }
+
+  /**
+   * Takes the room of very large clusters back, the last to join first, until the rest fits. If they kept it, two of
+   * them could block each other although one fits.
+   */
+  #record(allowance: Allowance, partitions: number): void {
+    this.#taken.set(allowance, partitions)
+    for (const [other, taken] of [...this.#taken].reverse()) {
+      if (taken > maxPartitionsWithPriority && this.#free([...this.#taken.values()]) < 0) this.#taken.set(other, 0)
+    }
   }
 
   /** A new budget for the responses of one cluster. */

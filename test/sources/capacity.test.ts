@@ -52,6 +52,15 @@ describe('the capacity of a fleet', () => {
     expect(take(0, 250_000)).toBe(true)
   })
 
+  it('refuses only one of two very large clusters if the other still fits', () => {
+    const { take } = fleetOf(4)
+    const sizes = [200_000, 150_000, 80_000, 80_000]
+    const poll = () => sizes.map((partitions, index) => take(index, partitions))
+    expect(poll()).toEqual([true, true, true, true])
+    expect(poll()).toEqual([true, false, true, true])
+    expect([take(0, 201_000), take(1, 150_000)]).toEqual([true, false])
+  })
+
   it('refuses a cluster that is added to a full fleet, until another is removed', () => {
     const { capacity, take, allowances } = fleetOf(2, roomFor38000)
     expect([take(0, 19_000), take(1, 19_000)]).toEqual([true, true])
