@@ -7,11 +7,11 @@ import { rolesOf } from '../../testbed/units.ts'
 afterEach(() => void vi.useRealTimers())
 
 /** The kinds of the commands that run for this input, which is not a terminal. */
-async function commandsFor(input: PassThrough, failure?: Error): Promise<readonly string[]> {
+async function commandsFor(input: PassThrough, tour = () => Promise.resolve(true)): Promise<readonly string[]> {
   const kinds: string[] = []
   const conversation = openConversation({ input, output: new PassThrough() }, ({ kind }) => {
     kinds.push(kind)
-    return failure ? Promise.reject(failure) : Promise.resolve(true)
+    return kind === 'tour' ? tour() : Promise.resolve(kind !== 'quit')
   })
   const session = {
     cluster: { roles: rolesOf('zookeeper') },
@@ -38,6 +38,17 @@ it('a pipe that stays open and silent gets the tour, and the demo exits', async 
   expect(await kinds).toEqual(['tour'])
 })
 
+it('quit does not wait for an unattended tour', async () => {
+  vi.useFakeTimers()
+  const input = new PassThrough()
+  const kinds = commandsFor(input, () => new Promise(() => undefined))
+  await vi.advanceTimersByTimeAsync(5_000)
+  input.write('quit\n')
+  expect(await kinds).toEqual(['tour', 'quit'])
+})
+
 it('an unattended tour that fails fails the demo', async () => {
-  await expect(commandsFor(new PassThrough().end(), new Error('no recovery'))).rejects.toThrow('no recovery')
+  await expect(commandsFor(new PassThrough().end(), () => Promise.reject(new Error('no recovery')))).rejects.toThrow(
+    'no recovery',
+  )
 })

@@ -62,9 +62,11 @@ export function openConversation({ input, output }: Terminal, run = perform): Co
         const command = parseOrExplain(line, session)
         if (isTerminal) lines.prompt()
         if (command === undefined) return
-        hasCommands = true
         const isAct = 'text' in command
-        if (isTerminal && !isAct) void done(command)
+        // A script's commands run in order, but its `quit` need not wait for a tour that it did not ask for.
+        const endsTour = hasToured && !hasCommands && command.kind === 'quit'
+        hasCommands = true
+        if ((isTerminal && !isAct) || endsTour) void done(command)
         else queue = queue.then(() => (session.signal.aborted ? undefined : done(command)))
       })
       lines.on('SIGINT', resolve)
