@@ -252,7 +252,8 @@ function listeners(config: Config, logger: Logger, { isFleet = false, service, .
       await webhook?.start()
       const listening = await server.start()
       for (const { port, isOpen, text } of portRules(access()))
-        if (isOpen) logger.info({ listener: port, detail: text }, 'a port accepts turns from every client')
+        if (isOpen)
+          logger.info({ listener: port, detail: text }, 'every client of a port may take a turn to stop a server')
       return listening
     },
     async stop(timeoutMs) {

@@ -48,7 +48,7 @@ describe('a fleet', () => {
     ])
     expect(new Set(messages.flatMap(({ groupKey, alerts }) => [groupKey, alerts[0]?.fingerprint])).size).toBe(4)
     expect(exporter.lines.filter((line) => line['kafka_cluster'] === undefined)).toMatchObject([
-      { msg: 'a port accepts turns from every client' },
+      { msg: 'every client of a port may take a turn to stop a server' },
     ])
     await exporter.app.stop()
     const saved = ['a', 'b'].map((name) => JSON.parse(readFileSync(join(directory, `${name}.json`), 'utf8')) as object)
