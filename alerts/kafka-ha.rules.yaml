@@ -283,7 +283,7 @@ groups:
             {{- with printf "topk(3, count by (topic) (kafka_ha_partition_unhealthy_since_timestamp_seconds{topic!~\"__.+\",%s}))" $at | query | sortByLabel "topic" }}, such as those of {{ range $i, $one := . }}{{ if $i }}, {{ end }}{{ .Labels.topic }}{{ end }}{{ end }}.{{ end }}{{ end }}
             {{- with printf "kafka_ha:advice:info{%s}" $at | query }} To do: {{ (first .).Labels.advice }}{{ else }}
             {{- range printf "kafka_ha:next_step:info{%s} unless kafka_ha:next_step:info{kind=\"broker\",target!=%q} unless on (broker) kafka_ha_broker_up{broker=%q}" $at $labels.broker $labels.broker | query | sortByLabel "order" }} {{ .Labels.step }}.{{ end }}{{ end }}
-            {{- range printf "topk(1, min by (broker) (kafka_ha_broker_loss_leaderless_partitions{%s}) > 0) unless on () kafka_ha:next_step:info{action=~\"restart|stop|kill\",%s} unless on () (kafka_ha:advice:info{%s} and on () kafka_ha:trouble:overdue{trouble=\"quorum_lost\",%s})" $at $at $at $at | query }} Do not restart broker {{ .Labels.broker }}: that would take {{ .Value }} partition{{ if gt .Value 1.0 }}s{{ end }} offline.{{ end }}
+            {{- range printf "topk(1, min by (broker) (kafka_ha_broker_loss_leaderless_partitions{%s}) > 0) unless on () kafka_ha:next_step:info{action=~\"restart|stop|kill\",%s} unless on () (kafka_ha:advice:info{%s} and on () kafka_ha:trouble:overdue{trouble=\"quorum_lost\",%s})" $at $at $at $at | query }} Do not restart broker {{ .Labels.broker }}: that would take {{ .Value }} partition{{ if gt .Value 1.0 }}s{{ end }} offline. Others may be unsafe too: ask may-stop.{{ end }}
           incident_url: '{{ with printf "kafka_ha_open_incident_info{job=%q,namespace=%q,cluster=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster | query | sortByLabel "instance" }}{{ (first .).Labels.incident_url }}{{ end }}'
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkabrokerdown'
 
@@ -1158,7 +1158,7 @@ groups:
           description: >-
             {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" $labels.job $labels.namespace $labels.cluster $labels.kafka_cluster -}}
             Prometheus cannot scrape any exporter of {{ or $labels.kafka_cluster $labels.cluster $labels.job }}, so its other alerts cannot begin or resolve.
-            {{- with printf "group by (alertname) (last_over_time(ALERTS{alertname=~\"Kafka.+\",alertname!~\"KafkaHa(ExporterDown|NoExporter)\",alertstate=\"firing\",%s}[15m]))" $at | query | sortByLabel "alertname" }} Recently firing:{{ range $i, $one := . }}{{ if $i }},{{ end }} {{ .Labels.alertname }}{{ end }}.{{ end }}
+            {{- with printf "group by (alertname) (last_over_time(ALERTS{alertname=~\"Kafka.+\",alertname!~\"KafkaHa(ExporterDown|NoExporter)\",alertstate=\"firing\",%s}[15m]))" $at | query | sortByLabel "alertname" }} Fired in the last 15 minutes, and may have resolved:{{ range $i, $one := . }}{{ if $i }},{{ end }} {{ .Labels.alertname }}{{ end }}.{{ end }}
             {{- with printf "kafka_ha_cluster_configured{job=%q,namespace=%q,kafka_cluster=%q}" $labels.job $labels.namespace $labels.kafka_cluster | query }} {{ (first .).Labels.instance }} is running and lists this cluster: check its log, and that Prometheus scrapes the targets of its /sd.
             {{- else }} Start an exporter.{{ end }}
           runbook_url: '{{ with query "kafka_ha:runbooks:info" }}{{ (first .).Labels.url }}{{ end }}#kafkahanoexporter'

@@ -148,7 +148,8 @@ describe.skipIf(maySkip && optionalTools.amtool.isMissing)('amtool', () => {
     ['Start broker 1.', 1],
     ['Restart broker 4.', 0],
   ])("beside the newer step '%s', shows the older alerts' caution %i times", (step, times) => {
-    const caution = 'Do not restart broker 4: that would take 2 partitions offline.'
+    const caution =
+      'Do not restart broker 4: that would take 2 partitions offline. Others may be unsafe too: ask may-stop.'
     const { page, text } = render([
       down(1, `Broker 1 is down. To do: Start broker 1. ${caution}`),
       down(2, `Broker 2 is down. To do: Start broker 1. ${caution}`),
