@@ -34,7 +34,7 @@ export async function failoverTest(act: TestedAct, broker: number, session: Sess
   }
   // The demo's internal topics have one replica, as in the reference test.
   const flags = [String(broker), '--accept=single-replica', `--url=${new URL(exporter.url).origin}`]
-  say(`On your own cluster: kafka-ha-exporter failover-test ${flags.join(' ')} -- COMMAND`)
+  say(`On your own cluster: kafka-ha-exporter failover-test ${broker} -- COMMAND`)
   const print = (text: string): void => say(text.trimEnd())
   const command = `${act} ${unit}, then ${UNDO[act]} ${unit}`
   await runFailoverTest([...flags, '--', command], { write: print, warn: print, env: {}, interrupted: signal, start })
