@@ -9,8 +9,8 @@ import { soak } from './soak/run.ts'
 
 const help = `Runs the built exporter on 20 fake clusters, with faults, reloads, churn of topics and groups, scrapes, page requests,
 direct alerts and state files. Exits with 1 if a healthy cluster looked broken, a fault was missed, or heap, handles or state
-files grew. Incidents, the timeline and deleted topics are still filling after two hours, so their limits and the size of an entry
-are judged. bench:month runs until they are full. The machine must be quiet: an exporter without CPU time reports "unknown".
+files grew. The clusters with faults start with a full list of incidents. Deleted topics are still being added after two hours:
+bench:month runs until they expire. The machine must be quiet: an exporter without CPU time reports "unknown".
 
   npm run bench:soak -- [--minutes N] [--directory DIRECTORY]
   npm run bench:soak -- --judge DIRECTORY

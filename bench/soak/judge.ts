@@ -9,8 +9,8 @@ import { judgeTrends, resourceMeasures, type Measure, type Outcome } from './tre
 type TimedSample = Sample & { readonly seconds: number }
 
 /**
- * At one fault a minute, a cluster's timeline fills in about 100 minutes and its incidents in five hours. Deleted topics
- * stay for up to 30 days. So the state files must grow, but only by more entries of the same size in these histories.
+ * The incidents are full from the start, and a cluster's timeline after about 100 minutes. Deleted topics stay for up to
+ * 30 days. These histories make up most of the state files, so the rest is also judged without them.
  */
 const histories = [
   ['incidents', maxRecords],
@@ -21,20 +21,12 @@ const histories = [
 const otherStateBytes = ({ state }: Sample): number =>
   histories.reduce((bytes, [name]) => bytes - state[name].bytes, state.bytes)
 
-/** Measured with Node 20: an incident of 4.8 kB in the state file takes 4.7 kB of heap, and its description 6.8 kB. */
-const heapPerIncidentByte = 2.4
-
 const measures: readonly Measure<Sample>[] = [
   ...resourceMeasures,
   { name: 'open files', of: ({ openFiles }) => openFiles, tolerance: 0.05 },
   // The allocator decides when it returns memory.
   { name: 'RSS, MiB', of: ({ rssBytes }) => rssBytes / mebibyte },
-  // An estimate, which shows whether the incidents explain a heap that grows.
-  {
-    name: 'heap less incidents, MiB',
-    of: ({ heapBytes, state }) => (heapBytes - heapPerIncidentByte * state.incidents.bytes) / mebibyte,
-  },
-  { name: 'state files, KiB', of: ({ state }) => state.bytes / 1_024 },
+  { name: 'state files, KiB', of: ({ state }) => state.bytes / 1_024, tolerance: 0.02 },
   ...histories.flatMap(([name, limit]): Measure<Sample>[] => [
     { name: `  ${name}, longest list`, of: ({ state }) => state[name].longest, limit },
     { name: `  ${name}, bytes each`, of: ({ state }) => state[name].bytes / state[name].entries, tolerance: 0.05 },

@@ -1,5 +1,5 @@
 /** Runs a soak. Each activity repeats on its own, and a failure is recorded as a finding without ending the run. */
-import { existsSync, mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { loadavg } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -8,6 +8,7 @@ import { cpuSeconds } from '../cpu-time.ts'
 import type { Command } from '../fake-cluster/commands.ts'
 import { startFakeCluster, type RunningFake } from '../fake-cluster/start.ts'
 import { clusterName, FleetExporter, memoryOf, smallCluster, type LogLine, type Settings } from '../fleet/exporter.ts'
+import { fullHistory } from './full-history.ts'
 import { clusterCount, clustersAfter, faultOf, reloads, roles } from './plan.ts'
 import { startReceiver, type AlertLabels } from './receiver.ts'
 import { appendRecord, hasExited, type Entry, type Sample } from './records.ts'
@@ -16,7 +17,7 @@ import { stateSizesOf } from './state-sizes.ts'
 const scrapeEveryMs = 15_000
 /** Long and short faults alternate. A long one lasts until its alerts fire. */
 const faultLastsMs = [8_000, 50_000]
-/** Generous, because a soak runs beside other work. bench:fleet measures how soon a fault is shown. */
+/** Generous, because bench:fleet measures how soon a fault is shown. */
 const shownWithinMs = 20_000
 const recoveredWithinMs = 120_000
 /** How long a cluster may be unknown after a reload has started or restarted it. */
@@ -27,8 +28,12 @@ const notableStallMs = 500
 const rootPages = ['/', '/sd', '/api/v1/status', '/-/ready', '/runbook']
 const clusterPages = ['/', '/api/v1/incidents', '/api/v1/failovers', '/api/v1/restart-plan', '/groups', '/incidents']
 
+const stateFileOf = (directory: string, cluster: string): string => join(directory, 'state', `${cluster}.json`)
+
 export async function soak(directory: string, minutes: number): Promise<void> {
   mkdirSync(join(directory, 'state'), { recursive: true })
+  const history = JSON.stringify(fullHistory(Date.now()))
+  for (const index of roles.faulty) writeFileSync(stateFileOf(directory, clusterName(index)), history)
   const fake = await startFakeCluster({ ...smallCluster, clusters: clusterCount })
   await new Soak(directory, fake).run(minutes)
   await fake.stop()
@@ -223,7 +228,7 @@ class Soak {
   /** A cluster that has just started has no file yet. */
   #stateFiles(): readonly string[] {
     return Object.keys(this.#clusters).flatMap((name) => {
-      const path = join(this.#directory, 'state', `${name}.json`)
+      const path = stateFileOf(this.#directory, name)
       return this.#hasStarted(name) || existsSync(path) ? [path] : []
     })
   }

@@ -1,0 +1,35 @@
+/**
+ * A state file whose list of incidents is full. At a soak's rate of faults the list would take five hours to fill, and
+ * its growth could not be told from a leak. The records are copies of one cycle of the soak's own faults.
+ */
+import { readFileSync } from 'node:fs'
+import { kindOf } from '../../src/incidents/describe.ts'
+import { newId, type IncidentRecord } from '../../src/incidents/record.ts'
+import { maxRecords } from '../../src/incidents/recorder.ts'
+
+const recording = new URL('../../test/fixtures/soak-incidents.json', import.meta.url)
+const intervalMs = 3_600_000
+/** No duration or count in a record comes near this. */
+const minUnixMs = 1e12
+
+export function fullHistory(now: number): { version: 1; writtenAt: number; incidents: readonly IncidentRecord[] } {
+  const cycle = JSON.parse(readFileSync(recording, 'utf8')) as IncidentRecord[]
+  // The recorder drops minor incidents from the older half first, so in the long run that half has only outages.
+  const outages = cycle.filter((record) => kindOf(record, now) === 'outage')
+  const records = [...repeated(outages, maxRecords / 2), ...repeated(cycle, maxRecords / 2)]
+  const incidents = records.map((record, index) => movedTo(now - (records.length - index) * intervalMs, record))
+  return { version: 1, writtenAt: now, incidents }
+}
+
+function repeated(records: readonly IncidentRecord[], length: number): readonly IncidentRecord[] {
+  return Array.from({ length: Math.ceil(length / records.length) }, () => records)
+    .flat()
+    .slice(0, length)
+}
+
+function movedTo(from: number, record: IncidentRecord): IncidentRecord {
+  const byMs = Math.round(from - record.from)
+  const move = (_key: string, value: unknown): unknown =>
+    typeof value === 'number' && value >= minUnixMs ? value + byMs : value
+  return { ...(JSON.parse(JSON.stringify(record, move)) as IncidentRecord), id: newId(from, []) }
+}
