@@ -109,7 +109,7 @@ tests:
           - exp_labels: { severity: warning, component: kafka, job: pay, broker: '2' }
             exp_annotations:
               summary: A broker is down.
-              description: 'Broker 2 of pay is down (connection refused). Step 1: start zookeeper zk1:2181 (quorum). Step 2: start broker 2 (awaited). Do not restart broker 3: that would take 8 partitions offline. Others may be unsafe too: ask may-stop.'
+              description: 'Broker 2 of pay is down (connection refused). Step 1: start zookeeper zk1:2181 (quorum). Step 2: start broker 2 (awaited). Do not restart broker 3: that would take 8 partitions offline. Before you restart another broker, run may-stop.'
               incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokerdown
       - eval_time: 3m

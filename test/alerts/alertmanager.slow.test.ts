@@ -149,7 +149,7 @@ describe.skipIf(maySkip && optionalTools.amtool.isMissing)('amtool', () => {
     ['Restart broker 4.', 0],
   ])("beside the newer step '%s', shows the older alerts' caution %i times", (step, times) => {
     const caution =
-      'Do not restart broker 4: that would take 2 partitions offline. Others may be unsafe too: ask may-stop.'
+      'Do not restart broker 4: that would take 2 partitions offline. Before you restart another broker, run may-stop.'
     const { page, text } = render([
       down(1, `Broker 1 is down. To do: Start broker 1. ${caution}`),
       down(2, `Broker 2 is down. To do: Start broker 1. ${caution}`),
