@@ -21,7 +21,8 @@ export interface Conversation {
 
 /**
  * Commands are queued and run one at a time. At a terminal, `status`, `help` and `quit` skip the queue. From a pipe all
- * commands run in order, and the demo exits when the queue is empty. A pipe without commands gets the tour.
+ * commands run in order, and the demo exits when the queue is empty. A pipe without commands gets the tour, which a
+ * later `quit` interrupts.
  */
 export function openConversation({ input, output }: Terminal, run = perform): Conversation {
   const isTerminal = input.isTTY === true
