@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { loadConfig } from '../../src/config/load.ts'
-import { findProgram } from '../../testbed/monitoring/programs.ts'
+import { maySkip, optionalTools } from '../support/optional-tools.ts'
 import { describeWithPromtool, promtool } from '../support/promtool.ts'
 import { gettingStarted, saveGettingStartedFiles } from './getting-started-files.ts'
 
@@ -32,7 +32,7 @@ describeWithPromtool('prometheus.yml', () => {
   })
 })
 
-it.skipIf(findProgram(['amtool']) === undefined)('amtool accepts alertmanager.yml', () => {
+it.skipIf(maySkip && optionalTools.amtool.isMissing)('amtool accepts alertmanager.yml', () => {
   const { stdout } = spawnSync('amtool', ['check-config', join(clone, 'alertmanager.yml')], { encoding: 'utf8' })
   expect(stdout).toContain('SUCCESS')
 })
