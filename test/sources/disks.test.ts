@@ -1,4 +1,4 @@
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { apiKeys } from '../../src/kafka/api.ts'
 import { DisksSource } from '../../src/sources/disks.ts'
 import { mayDescribeCluster } from '../../src/verdicts/brokers/access.ts'
@@ -83,7 +83,12 @@ describe('the source polls', () => {
     const source = new DisksSource({ connection: plain, clock, counters: new TestCounters(), pace: paceOf(calm) })
     onTestFinished(() => source.close())
     const poll = pollOf(viewOf({ knownBrokers: knownBrokersOf([broker]), liveness: seen(allUp([broker])) }))
+    // The source divides by the time between two polls, so that time must not depend on the machine.
+    const startedAt = performance.now()
+    const now = vi.spyOn(performance, 'now').mockReturnValue(startedAt)
+    onTestFinished(() => now.mockRestore())
     await source.observe(poll)
+    now.mockReturnValue(startedAt + calm.calmMs)
     broker.bodyOf = (request) => describeLogDirsBody(request.version, [{ ...directory, usable: second }], 0)
     await source.observe(poll)
     const { calmMs, alertMs } = source.pace
