@@ -149,6 +149,23 @@ describe('the leaders on /metrics', () => {
     expect(watch.checks()[0]).toMatchObject({ ok: false, seconds: 1.5 })
   })
 
+  it.each([
+    ['is not shown', 1200, [], [true, true]],
+    ['is shown within the bound', 1200, [1400, 1500], [true, true]],
+    ['is still shown after the bound', 1200, [1400, 2300], [true, false]],
+    ['outlasts the bound and is not shown', 2100, [], [false, true]],
+  ])('of a partition that loses and regains its leader: the loss %s', (_, regainedAt, shownAt, expected) => {
+    const { watch, say, show } = drill()
+    say(2, -1, 1000, 1)
+    show(1, 1100)
+    say(2, 1, regainedAt, 2)
+    show(1, regainedAt + 100)
+    for (const time of shownAt) show(-1, time)
+    say(2, 1, 5000, 2)
+    show(1, 5100)
+    expect(watch.checks().map(({ ok }) => ok)).toEqual(expected)
+  })
+
   it('must never differ from the leader that Kafka reports, unless Kafka reports them next', () => {
     const lie = drill()
     lie.show(-1, 900)

@@ -3,7 +3,16 @@ import { seriesKey } from './exposition.ts'
 import { Lateness } from './retry.ts'
 import type { Check, Moment } from './scenario.ts'
 import { SCRAPE_DEADLINE_MS, type Scrape } from './scrape.ts'
-import { answers, hasMajority, isDead, partitionsBy, unreachableIsrs, voterStates, type Truth } from './truth.ts'
+import {
+  answers,
+  hasMajority,
+  isDead,
+  partitionsBy,
+  unreachableIsrs,
+  voterStates,
+  type Named,
+  type Truth,
+} from './truth.ts'
 import { stalledNow } from './writers.ts'
 
 export interface Rule {
@@ -274,7 +283,13 @@ export class LeaderWatch {
   readonly #known = new Map<string, number>()
   /** `topic/partition` -> the leader before the one in `#known`. */
   readonly #previous = new Map<string, number>()
-  readonly #late = new Map<string, string>()
+  /** `topic/partition` -> the leader that Kafka reported and the exporter has not shown yet. */
+  readonly #late = new Map<string, Pick<Named, 'leader' | 'since'>>()
+  /**
+   * `topic/partition` -> a leader that Kafka replaced by the previous one before the exporter had to show it. The
+   * exporter may miss it, or show it until the previous leader is due again.
+   */
+  readonly #transient = new Map<string, { readonly leader: number; readonly until: number }>()
   /** Mismatches that are too recent to judge. */
   #suspects: LeaderMismatch[] = []
   /**
@@ -315,7 +330,10 @@ export class LeaderWatch {
       const text = `${key} leader ${leader}`
       const known = this.#known.get(key)
       if (known === leader) {
+        this.#noteReturn(key, since)
         if (shown === undefined || shown === leader) continue
+        const transient = this.#transient.get(key)
+        if (shown === transient?.leader && at <= transient.until) continue
         const mayBeNext = shown >= 0 && shown !== this.#previous.get(key)
         this.#suspects.push({ key, at, shown, named: leader, mayBeNext })
       } else if (shown === leader) {
@@ -324,8 +342,17 @@ export class LeaderWatch {
         if (known !== undefined && known >= 0) this.#previous.set(key, known)
         this.#known.set(key, leader)
         this.#late.delete(key)
-      } else this.#late.set(key, text)
+      } else this.#late.set(key, { leader, since })
     }
+  }
+
+  /** Handles a leader that Kafka has reported again since `returnedAt`, such as a broker that was fenced briefly. */
+  #noteReturn(key: string, returnedAt: number): void {
+    const missed = this.#late.get(key)
+    const withinMs = this.#withinS * 1000
+    if (missed === undefined || returnedAt - missed.since > withinMs) return
+    this.#late.delete(key)
+    this.#transient.set(key, { leader: missed.leader, until: returnedAt + withinMs })
   }
 
   /** Drops the mismatches in which the exporter was only ahead of the drill, and records the others as wrong values. */
@@ -355,7 +382,8 @@ export class LeaderWatch {
   }
 
   checks(): readonly Check[] {
-    const [{ seconds, text }, withinS, late] = [this.#worst, this.#withinS, [...this.#late.values()]]
+    const [{ seconds, text }, withinS] = [this.#worst, this.#withinS]
+    const late = [...this.#late].map(([key, { leader }]) => `${key} leader ${leader}`)
     const name = 'Kafka names a new leader -> kafka_topic_partition_leader'
     const detail = late.length > 0 ? `never shown: ${late.join(', ')}` : `worst of ${this.#changes}: ${text}`
     const isLate = late.length === 0 && seconds > withinS
