@@ -166,6 +166,30 @@ describe('the leaders on /metrics', () => {
     expect(watch.checks().map(({ ok }) => ok)).toEqual(expected)
   })
 
+  it('are still missed if a brief loss of the leader follows', () => {
+    const { watch, say, show } = drill()
+    say(2, 2, 1000, 1)
+    show(1, 1100)
+    say(2, -1, 30_000, 2)
+    show(1, 30_100)
+    say(2, 1, 30_200, 3)
+    show(1, 30_300)
+    expect(watch.checks()[0]).toMatchObject({ ok: false })
+  })
+
+  it('must not show a brief loss of the leader twice', () => {
+    const { watch, say, show } = drill()
+    say(2, -1, 1000, 1)
+    show(1, 1100)
+    say(2, 1, 1200, 2)
+    show(-1, 1300)
+    show(1, 1400)
+    show(-1, 1500)
+    say(2, 1, 5000, 2)
+    show(1, 5100)
+    expect(watch.checks()).toMatchObject([{ ok: true }, { ok: false }])
+  })
+
   it('must never differ from the leader that Kafka reports, unless Kafka reports them next', () => {
     const lie = drill()
     lie.show(-1, 900)

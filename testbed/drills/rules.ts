@@ -283,13 +283,13 @@ export class LeaderWatch {
   readonly #known = new Map<string, number>()
   /** `topic/partition` -> the leader before the one in `#known`. */
   readonly #previous = new Map<string, number>()
-  /** `topic/partition` -> the leader that Kafka reported and the exporter has not shown yet. */
+  /** `topic/partition` -> the leader that the exporter has not shown yet, and since when the exporter is behind. */
   readonly #late = new Map<string, Pick<Named, 'leader' | 'since'>>()
   /**
    * `topic/partition` -> a leader that Kafka replaced by the previous one before the exporter had to show it. The
    * exporter may miss it, or show it until the previous leader is due again.
    */
-  readonly #transient = new Map<string, { readonly leader: number; readonly until: number }>()
+  readonly #transient = new Map<string, { readonly leader: number; readonly until: number; wasShown?: true }>()
   /** Mismatches that are too recent to judge. */
   #suspects: LeaderMismatch[] = []
   /**
@@ -331,9 +331,7 @@ export class LeaderWatch {
       const known = this.#known.get(key)
       if (known === leader) {
         this.#noteReturn(key, since)
-        if (shown === undefined || shown === leader) continue
-        const transient = this.#transient.get(key)
-        if (shown === transient?.leader && at <= transient.until) continue
+        if (shown === undefined || this.#acceptTransient(key, shown, at) || shown === leader) continue
         const mayBeNext = shown >= 0 && shown !== this.#previous.get(key)
         this.#suspects.push({ key, at, shown, named: leader, mayBeNext })
       } else if (shown === leader) {
@@ -342,7 +340,8 @@ export class LeaderWatch {
         if (known !== undefined && known >= 0) this.#previous.set(key, known)
         this.#known.set(key, leader)
         this.#late.delete(key)
-      } else this.#late.set(key, { leader, since })
+        this.#transient.delete(key)
+      } else this.#late.set(key, { leader, since: this.#late.get(key)?.since ?? since })
     }
   }
 
@@ -353,6 +352,15 @@ export class LeaderWatch {
     if (missed === undefined || returnedAt - missed.since > withinMs) return
     this.#late.delete(key)
     this.#transient.set(key, { leader: missed.leader, until: returnedAt + withinMs })
+  }
+
+  /** Whether `shown` is a transient leader that may still be shown. Once the exporter has moved on, it is stale. */
+  #acceptTransient(key: string, shown: number, at: number): boolean {
+    const transient = this.#transient.get(key)
+    if (transient === undefined || at > transient.until) return false
+    if (shown === transient.leader) transient.wasShown = true
+    else if (transient.wasShown) this.#transient.delete(key)
+    return shown === transient.leader
   }
 
   /** Drops the mismatches in which the exporter was only ahead of the drill, and records the others as wrong values. */
