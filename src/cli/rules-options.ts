@@ -1,7 +1,7 @@
 /** The flags of `rules`, and its help. */
 import { parseArgs } from 'node:util'
 import { parseGoRegex } from '../config/go-regex.ts'
-import { nearest } from '../config/suggestions.ts'
+import { nearest } from '../config/nearest.ts'
 import { parseDuration } from '../model/instant.ts'
 import { fullList } from '../model/text.ts'
 import { allAlerts } from '../rules/groups.ts'

@@ -18,6 +18,7 @@ import type {
 } from './config.ts'
 import type { Validator } from './validator.ts'
 import { optionsWithPrefix, type OptionName } from './options.ts'
+import { groupLimitsConfig } from './group-limits.ts'
 import { rolesConfig } from './roles.ts'
 import { saslConfig } from './sasl.ts'
 import { readCaCertificates, readPair } from './certificates.ts'
@@ -71,6 +72,7 @@ export function assemble(
       exclude: settings['group.exclude'],
       granularity: settings['group.granularity'],
       members: settings['group.members'],
+      limits: groupLimitsConfig(validator),
     },
     sources: Object.fromEntries(factNames.map((name) => [name, isEnabled(name)])) as Readonly<
       Record<FactName, boolean>

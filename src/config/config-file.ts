@@ -3,7 +3,8 @@ import { clusterNameRule, isClusterName, maxClusters } from '../model/fleet.ts'
 import { show, showName } from './invalid.ts'
 import type { GivenValue, GivenValues } from './settings.ts'
 import { isMapping } from './values.ts'
-import { nearest, optionMeantBy, resemblesOption } from './suggestions.ts'
+import { nearest } from './nearest.ts'
+import { optionMeantBy, resemblesOption } from './suggestions.ts'
 import { isOptionName, OPTION_NAMES, optionNamed, type OptionName } from './options.ts'
 
 const fileOptions = OPTION_NAMES.filter((name) => !optionNamed(name).notInFile)

@@ -3,6 +3,7 @@
  * files.
  */
 import type { Address } from '../model/address.ts'
+import type { GroupLimits } from '../model/group-limits.ts'
 import type { JwtTemplate } from '../model/jwt-template.ts'
 import type { KerberosUser } from '../model/kerberos-user.ts'
 import type { Roles } from '../model/roles.ts'
@@ -122,6 +123,7 @@ export interface GroupsConfig extends NameFilter {
   readonly granularity: 'partition' | 'topic' | 'group'
   /** Whether to export which member consumes each partition. */
   readonly members: boolean
+  readonly limits: GroupLimits
 }
 
 export interface WebConfig extends WebAccess {

@@ -1,7 +1,8 @@
 /** Maps `KAFKA_HA_*` environment variables to options. */
 import { type GivenValue, type GivenValues } from './settings.ts'
 import { showName } from './invalid.ts'
-import { nearest, optionMeantBy } from './suggestions.ts'
+import { nearest } from './nearest.ts'
+import { optionMeantBy } from './suggestions.ts'
 import { environmentName, OPTION_NAMES, optionNamed, type OptionName } from './options.ts'
 
 /**

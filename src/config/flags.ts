@@ -1,6 +1,7 @@
 /** Parses the exporter's command line with the syntax of kingpin, the flag library of kafka_exporter. */
 import { type GivenValue, type GivenValues } from './settings.ts'
-import { nearest, optionMeantBy, resemblesOption, subcommandMeantBy } from './suggestions.ts'
+import { nearest } from './nearest.ts'
+import { optionMeantBy, resemblesOption, subcommandMeantBy } from './suggestions.ts'
 import { isOptionName, OPTION_NAMES, optionNamed, type OptionName } from './options.ts'
 import { show, showName } from './invalid.ts'
 

@@ -33,6 +33,7 @@ import {
   urls,
   words,
 } from './values.ts'
+import { lagLimit, limitEntries } from './group-limits.ts'
 import { saslExtensions } from './sasl-extensions.ts'
 
 /** The same as kafka_exporter's. */
@@ -205,6 +206,11 @@ export const OPTIONS = {
     'partition',
   ),
   'group.members': names(toggle(), 'Export the client id and host that consume each partition.'),
+  'group.max-lag': names(lagLimit(), "Alert if a group's oldest unread record is older than this. At least 30s.", '2h'),
+  'group.limits': names(
+    limitEntries(),
+    'List of limits; the first entry that matches applies. Keys: group, topic, max-lag, max-records, wait, severity, labels, ignore. See docs/consumers.md.',
+  ),
 
   'web.listen-address': web(listenAddress(), 'Address to listen on. An empty host means all interfaces.', ':10308'),
   'web.telemetry-path': web(text('PATH', checkTelemetryPath), 'Path of the metrics.', '/metrics'),

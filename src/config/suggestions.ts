@@ -81,15 +81,6 @@ function wordsOf(name: string): string[] {
   return name.toLowerCase().split(/[^a-z0-9]+/)
 }
 
-/** The known name with the smallest edit distance; undefined if no name is close. */
-export function nearest(unknown: string, known: readonly string[]): string | undefined {
-  // Bounds the cost of the edit distance for very long input.
-  const typed = unknown.slice(0, 200).toLowerCase()
-  const edits = (name: string): number => distance(typed, name.toLowerCase())
-  const [best] = [...known].sort((a, b) => edits(a) - edits(b))
-  return best !== undefined && edits(best) < Math.max(3, unknown.length / 2) ? best : undefined
-}
-
 const subcommandUsages = [
   'check',
   'status',

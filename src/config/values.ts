@@ -212,7 +212,7 @@ function parseLabel(text: string): Label | Invalid {
   return checkLabel([text.slice(0, equals).trim(), text.slice(equals + 1)])
 }
 
-function checkLabel([name, given]: readonly [string, unknown]): Label | Invalid {
+export function checkLabel([name, given]: readonly [string, unknown]): Label | Invalid {
   if (!/^[a-zA-Z_][a-zA-Z0-9_]*$/.test(name)) {
     return { problem: `${show(name)} is not a label name: letters, digits and underscores, not beginning with a digit` }
   }

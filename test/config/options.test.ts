@@ -27,6 +27,8 @@ const VALUES: Partial<Record<OptionName, string>> = {
   'group.filter': 'd+',
   'group.exclude': '(?i)e',
   'group.granularity': 'topic',
+  'group.max-lag': '10m',
+  'group.limits': '[{group: payments, max-lag: 1m}]',
   'web.listen-address': '127.0.0.1:1',
   'web.telemetry-path': '/m',
   'web.external-url': 'https://ops/kafka',

@@ -7,7 +7,7 @@ import { isEmpty, overlay, readLayer, type Context, type Files, type Layer, type
 import { OPTIONS, type OptionName } from '../options.ts'
 import { maxFileBytes, readBytes } from '../read-file.ts'
 import { normalize, type GivenValue, type GivenValues } from '../settings.ts'
-import { nearest } from '../suggestions.ts'
+import { nearest } from '../nearest.ts'
 import { ClientProperties, type Setting } from './client-properties.ts'
 import { decodeProperties, parseProperties, type Property } from './java-properties.ts'
 import { isForLibrdkafka } from './java-tools.ts'
