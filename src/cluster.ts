@@ -32,6 +32,7 @@ import { machineZone } from './model/time-zone.ts'
 import { sources } from './model/sources.ts'
 import { availabilitySection } from './state/availability-section.ts'
 import { failoverSection } from './state/failovers-section.ts'
+import { groupSection } from './state/groups-section.ts'
 import { outageSection } from './state/snapshot.ts'
 import type { DiskSlots } from './net/disk-slots.ts'
 import { ChangeLog } from './status/changes.ts'
@@ -162,6 +163,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     availabilitySection(incidents.recorder.availability),
     dataLossSection(store, clock),
     turnSection(store, clock),
+    groupSection(store, clock),
     optionalSection(() => alerts?.section),
   ]
   const clusterId = (): string | undefined => {
@@ -284,13 +286,14 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
   }
 }
 
-function storeSettings({ kafka, canary, sources: enabled }: Config) {
+function storeSettings({ kafka, canary, groups, sources: enabled }: Config) {
   return {
     clientFiles: clientFilesOf(kafka),
     bootstrapServers: kafka.servers.map(addressText),
     declaredService: kafka.service,
     brokerRetentionMs: kafka.brokerRetentionMs,
     canaryTopic: enabled.canary ? canary.topic : undefined,
+    groupLimits: groups.limits,
   }
 }
 

@@ -3,8 +3,7 @@ import { nextSteps, problemsOf, type Problem } from '../advice/next-steps.ts'
 import { idsOf, isRecovery } from '../advice/recovery.ts'
 import type { Labels } from '../incidents/alert-conditions.ts'
 import { labelWords, type Alert } from '../incidents/alerts.ts'
-import { memoize } from '../model/memoize.ts'
-import { capitalize, durationText, nameText, truncate } from '../model/text.ts'
+import { capitalize } from '../model/text.ts'
 import type { State } from '../state/store.ts'
 import type { TypedFinding, Wording } from '../status/finding.ts'
 import { headlineOf } from '../status/findings.ts'
@@ -14,9 +13,8 @@ import { topicsWithLostCopies } from '../verdicts/data-loss/lost-copies.ts'
 import { alertRules, type AlertName, type AlertSubject } from '../verdicts/faults/alerts.ts'
 import { shownFaults } from '../verdicts/faults/faults.ts'
 import { runbookOf } from '../verdicts/faults/kinds.ts'
-import { groupsBehind } from '../verdicts/groups/consumer-lag.ts'
-import { diagnosisOf } from '../verdicts/groups/diagnosis.ts'
-import { diagnosisText } from '../status/group-diagnosis.ts'
+import { lagBreaches } from '../verdicts/groups/breaches.ts'
+import { breachText } from '../status/group-diagnosis.ts'
 import { providerAdvice } from '../advice/managed-steps.ts'
 
 export interface AlertText {
@@ -180,9 +178,6 @@ export function savesLostRecords(state: State): boolean {
   return starts.some((id) => topicsWithLostCopies(state, id).length > 0)
 }
 
-/** A hundred groups may alert at once. */
-const laggingGroups = memoize((state: State) => groupsBehind(state))
-
 function withoutFinding(alert: Alert, state: State): Wording {
   const { summary, by } = alertRules[alert.name]
   if (alert.name === 'KafkaHaBlind') {
@@ -191,12 +186,9 @@ function withoutFinding(alert: Alert, state: State): Wording {
     const hasNoAccess = shownFaults(state, ['no_access']).length > 0
     return { text: why, advice: hasNoAccess ? advice : "Check the exporter's log and its ACLs." }
   }
-  const group = alert.labels['consumergroup']
-  const lag = group === undefined ? undefined : laggingGroups(state)?.find(({ id }) => id === group)
-  if (lag === undefined) return { text: by === undefined ? summary : `${capitalize(titleOf(alert))}.` }
-  const behind = `${durationText(Math.round(lag.ms / 1_000))} behind in ${truncate(lag.topic, 60)}`
-  const { evidence, step } = diagnosisText(diagnosisOf(state, lag), lag.topic, state.at.mono)
-  return { text: `Consumer group ${nameText(lag.id)} is ${behind}. ${evidence}`.trim(), advice: step }
+  const breach = lagBreaches(state).find(({ id }) => id === alert.labels['consumergroup'])
+  if (breach !== undefined) return breachText(breach)
+  return { text: by === undefined ? summary : `${capitalize(titleOf(alert))}.` }
 }
 
 /** The findings about the subject of one alert, without statements on the whole cluster such as "Serving". */

@@ -27,6 +27,7 @@ import {
   type Row,
   type Worst,
 } from './family.ts'
+import { groupVerdictFamilies } from './group-verdicts.ts'
 import { LabelColumn } from './labels.ts'
 import { smallest } from './partitions.ts'
 
@@ -145,6 +146,7 @@ export function groupFamilies(granularity: Granularity, wantsTopic: (topic: stri
       lost.family,
       member.family,
       stalledSince.family,
+      ...groupVerdictFamilies,
     ],
   }
 }

@@ -34,6 +34,10 @@ export interface Group {
   readonly assignment?: Assignment | undefined
   /** The individual members, kept only with `--group.members`. */
   readonly memberList?: readonly Member[] | undefined
+  /** The members for `membersOf`. They are rarely needed, and as objects they would take ten times the memory. */
+  readonly membersJson?: string | undefined
+  /** The coordinator has listed the group, but not returned its offsets. */
+  readonly areOffsetsUnknown?: boolean | undefined
   /**
    * When the group's committed offsets last advanced, in `mono` ms. Offsets can advance in a group without members,
    * because consumers that use assign() also commit. Undefined if the offsets have not advanced since `observedSince`.
@@ -44,6 +48,24 @@ export interface Group {
   readonly rebalances?: { readonly since: number; readonly lastAt: number } | undefined
   /** The id of the broker that reported the group. */
   readonly coordinator: number
+}
+
+type MemberRow = readonly [
+  clientId: string,
+  host: string,
+  assignment: readonly (readonly [string, readonly number[]])[],
+]
+
+export function membersJsonOf(members: readonly Member[]): string {
+  return JSON.stringify(
+    members.map(({ clientId, host, assignment = [] }): MemberRow => [clientId, host, [...assignment]]),
+  )
+}
+
+export function membersOf({ memberList, membersJson = '[]' }: Group): readonly Member[] {
+  if (memberList !== undefined) return memberList
+  const rows = JSON.parse(membersJson) as readonly MemberRow[]
+  return rows.map(([clientId, host, assignment]) => ({ clientId, host, assignment: new Map(assignment) }))
 }
 
 /** The states of both rebalance protocols in which partitions are changing hands. */
@@ -94,14 +116,38 @@ export interface Commits {
   readonly lost: Float64Array
   /** Since when the committed offset has stayed the same although there were records to read, in `mono` ms. */
   readonly unmovedSince?: Float64Array
+  /** For how long the offset had been unmoved when it last advanced, and by how much it did. 0: it was not seen to. */
+  readonly lastPauseMs?: Float32Array
+  readonly lastStep?: Float32Array
   /** The leader that reported `end`, or -1 if no leader did. */
   readonly answeredBy: Int32Array
+}
+
+export function topicNameAt({ layout: { partitions, partitionOf } }: Pick<Commits, 'layout'>, row: number): string {
+  return partitions.topics[partitions.topicOf[partitionOf[row] ?? -1] ?? -1]?.name ?? ''
+}
+
+/** Kafka Streams deletes the records of its repartition topics right after it has committed them. */
+export function isPurgedBy(group: string, topic: string): boolean {
+  return topic.startsWith(group) && /-repartition$|-subscription-(?:registration|response)-(?:\d+-)?topic$/i.test(topic)
+}
+
+/** Records that a group has passed without reading them, after Kafka had deleted its position. */
+export interface Skip {
+  readonly group: string
+  readonly topic: string
+  readonly partition: number
+  readonly records: number
+  /** The consumer was running, so the number is estimated from its pace. */
+  readonly isInferred: boolean
 }
 
 export interface Groups {
   /** The groups of the coordinators that responded, sorted by id. */
   readonly groups: readonly Group[]
   readonly commits: Commits
+  /** Since the previous poll. */
+  readonly skips?: readonly Skip[]
   /** The ids of all groups that are known to exist, including groups whose coordinator is not responding. */
   readonly knownIds: readonly string[]
   /**

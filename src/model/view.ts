@@ -2,6 +2,7 @@
  * The `View` holds the newest fact of every source. It is the input of the verdicts, and sources read it too.
  */
 import type { EpochQueries } from './epochs.ts'
+import type { GroupLimits } from './group-limits.ts'
 import type { Instant } from './instant.ts'
 import type { KnownBrokers } from './liveness.ts'
 import { factNames, type FactName, type Facts } from './sources.ts'
@@ -30,6 +31,8 @@ export type View = { readonly [K in FactName]: Observed<Facts[K]> | undefined } 
   readonly lastTopology?: Facts['topology'] | undefined
   /** The value of --canary.topic, or undefined if the canary is off. This field never goes stale. */
   readonly canaryTopic?: string | undefined
+  /** The configured limits for consumer lag. This field never goes stale. */
+  readonly groupLimits?: GroupLimits | undefined
   /** The queries that the source `epochs` has to send. */
   readonly epochQueries?: EpochQueries | undefined
 }

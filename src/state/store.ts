@@ -7,6 +7,7 @@
  * going stale. So a change is judged as promptly, and from the same state, as if every repeat had been judged.
  */
 import type { ClientFiles } from '../model/client-files.ts'
+import type { GroupLimits } from '../model/group-limits.ts'
 import type { Clock, Instant } from '../model/instant.ts'
 import type { ServerPods } from '../model/pods.ts'
 import type { SourceStatus } from '../model/source-status.ts'
@@ -65,6 +66,7 @@ export interface StoreOptions {
   readonly declaredService?: ServiceName | undefined
   /** See `View.canaryTopic`. */
   readonly canaryTopic?: string | undefined
+  readonly groupLimits?: GroupLimits | undefined
   /** Postpones no judgement. Tests use this as the reference. */
   readonly judgesAlways?: boolean
 }
@@ -149,7 +151,7 @@ export class Store {
     const at = options.clock()
     const history = firstHistory(at)
     this.#alertedAt = at.mono
-    const view: View = { ...emptyView, canaryTopic: options.canaryTopic }
+    const view: View = { ...emptyView, canaryTopic: options.canaryTopic, groupLimits: options.groupLimits }
     const judgement = judge(view, history, at)
     const conditions = nextConditions([], view, judgement, at, () => true)
     const { bootstrapServers, clientFiles } = options
@@ -287,7 +289,8 @@ export class Store {
   reconfigure(options: Omit<StoreOptions, 'clock'>): void {
     this.#options = { ...this.#options, ...options }
     this.#state = { ...this.#state, bootstrapServers: options.bootstrapServers, clientFiles: options.clientFiles }
-    this.#change(({ view, history }) => ({ view: { ...view, canaryTopic: options.canaryTopic }, history }))
+    const { canaryTopic, groupLimits } = options
+    this.#change(({ view, history }) => ({ view: { ...view, canaryTopic, groupLimits }, history }))
   }
 
   /** Switches to alert pace before the cause is known, for example when a socket closes. */

@@ -1,98 +1,271 @@
-/** Words why a consumer group is behind, and the step that can help. */
-import type { Member } from '../model/groups.ts'
-import { count, durationText, nameText, truncate } from '../model/text.ts'
-import type { LaggingGroup } from '../verdicts/groups/consumer-lag.ts'
-import type { Diagnosis, Waiting } from '../verdicts/groups/diagnosis.ts'
+/** Words the diagnosis of a consumer group: its evidence, and the step that can help. */
+import { isPrintable, tool } from '../advice/commands.ts'
+import type { GroupLimit } from '../model/group-limits.ts'
+import { membersOf, type Member } from '../model/groups.ts'
+import { shellWord } from '../model/shell.ts'
+import { count, durationText, nameText, ranges, records, thousands, timeOfDay, truncate } from '../model/text.ts'
+import type { Breach } from '../verdicts/groups/breaches.ts'
+import type { Diagnosis, DiagnosisKind, OfPartition, UnknownReason } from '../verdicts/groups/diagnosis.ts'
+import type { StalledGroup } from '../verdicts/groups/stalled-groups.ts'
+import { pausedMs } from '../verdicts/groups/use.ts'
+import type { GroupVerdict } from '../verdicts/groups/verdict.ts'
+import type { Situation } from '../verdicts/situation.ts'
 
+export const diagnosisLabels: Readonly<Record<DiagnosisKind, string>> = {
+  stalled: 'stalled',
+  waiting_for_kafka: 'waiting for Kafka',
+  records_skipped: 'records skipped',
+  offsets_expired: 'offsets expired',
+  missing: 'missing',
+  beyond_log_end: 'beyond the log end',
+  consumers_gone: 'consumers gone',
+  rebalancing: 'rebalancing',
+  stuck: 'stuck',
+  open_transaction: 'open transaction',
+  not_committing: 'not committing',
+  too_slow: 'too slow',
+  unread_partitions: 'partitions not read',
+  behind: 'behind',
+  catching_up: 'catching up',
+  unknown: 'unknown',
+  periodic: 'commits periodically',
+  no_consumers: 'no consumers',
+  keeping_up: 'keeping up',
+}
+
+/** Sentences. Either can be empty. */
 export interface DiagnosisText {
-  /** A word or two. */
-  readonly label: string
-  /** A sentence. It is empty if the lag itself is all that is known. */
   readonly evidence: string
   readonly step: string
 }
 
-const partitionText = (topic: string, partition: number): string => `${truncate(topic, 60)}-${partition}`
+const said = (evidence: string, step = ''): DiagnosisText => ({ evidence, step })
+const timeText = (ms = 0): string => durationText(Math.round(ms / 1_000))
+const topicText = (topic: string): string => truncate(topic, 60)
+const forCluster = 'Follow the steps for the cluster, and leave the consumers alone.'
 
-const memberText = (member: Member | undefined): string =>
-  member === undefined ? 'its consumer' : `the consumer ${nameText(member.clientId)} at ${nameText(member.host)}`
-
-export function waitingText({ topic, partition, partitions }: Waiting): DiagnosisText {
-  const more =
-    partitions === 1 ? 'is offline or accepts' : `and ${count(partitions - 1, 'more partition')} are offline or accept`
-  return {
-    label: 'waiting for Kafka',
-    evidence: `${partitionText(topic, partition)} ${more} no writes with acks=all.`,
-    step: 'Follow the steps for the cluster, and leave the consumers alone.',
+export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): DiagnosisText {
+  if ('offset' in diagnosis) return partitionText(diagnosis, verdict)
+  switch (diagnosis.kind) {
+    case 'stalled':
+      return said(stallText(diagnosis.stall), forCluster)
+    case 'records_skipped':
+      return said(
+        `Kafka ${diagnosis.isInferred ? 'probably deleted, or the consumers skipped, about' : 'deleted at least'} ${records(diagnosis.records)} of ${topicText(diagnosis.topic)} before the group had read them.`,
+        "If the disks have room, raise the topic's retention until the group has caught up. The consumers log each reset of their position.",
+      )
+    case 'offsets_expired':
+      return said(
+        `Kafka has expired the group's offsets in ${topicText(diagnosis.topic)}, with ${records(diagnosis.records)} unread.`,
+        'Check auto.offset.reset before you start the consumers: latest skips these records, and earliest reads the whole topic again. If the group is retired, ignore it in group.limits.',
+      )
+    case 'missing':
+      return said(
+        `Entry ${verdict.expectedBy?.entry ?? 0} of group.limits expects this group, but Kafka shows neither members nor offsets of it.`,
+        'Check that the application runs with this group.id, and that no ACL hides the group from the exporter. If the group is retired, remove it from the entry.',
+      )
+    case 'unread_partitions':
+      return unreadText(diagnosis)
+    case 'unknown':
+      return said(unknownTexts[diagnosis.reason](diagnosis.partitions))
+    case 'no_consumers':
+      return said(
+        verdict.totals.lost > 0 ? `Kafka deleted ${records(verdict.totals.lost)} before the group had read them.` : '',
+      )
+    case 'keeping_up':
+      return said('')
   }
 }
 
-/** `topic` has the group's oldest unread record. */
-export function diagnosisText(diagnosis: Diagnosis, topic: string, nowMs: number): DiagnosisText {
-  const lasted = 'since' in diagnosis ? durationText(Math.round((nowMs - diagnosis.since) / 1_000)) : ''
-  switch (diagnosis.kind) {
-    case 'waiting':
-      return waitingText(diagnosis)
-    case 'open_transaction':
-      return {
-        label: 'open transaction',
-        evidence: `A transaction is open at the group's offset ${diagnosis.offset} in ${partitionText(topic, diagnosis.partition)}, which blocks consumers with read_committed.`,
-        step: 'Check the producer of that transaction.',
-      }
-    case 'rebalancing':
-      return {
-        label: 'rebalancing',
-        evidence: `The group has been rebalancing for at least ${lasted}, and has committed nothing meanwhile.`,
-        step: 'Look for a consumer that restarts, hangs or exceeds max.poll.interval.ms.',
-      }
-    case 'stuck':
-      return {
-        label: 'stuck',
-        evidence: `${partitionText(topic, diagnosis.partition)} has been at offset ${diagnosis.offset} for at least ${lasted}, while other partitions advance.`,
-        step: `Check whether ${memberText(diagnosis.member)} is running, or fails on the record at that offset.`,
-      }
+function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): DiagnosisText {
+  const { kind, topic, partition, partitions, offset, unmovedMs } = diagnosis
+  const { idleMs, rebalancingMs, trend } = verdict.activity ?? {}
+  const name = `${topicText(topic)}-${partition}`
+  const names = partitions === 1 ? name : `${name} and ${count(partitions - 1, 'more partition')}`
+  const unmoved = `${name} has been at offset ${offset} for at least ${timeText(unmovedMs)}.`
+  const isUnmoved = unmovedMs >= pausedMs
+  const oldest = isUnmoved ? unmoved : `The oldest unread record is in ${name}.`
+  const rates = trend && `The group reads ${rateText(trend.consumed)}, and producers write ${rateText(trend.produced)}.`
+  const check = (): string =>
+    `Check whether ${consumerText(memberOf(diagnosis, verdict))} hangs, or fails on a record at or after that offset.`
+  switch (kind) {
+    case 'waiting_for_kafka':
+      return said(
+        `${names} ${partitions === 1 ? 'is offline or accepts' : 'are offline or accept'} no writes with acks=all.`,
+        forCluster,
+      )
+    case 'beyond_log_end':
+      return said(
+        `The log ends before the committed offset in ${names}, so the group can skip new records.`,
+        'Check whether the topic was recreated or has lost records. The runbook for KafkaCommitsBeyondEnd says how to reset the offsets.',
+      )
     case 'consumers_gone':
-      return {
-        label: 'consumers gone',
-        evidence: `The group has no members, and no offset has advanced for ${lasted}.`,
-        step: 'Check why its consumers have stopped, or when they run next.',
-      }
+      return said(
+        `The group has no members, and records are waiting in ${names}.`,
+        'Check why its consumers have stopped, or when they run next. If the group is retired, delete it.',
+      )
+    case 'rebalancing':
+      return said(
+        `The group has been rebalancing for at least ${timeText(rebalancingMs)}, and has committed nothing meanwhile.`,
+        'Look for a consumer that restarts, hangs or exceeds max.poll.interval.ms.',
+      )
+    case 'stuck':
+      return said(
+        partitions === 1 ? unmoved : `${unmoved} In all, ${partitions} of the topic's partitions are stuck.`,
+        check(),
+      )
+    case 'open_transaction':
+      return said(
+        `A transaction is open at the group's offset ${offset} in ${name}, which blocks consumers with read_committed.`,
+        'Check the producer of that transaction.',
+      )
     case 'not_committing':
-      return {
-        label: 'not committing',
-        evidence: `No offset has advanced for ${lasted}.`,
-        step: 'Check whether the consumers are running, or are stuck on a record.',
-      }
-    case 'committing':
-      return { label: 'behind', evidence: '', step: 'If the lag does not fall, add consumers or speed them up.' }
-    case 'unknown':
-      return {
-        label: 'behind',
-        evidence: '',
-        step: 'Check whether the consumers are running, or are stuck on a record.',
-      }
+      return said(
+        `No offset has advanced for at least ${timeText(idleMs)}. The oldest unread record is at offset ${offset} of ${name}.`,
+        `${check()} A job that commits at checkpoints or in large batches may be working.`,
+      )
+    case 'too_slow':
+      return said(`${rates ?? ''} ${oldest}`, isUnmoved ? `${check()} ${speedText(verdict)}` : speedText(verdict))
+    case 'catching_up': {
+      const ms = trend && (1_000 * verdict.totals.records) / (trend.consumed - trend.produced)
+      return said(
+        `${rates ?? ''} At this pace it catches up in about ${timeText(ms)}.${isUnmoved ? ` ${unmoved}` : ''}`,
+      )
+    }
+    case 'behind':
+      return trend?.direction === 'steady' && !isUnmoved
+        ? said(`${oldest} The lag is not falling.`, speedText(verdict))
+        : said(oldest, 'Check whether the consumers are running, or are stuck on a record.')
+    case 'periodic':
+      return said('The group has come back from such a pause before, like a batch job or a job with checkpoints.')
   }
 }
 
-/** Follows the group's lag and topic in the status. */
-export function diagnosisClause(diagnosis: Diagnosis, { members }: LaggingGroup, nowMs: number): string {
-  const minutes = 'since' in diagnosis ? count(Math.round((nowMs - diagnosis.since) / 60_000), 'minute') : ''
-  switch (diagnosis.kind) {
-    case 'waiting':
-      return 'waiting for Kafka'
-    case 'open_transaction':
-      return `at an open transaction in partition ${diagnosis.partition}`
-    case 'rebalancing':
-      return `rebalancing for ${minutes}`
-    case 'stuck':
-      return `partition ${diagnosis.partition} is stuck at offset ${diagnosis.offset}`
-    case 'consumers_gone':
-      return `it has committed nothing for ${minutes}, and has no members`
-    case 'not_committing':
-      return `it has committed nothing for ${minutes}`
-    case 'committing':
-      return members === 0 ? 'still committing, but it has no members' : 'still committing'
-    case 'unknown':
-      return members === 0 ? 'it has no members' : 'watched for less than a minute'
+function rateText(perSecond: number): string {
+  return `${records(Math.round(60 * perSecond))} a minute`
+}
+
+/** A partition has only one consumer, except in a share group. */
+function speedText({ group, totals }: GroupVerdict): string {
+  return group?.type !== 'share' && (group?.members ?? 0) >= totals.known
+    ? 'Speed up the consumers. More of them would stay idle, because the group has one for each partition.'
+    : 'Speed up the consumers, or add more.'
+}
+
+function unreadText({ topic, reason, numbers }: Extract<Diagnosis, { kind: 'unread_partitions' }>): DiagnosisText {
+  const which = numbers.length === 0 ? '' : `partition${numbers.length === 1 ? '' : 's'} ${ranges(numbers)} of `
+  const name = `${which}${topicText(topic)}`
+  const ifDropped = which === '' ? ' If the group no longer needs the topic, delete its offsets there.' : ''
+  switch (reason) {
+    case 'unassigned':
+      return said(
+        `No member is assigned ${name}, where records are waiting.`,
+        `Check whether the consumers of that topic are running.${ifDropped}`,
+      )
+    case 'unmoved':
+      return said(
+        `The group commits in other topics, but not in ${name}.`,
+        `Check whether the consumers of that topic are running.${ifDropped}`,
+      )
+    case 'uncommitted':
+      return said(
+        `Records arrive in ${name}, but the group has no committed offset there.`,
+        'Check whether a consumer misses these partitions, as with assign(), or fails on their first record. With auto.offset.reset=latest, a restart skips the waiting records.',
+      )
   }
+}
+
+const unknownTexts: Readonly<Record<UnknownReason, (partitions: number) => string>> = {
+  unreported: () => 'Its coordinator has not reported its offsets.',
+  lag: (partitions) => `The lag of ${count(partitions, 'partition')} is not known.`,
+  age: () => 'The age of the unread records is not known yet.',
+  no_offsets: () => 'Without committed offsets, a group has no lag.',
+  uncommitted: (partitions) => `No offset is committed in ${count(partitions, 'assigned partition')} with records.`,
+  rebalance: () => 'A rebalance is in progress.',
+}
+
+function stallText({ offsetsPartition, since, cause }: StalledGroup): string {
+  const why = {
+    unwritable: `__consumer_offsets-${offsetsPartition} accepts no writes`,
+    loading: 'its coordinator is loading the offsets',
+    not_loaded: 'its coordinator has failed to load the offsets',
+  }[cause]
+  return `Cannot commit or rebalance since ${timeOfDay(new Date(since).toISOString())}: ${why}.`
+}
+
+export function memberOf({ topic, partition }: OfPartition, { group }: GroupVerdict): Member | undefined {
+  return group && membersOf(group).find(({ assignment }) => assignment?.get(topic)?.includes(partition) === true)
+}
+
+/** Kafka reports a host as `/10.0.0.7`. */
+export const memberText = ({ clientId, host }: Member): string =>
+  `${nameText(clientId)} at ${nameText(host.slice(host.lastIndexOf('/') + 1))}`
+
+const consumerText = (member: Member | undefined): string =>
+  member === undefined ? 'its consumer' : `the consumer ${memberText(member)}`
+
+export function limitText({ isIgnored, maxLagMs, maxRecords }: GroupLimit): string {
+  if (isIgnored) return 'ignored'
+  // Not rounded, because the user has written it.
+  const time =
+    maxLagMs % 3_600_000 === 0
+      ? `${maxLagMs / 3_600_000} h`
+      : maxLagMs % 60_000 === 0
+        ? `${maxLagMs / 60_000} min`
+        : `${maxLagMs / 1_000} s`
+  return maxRecords === undefined ? time : `${time} or ${records(maxRecords)}`
+}
+
+export function breachText({ id, limit, verdict, diagnosis, topics }: Breach): {
+  readonly text: string
+  readonly advice: string
+} {
+  const { evidence, step } = diagnosisText(diagnosis, verdict)
+  const name = `Consumer group ${nameText(id)}`
+  const label = diagnosisLabels[diagnosis.kind]
+  const [worst] = topics
+  if (worst === undefined) return { text: `${name}: ${label}. ${evidence}`, advice: step }
+  const unread = verdict.topics.reduce(
+    (sum, each) => sum + (each.limit === limit && !each.isAbandoned ? each.records : 0),
+    0,
+  )
+  const lag =
+    worst.ageMs > limit.maxLagMs
+      ? `${timeText(worst.ageMs)} behind in ${topicText(worst.topic)}`
+      : `${thousands(unread)} records behind`
+  const why = diagnosis.kind === 'behind' ? '' : `: ${label}`
+  return { text: `${name} is ${lag} (limit: ${limitText(limit)})${why}. ${evidence}`, advice: step }
+}
+
+export interface GroupCommand {
+  /** When to run the command, and what it loses. */
+  readonly text: string
+  readonly command: string
+}
+
+/** Only the group's page has these, because their conditions must not be shortened. */
+export function commandsFor(
+  diagnosis: Diagnosis,
+  { id, group }: GroupVerdict,
+  situation: Situation,
+): readonly GroupCommand[] {
+  // Share groups and streams groups have tools of their own.
+  const hasTool = group?.type === 'classic' || group?.type === 'consumer'
+  if (!hasTool || !('topic' in diagnosis) || !isPrintable(id) || !isPrintable(diagnosis.topic)) return []
+  const start = `${tool('kafka-consumer-groups.sh', situation)} --group=${shellWord(id)}`
+  // A job without members, such as Flink's, takes its position from its own checkpoints.
+  if (diagnosis.kind === 'stuck' && group.members !== 0) {
+    const { topic, partition, offset } = diagnosis
+    const text = `If the consumer's log shows that it fails on offset ${offset}, you can skip that record. The group then never processes it. Stop all consumers of the group, and run this with --execute in place of --dry-run:`
+    return [
+      {
+        text,
+        command: `${start} --reset-offsets --topic=${shellWord(`${topic}:${partition}`)} --to-offset ${offset + 1} --dry-run`,
+      },
+    ]
+  }
+  if (diagnosis.kind !== 'unread_partitions' || diagnosis.numbers.length > 0) return []
+  const text =
+    'If the group has dropped the topic on purpose, delete its offsets. The group loses its position there, so a later consumer skips the waiting records or reads all records again:'
+  return [{ text, command: `${start} --delete-offsets --topic=${shellWord(diagnosis.topic)}` }]
 }

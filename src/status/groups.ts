@@ -1,114 +1,61 @@
 /** Describes the consumer groups for people, worst first: whether each keeps up, its lag, and the trend of that lag. */
-import type { Group } from '../model/groups.ts'
-import { count, records, timeOfDay } from '../model/text.ts'
+import { count, list, truncate } from '../model/text.ts'
 import type { State } from '../state/store.ts'
-import type { Lag, LagTotals } from '../verdicts/groups/lag-totals.ts'
-import {
-  groupGaps,
-  judgeGroups,
-  type GroupEvidence,
-  type GroupLevel,
-  type GroupState,
-} from '../verdicts/groups/states.ts'
-import type { StalledGroup } from '../verdicts/groups/stalled-groups.ts'
-import { diagnosisText, waitingText, type DiagnosisText } from './group-diagnosis.ts'
-import { trendOf, type LagSamples, type Trend } from './lag-history.ts'
+import { groupGaps, judgeGroups } from '../verdicts/groups/states.ts'
+import type { GroupVerdict } from '../verdicts/groups/verdict.ts'
+import { diagnosisLabels, diagnosisText } from './group-diagnosis.ts'
+import { sampleOf, trendOf, type LagSamples, type LagUnit, type Trend } from './lag-history.ts'
 
 // The web views must not import from the engine.
+export { exceeds } from '../verdicts/groups/breaches.ts'
 export { groupDetailOf, type GroupDetail, type PartitionLag, type TopicLag } from '../verdicts/groups/detail.ts'
-export { groupLevels } from '../verdicts/groups/states.ts'
-export type { GroupLevel, Lag }
-
-interface Wording {
-  /** A word or two: `stalled`, `keeping up`. */
-  readonly label: string
-  /** Sentences that explain the label. Can be empty. */
-  readonly text: string
-}
-
-export interface GroupStatus extends Wording {
-  readonly id: string
-  readonly level: GroupLevel
-  readonly lag: Lag
-  /** Absent while the group's coordinator does not respond. */
-  readonly group: Group | undefined
-}
+export { diagnosisTraits, groupLevels, type GroupLevel } from '../verdicts/groups/diagnosis.ts'
+export type { Lag } from '../verdicts/groups/lag-totals.ts'
+export { labelsOf } from '../verdicts/groups/limits.ts'
+export { entriesInUse } from '../verdicts/groups/states.ts'
+export type { GroupVerdict }
 
 export interface GroupList {
   /** undefined if the exporter has no current data on groups. */
-  readonly groups: readonly GroupStatus[] | undefined
+  readonly groups: readonly GroupVerdict[] | undefined
   /** Why groups or their offsets may be missing from the list, as sentences. */
   readonly gaps: readonly string[]
 }
 
 export function groupListOf(state: State): GroupList {
-  const context: Context = { nowMs: state.at.mono, stallTexts: new Map() }
-  const groups = judgeGroups(state)?.map(({ id, state: groupState, level, lag, evidence }): GroupStatus => {
-    // Not spread into the result, which is much slower with 20,000 groups.
-    const { label, text } = wordings[groupState](evidence, context)
-    return { id, group: evidence.group, lag, level, label, text }
-  })
-  return { groups, gaps: gapsOf(state) }
+  return { groups: judgeGroups(state), gaps: gapsOf(state) }
 }
 
-interface Context {
-  readonly nowMs: number
-  /** Thousands of groups can be stalled, and formatting a time is slow. Groups with the same stall share its sentence. */
-  readonly stallTexts: Map<string, string>
+/** `label` is `NAME=VALUE`, or null for all groups. */
+export function withLabel(groups: readonly GroupVerdict[], label: string | null): readonly GroupVerdict[] {
+  if (label === null) return groups
+  const [name = ''] = label.split('=', 1)
+  return groups.filter(({ limits }) => limits.some(({ labels }) => labels[name] === label.slice(name.length + 1)))
 }
 
-const worded = (label: string, text = ''): Wording => ({ label, text })
-
-const withStep = ({ label, evidence, step }: DiagnosisText, more = ''): Wording =>
-  worded(label, [evidence, more, step].filter((sentence) => sentence !== '').join(' '))
-
-const wordings: Readonly<Record<GroupState, (evidence: GroupEvidence, context: Context) => Wording>> = {
-  stalled: ({ stall }, context) => worded('stalled', stall && stallText(stall, context)),
-  unreported: () => worded('unknown', 'Its coordinator has not reported it.'),
-  unused: ({ totals }) => worded('no consumers', lossText(totals)),
-  records_missed: ({ totals }) => worded('records missed', lossText(totals)),
-  beyond_log_end: ({ totals }) =>
-    worded(
-      'beyond the log end',
-      `The log ends before the committed offset in ${count(totals.beyondEnd, 'partition')}, so the group can skip new records.`,
-    ),
-  waiting: ({ waiting }) => (waiting === undefined ? worded('unknown') : withStep(waitingText(waiting))),
-  behind: ({ lagging, diagnosis = { kind: 'unknown' } }, { nowMs }) => {
-    const topic = lagging?.topic ?? ''
-    const text = diagnosisText(diagnosis, topic, nowMs)
-    return withStep(text, 'partition' in diagnosis ? '' : `The oldest unread record is in ${topic}.`)
-  },
-  lag_unknown: ({ totals }) => worded('unknown', `The lag of ${count(totals.unknown, 'partition')} is not known.`),
-  age_unknown: () => worded('unknown', 'The age of the unread records is not known yet.'),
-  no_offsets: () => worded('no offsets', 'Without committed offsets, a group has no lag.'),
-  offsets_missing: ({ totals }) =>
-    worded(
-      'offsets missing',
-      `No offset is committed in ${count(totals.uncommitted, 'assigned partition')} with records.`,
-    ),
-  rebalancing: () => worded('rebalancing'),
-  consumers_left: () => worded('no consumers'),
-  keeping_up: () => worded('keeping up'),
+export interface Wording {
+  /** A word or two: `stalled`, `keeping up`. */
+  readonly label: string
+  /** The evidence and the steps, as sentences. Either can be empty. */
+  readonly text: string
+  readonly advice: string
 }
 
-const stallCauses: Readonly<Record<StalledGroup['cause'], (stall: StalledGroup) => string>> = {
-  unwritable: ({ offsetsPartition }) => `__consumer_offsets-${offsetsPartition} accepts no writes`,
-  loading: () => 'its coordinator is loading the offsets',
-  not_loaded: () => 'its coordinator has failed to load the offsets',
-}
-
-function stallText(stall: StalledGroup, { stallTexts }: Context): string {
-  const { offsetsPartition, since, cause } = stall
-  const key = `${offsetsPartition} ${since} ${cause}`
-  const text =
-    stallTexts.get(key) ??
-    `Cannot commit or rebalance since ${timeOfDay(new Date(since).toISOString())}: ${stallCauses[cause](stall)}.`
-  stallTexts.set(key, text)
-  return text
-}
-
-function lossText({ lost }: Readonly<LagTotals>): string {
-  return lost === 0 ? '' : `Kafka deleted ${records(lost)} before the group had read ${lost === 1 ? 'it' : 'them'}.`
+export function wordingOf(verdict: GroupVerdict): Wording {
+  const { diagnosis, also, topics } = verdict
+  // Until Kafka works again, a step for the consumers would contradict the first one.
+  const isKafka = diagnosis.kind === 'stalled' || diagnosis.kind === 'waiting_for_kafka'
+  const texts = [diagnosis, ...(also === undefined ? [] : [also])].map((each) => diagnosisText(each, verdict))
+  const dropped = topics
+    .filter((topic) => topic.isAbandoned && topic.diagnosis === undefined && topic.records > 0)
+    .map(({ topic }) => truncate(topic, 60))
+  const remark = dropped.length === 0 ? '' : `No member reads ${list(dropped)} any more.`
+  const joined = (sentences: readonly string[]): string => [...new Set(sentences)].filter(Boolean).join(' ')
+  return {
+    label: diagnosisLabels[diagnosis.kind],
+    text: joined([...texts.map(({ evidence }) => evidence), remark]),
+    advice: joined(texts.slice(0, isKafka ? 1 : 2).map(({ step }) => step)),
+  }
 }
 
 function gapsOf(state: State): readonly string[] {
@@ -135,9 +82,12 @@ export interface LagOverTime {
 }
 
 /** The newest sample is the current lag, so that the chart and the trend agree with the figure beside them. */
-export function lagOverTime({ id, lag }: GroupStatus, history: LagSamples, { at }: State): LagOverTime {
-  const current = lag.isPartial ? undefined : lag.records
-  const earlier = history.of(id, at.mono).slice(0, -1)
-  const samples = [...earlier, current ?? Number.NaN]
+export function lagOverTime(
+  { id, lag }: GroupVerdict,
+  history: LagSamples,
+  { at }: State,
+  unit: LagUnit = 'records',
+): LagOverTime {
+  const samples = [...history.of(id, at.mono, unit).slice(0, -1), sampleOf(lag, unit)]
   return { samples, trend: trendOf(samples) }
 }

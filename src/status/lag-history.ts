@@ -1,6 +1,7 @@
 /** Keeps the last half hour of each consumer group's lag in memory, and decides whether a lag grows or shrinks. */
 import type { State } from '../state/store.ts'
-import { exactLag, groupLags } from '../verdicts/groups/lag-totals.ts'
+import type { Lag } from '../verdicts/groups/lag-totals.ts'
+import { judgeGroups, pollFactsOf } from '../verdicts/groups/states.ts'
 
 /** Twice the calm poll interval of the source `groups`, so that each interval gets a sample. */
 export const sampleIntervalMs = 30_000
@@ -8,63 +9,69 @@ export const keptSamples = 60
 /** Limits the history to about 3 MB. Beyond it, the groups with the highest lag are kept. */
 export const maxTrackedGroups = 5_000
 
+const units = ['records', 'seconds'] as const
+export type LagUnit = (typeof units)[number]
+
+/** NaN unless the lag of every partition is known. */
+export function sampleOf(lag: Lag, unit: LagUnit): number {
+  return ((unit === 'records' ? lag.isPartial : lag.isAgePartial) ? undefined : lag[unit]) ?? Number.NaN
+}
+
 export interface LagSamples {
-  /** A group's lag in records, oldest first. The last sample is of the interval that contains `nowMs`. NaN: unknown. */
-  of(group: string, nowMs: number): readonly number[]
+  /** A group's lag, oldest first. The last sample is of the interval that contains `nowMs`. NaN: unknown. */
+  of(group: string, nowMs: number, unit?: LagUnit): readonly number[]
 }
 
 export class LagHistory implements LagSamples {
-  /** Group id -> a ring of samples. The sample of interval `n` is at index `n % keptSamples`. */
-  #rings = new Map<string, Float64Array>()
+  /** Group id -> a ring of samples for each unit. The sample of interval `n` is at index `n % keptSamples`. */
+  #rings = new Map<string, Float32Array>()
   #newestInterval = -Infinity
   #clusterId: string | undefined
 
   /** Call with each new state. Only the first poll of each interval is sampled. */
   take(state: State): void {
-    const polled = groupLags(state)
+    const polled = pollFactsOf(state)
     if (polled === undefined) return
-    const interval = intervalOf(polled.polledAt)
+    const interval = intervalOf(polled.nowMs)
     if (interval <= this.#newestInterval) return
     const { clusterId } = state.judgement
     if (clusterId !== this.#clusterId) this.#rings.clear()
     this.#clusterId = clusterId
 
-    const lags = polled.reported
+    const lags = judgeGroups(state) ?? []
     const tracked =
       lags.length <= maxTrackedGroups
         ? lags
         : lags.toSorted((a, b) => b.totals.records - a.totals.records).slice(0, maxTrackedGroups)
-    const rings = new Map(tracked.map(({ group: { id } }) => [id, this.#rings.get(id) ?? emptyRing()]))
-    // A group whose coordinator does not respond keeps its history, with a gap.
-    for (const id of polled.knownIds) {
-      const ring = this.#rings.get(id)
-      if (ring !== undefined && rings.size < maxTrackedGroups) rings.set(id, ring)
-    }
+    const rings = new Map<string, Float32Array>()
     const passed = Math.min(keptSamples, interval - this.#newestInterval)
-    for (const ring of rings.values()) {
-      for (let back = 0; back < passed; back++) ring[indexOf(interval - back)] = Number.NaN
-    }
-    for (const { group, totals } of tracked) {
-      const ring = rings.get(group.id)
-      if (ring !== undefined) ring[indexOf(interval)] = exactLag(totals) ?? Number.NaN
+    // A group whose coordinator does not respond keeps its history, with a gap.
+    for (const { id, lag } of tracked) {
+      const ring = this.#rings.get(id) ?? emptyRing()
+      for (const unit of units) {
+        for (let back = 1; back < passed; back++) ring[indexOf(interval - back, unit)] = Number.NaN
+        ring[indexOf(interval, unit)] = sampleOf(lag, unit)
+      }
+      rings.set(id, ring)
     }
     this.#rings = rings
     this.#newestInterval = interval
   }
 
-  of(group: string, nowMs: number): readonly number[] {
+  of(group: string, nowMs: number, unit: LagUnit = 'records'): readonly number[] {
     const ring = this.#rings.get(group)
     const oldest = intervalOf(nowMs) - keptSamples + 1
     return Array.from({ length: keptSamples }, (_, i) => {
       const age = this.#newestInterval - (oldest + i)
-      return age >= 0 && age < keptSamples ? (ring?.[indexOf(oldest + i)] ?? Number.NaN) : Number.NaN
+      return age >= 0 && age < keptSamples ? (ring?.[indexOf(oldest + i, unit)] ?? Number.NaN) : Number.NaN
     })
   }
 }
 
 const intervalOf = (mono: number): number => Math.floor(mono / sampleIntervalMs)
-const indexOf = (interval: number): number => ((interval % keptSamples) + keptSamples) % keptSamples
-const emptyRing = (): Float64Array => new Float64Array(keptSamples).fill(Number.NaN)
+const indexOf = (interval: number, unit: LagUnit): number =>
+  units.indexOf(unit) * keptSamples + (((interval % keptSamples) + keptSamples) % keptSamples)
+const emptyRing = (): Float32Array => new Float32Array(units.length * keptSamples).fill(Number.NaN)
 
 export interface Trend {
   readonly direction: 'growing' | 'shrinking' | 'steady' | 'varying'

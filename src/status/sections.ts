@@ -20,7 +20,17 @@ export interface Line {
 
 export interface Section {
   readonly id:
-    'also' | 'turns' | 'nodes' | 'partitions' | 'stalled' | 'lag' | 'failovers' | 'changes' | 'notes' | 'logs'
+    | 'also'
+    | 'turns'
+    | 'nodes'
+    | 'partitions'
+    | 'stalled'
+    | 'groups'
+    | 'lag'
+    | 'failovers'
+    | 'changes'
+    | 'notes'
+    | 'logs'
   readonly title: string
   readonly lines: readonly Line[]
   /** Says how many lines were left out, such as `3 more`. Empty if the section is complete. */
@@ -44,6 +54,7 @@ export function sectionsOf(
   const notes = findings.filter(({ severity }) => severity === 'note')
   const moreTopics = status.moreBrokenTopics + Math.max(0, broken.length - maxTopics)
   const stalled = stalledGroups?.longest ?? []
+  const troubled = status.groupsInTrouble?.worst ?? []
   const lagging = groupsBehind?.furthest ?? []
   // A critical line of a server's log names the cause, so newer changes do not push it out.
   const shownChanges = changes.filter(({ severity }, i) => i < maxChanges || severity === 'critical')
@@ -68,6 +79,14 @@ export function sectionsOf(
       'Stalled consumer groups',
       stalled.map((group) => ({ pieces: [strong(group.id), ' ', sincePiece(group.since, time)] })),
       (stalledGroups?.count ?? 0) - stalled.length,
+    ),
+    section(
+      'groups',
+      'Consumer groups in trouble',
+      troubled.map(({ id, label, text, advice }) => ({
+        pieces: [strong(id), ` ${label}: ${text} ${advice}`.trimEnd()],
+      })),
+      (status.groupsInTrouble?.count ?? 0) - troubled.length,
     ),
     section(
       'lag',

@@ -4,6 +4,7 @@
  */
 import type { Action, Reason } from '../advice/recovery.ts'
 import type { StepSentences } from '../advice/step-text.ts'
+import type { DiagnosisKind } from '../verdicts/groups/diagnosis.ts'
 import type { PartitionCounts } from '../verdicts/partitions/counts.ts'
 import type { Change } from './changes.ts'
 import type { FailoverStatus } from './failovers.ts'
@@ -34,6 +35,7 @@ export interface Status {
   readonly moreBrokenTopics: number
   readonly stalledGroups?: StalledGroupsStatus | undefined
   readonly groupsBehind?: ConsumerLagStatus | undefined
+  readonly groupsInTrouble?: GroupTroubleStatus | undefined
   /** Absent only in the response of an older exporter. */
   readonly failovers?: readonly FailoverStatus[] | undefined
   /** Absent only in the response of an older exporter. */
@@ -89,6 +91,17 @@ export type { PartitionCounts }
 export interface StalledGroupsStatus {
   readonly count: number
   readonly longest: readonly { readonly id: string; readonly since: string }[]
+}
+
+export interface GroupTroubleStatus {
+  readonly count: number
+  readonly worst: readonly {
+    readonly id: string
+    readonly diagnosis: DiagnosisKind
+    readonly label: string
+    readonly text: string
+    readonly advice: string
+  }[]
 }
 
 export interface ConsumerLagStatus {

@@ -18,8 +18,9 @@ import { serviceStatusOf } from './service-text.ts'
 import type { ConsumerLagStatus, LogsStatus, Status } from './status-json.ts'
 import { stepsOf } from './steps.ts'
 import { turnsOf } from './turns.ts'
-import { diagnosisOf } from '../verdicts/groups/diagnosis.ts'
-import { diagnosisClause } from './group-diagnosis.ts'
+import { diagnosisLabels } from './group-diagnosis.ts'
+import { wordingOf } from './groups.ts'
+import { groupsInTrouble } from '../verdicts/groups/breaches.ts'
 import { groupsBehind, type LaggingGroup } from '../verdicts/groups/consumer-lag.ts'
 import { optionNamesIn } from '../model/option-names.ts'
 import { capitalize, truncate } from '../model/text.ts'
@@ -85,7 +86,8 @@ export function statusOf(state: State, about: About, findings = statusFindings(s
         .slice(0, maxGroups)
         .map(({ id, since }) => ({ id: truncate(id), since: new Date(since).toISOString() })),
     },
-    groupsBehind: lagging && consumerLagStatus(lagging, state),
+    groupsBehind: lagging && consumerLagStatus(lagging),
+    groupsInTrouble: troubleStatus(state),
     failovers: failoversOf(state.failovers.records.slice(-maxFailovers), state),
     turns: turnsOf(state),
     changes: lastChanges(changes, logs?.events ?? []),
@@ -136,18 +138,25 @@ function withStateFile(
   return [...aboutKafka, finding, ...findings.filter(({ severity }) => severity === 'note')]
 }
 
-function consumerLagStatus(groups: readonly LaggingGroup[], state: State): ConsumerLagStatus {
-  const text = (group: LaggingGroup): string =>
-    group.isAbandoned
-      ? 'which the group no longer consumes'
-      : diagnosisClause(diagnosisOf(state, group), group, state.at.mono)
-  const furthest = groups.slice(0, maxGroups).map((group) => ({
-    id: truncate(group.id),
-    topic: truncate(group.topic),
-    seconds: Math.round(group.ms / 1_000),
-    text: text(group),
-  }))
+function consumerLagStatus(groups: readonly LaggingGroup[]): ConsumerLagStatus {
+  const furthest = groups
+    .slice(0, maxGroups)
+    .map(({ verdict: { id, diagnosis }, topic: { topic, ageMs, isAbandoned } }) => ({
+      id: truncate(id),
+      topic: truncate(topic),
+      seconds: Math.round(ageMs / 1_000),
+      text: isAbandoned ? 'which the group no longer consumes' : diagnosisLabels[diagnosis.kind],
+    }))
   return { count: groups.length, furthest }
+}
+
+function troubleStatus(state: State): Status['groupsInTrouble'] {
+  const groups = groupsInTrouble(state)
+  if (groups === undefined) return undefined
+  const worst = groups
+    .slice(0, maxGroups)
+    .map((verdict) => ({ id: truncate(verdict.id), diagnosis: verdict.diagnosis.kind, ...wordingOf(verdict) }))
+  return { count: groups.length, worst }
 }
 
 const maxFiles = 10

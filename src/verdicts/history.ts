@@ -62,6 +62,8 @@ import {
   type EligibleMemory,
 } from './partitions/elr.ts'
 import { nextEpochHistory, type EpochHistory } from './data-loss/epoch-history.ts'
+import { downBrokers } from './groups/commits.ts'
+import { nextGroupUses, noGroupUses, type GroupUses } from './groups/use.ts'
 import { judgeStalledGroups, type StalledGroup } from './groups/stalled-groups.ts'
 import type { PartitionHealth, WriteEvidence } from './partitions/health.ts'
 import { countMovements, noMovements, type Movements } from './partitions/leader-changes.ts'
@@ -163,6 +165,7 @@ export interface History extends Coordination {
    * groups while their coordinators are down.
    */
   readonly groups: Groups | undefined
+  readonly groupUses: GroupUses
   readonly stalledGroups: Memo<readonly StalledGroup[] | undefined> | undefined
   /** `mono` ms of the newest change of each kind. */
   readonly changedAt: {
@@ -214,6 +217,7 @@ export function firstHistory(now: Instant): History {
     silentFollowers: noSilentFollowers,
     logs: undefined,
     groups: undefined,
+    groupUses: noGroupUses,
     stalledGroups: undefined,
     changedAt: { liveness: now.mono, topology: now.mono, knownBrokers: now.mono, quorum: now.mono },
   }
@@ -244,6 +248,7 @@ function forgetCluster(history: History): History {
     leaderEnds: undefined,
     epochHistory: undefined,
     groups: undefined,
+    groupUses: noGroupUses,
     stalledGroups: undefined,
     // Forget the sessions, because a new ensemble has lower zxids and its registrations would be ignored as outdated.
     sessions: { ...history.sessions, brokers: new Map() },
@@ -391,6 +396,7 @@ function applyOnce(history: History, arrivedView: View, arrived: FactName, now: 
       canary,
       logs: view.logs?.value ?? before.logs,
       groups,
+      groupUses: arrived === 'groups' ? nextGroupUses(before.groupUses, view, downBrokers(brokers)) : before.groupUses,
       stalledGroups: updateStalledGroups(update, groups, partitions, brokerUpdate.brokerStates),
       changedAt: updateChangeTimes(update, brokerUpdate, quorums),
       // Keep the spread last. On Node 20, fields that follow a spread make this object take 70 times the memory.

@@ -1,6 +1,7 @@
 /** The routes of one cluster. Without `clusters:` they are at the root; fleet-routes.ts puts them below a name. */
 import type { Express, RequestHandler } from 'express'
 import { incidentListJson } from '../report/json.ts'
+import { groupsJsonOf } from '../status/groups-json.ts'
 import { whyForbidden } from './access.ts'
 import { defaultLimits, type FailoverList, type WebDeps } from './contract.ts'
 import { failoverTestReply } from './failover-test.ts'
@@ -18,6 +19,7 @@ export function clusterPages(deps: WebDeps): readonly Page[] {
     { path: '/-/ready', handler: readiness(deps), isPublic: true },
     { path: '/api/v1/status', handler: json(() => withFailedReload(deps.status(), deps)) },
     { path: '/api/v1/failovers', handler: json((): FailoverList => ({ failovers: deps.failovers() })) },
+    { path: '/api/v1/groups', handler: json((query) => groupsJsonOf(deps.state(), query)) },
     { path: '/api/v1/incidents', handler: incidents(deps) },
     { path: '/api/v1/restart-plan', handler: restartPlan(deps) },
     { path: '/api/v1/may-stop', handler: mayStop(deps), methods: ['GET', 'HEAD', 'POST', 'DELETE'] },
@@ -71,6 +73,6 @@ function failoverTest(deps: WebDeps): RequestHandler {
   }
 }
 
-function json(value: () => unknown): RequestHandler {
-  return (_, response) => sendJson(response, 200, value())
+function json(value: (query: URLSearchParams) => unknown): RequestHandler {
+  return (request, response) => sendJson(response, 200, value(queryOf(request)))
 }

@@ -69,6 +69,7 @@ export const brokerKeys = [
   'min.insync.replicas',
   'default.replication.factor',
   'auto.create.topics.enable',
+  'offsets.retention.minutes',
   'offsets.topic.replication.factor',
   'transaction.state.log.replication.factor',
   'transaction.state.log.min.isr',

@@ -10,7 +10,7 @@ import { listGroupsCall, type ListedGroup } from '../../kafka/list-groups.ts'
 import { canFetchMany, offsetFetchCall } from '../../kafka/offset-fetch.ts'
 import { notOffered, type Pool } from '../../kafka/pool.ts'
 import { groupBy } from '../../model/group-by.ts'
-import type { Group, GroupType } from '../../model/groups.ts'
+import { membersJsonOf, type Group, type GroupType } from '../../model/groups.ts'
 import { clockStepMs, type Instant } from '../../model/instant.ts'
 import { failed, success, type Result } from '../../model/result.ts'
 import { time, valuesOf } from '../../model/time-shift.ts'
@@ -41,7 +41,7 @@ export interface GroupsSetup extends TimedBrokerSetup {
   readonly wantsGroup: (group: string) => boolean
   /** Whether the topic passes `--topic.filter` and `--topic.exclude`. */
   readonly wantsTopic?: (topic: string) => boolean
-  /** Whether to keep each member (`--group.members`), and not only the group's combined assignment. */
+  /** Whether to keep the members as objects, which every scrape reads with `--group.members`. */
   readonly keepsMembers?: boolean
 }
 
@@ -52,7 +52,7 @@ export interface GroupsSetup extends TimedBrokerSetup {
 type ResponseCache<Value> = Map<string, { readonly digest: Buffer; readonly value: Result<Value> }>
 
 /** What the exporter keeps of a group besides its committed offsets. */
-type Description = Pick<Group, 'state' | 'members' | 'assignment' | 'memberList'>
+type Description = Pick<Group, 'state' | 'members' | 'assignment' | 'memberList' | 'membersJson'>
 
 const unknown: Description = { state: undefined, members: undefined }
 const emptyGroup: Description = { state: undefined, members: 0 }
@@ -151,9 +151,18 @@ export class Coordinator {
     if (gone.size > 0) this.#listed = this.#listed.filter((group) => !gone.has(group))
     this.groups = this.#listed.map(({ id, type, state }) => {
       const known = isEmptyState(state) ? emptyGroup : (this.#described.get(id) ?? unknown)
-      const { members, assignment, memberList } = known
+      const { members, assignment, memberList, membersJson } = known
       return {
-        group: { id, type, state: state ?? known.state, members, assignment, memberList, coordinator: this.broker.id },
+        group: {
+          id,
+          type,
+          state: state ?? known.state,
+          members,
+          assignment,
+          memberList,
+          membersJson,
+          coordinator: this.broker.id,
+        },
         response: commits.get(id)?.response,
         index: commits.get(id)?.index ?? -1,
       }
@@ -322,7 +331,13 @@ function descriptionsCall(
   if (call === undefined) return undefined
   const shown = ({ group, state, members, reads: assignment }: DescribedGroup): readonly [string, Description] => [
     group,
-    { state, members: members.length, assignment, memberList: keepsMembers ? members : undefined },
+    {
+      state,
+      members: members.length,
+      assignment,
+      memberList: keepsMembers ? members : undefined,
+      membersJson: keepsMembers ? undefined : membersJsonOf(members),
+    },
   ]
   return {
     ...call,

@@ -21,7 +21,8 @@ import {
 } from './commits.ts'
 import { readFromLeaders, lastKnown, offsetsRequests, type OffsetsRequests } from '../offsets.ts'
 import { OldestRecords } from './oldest-records.ts'
-import { nextProgress, nextUnmovedSince, type Progress } from './progress.ts'
+import { mapCommitRows, nextMoves, nextProgress, type Progress } from './progress.ts'
+import { Skips } from './skips.ts'
 import { inSlices, forEachRowInSlices, timed, type Poll, type Counters, type Source } from '../source.ts'
 
 /**
@@ -47,6 +48,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
   /** Partitions of `__consumer_offsets` whose groups have been listed at least once. */
   readonly #listedPartitions = new Set<number>()
   readonly #oldest = new OldestRecords(this.setup)
+  readonly #skips = new Skips()
   #requests: OffsetsRequests | undefined
   #topics: WantedTopics | undefined
   #last: Commits | undefined
@@ -86,8 +88,11 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     const offsets = view.offsets && { value: known, at: view.offsets.at }
     const oldest = await this.#oldest.find(commits, ends.latest, partitions, offsets, brokers)
     const { mono } = this.setup.clock()
-    const unmovedSince = timed(counters, () => nextUnmovedSince(this.#last, commits, mono))
-    this.#last = { ...commits, ...oldest, unmovedSince }
+    const last = this.#last
+    const earlierRows = timed(counters, () => mapCommitRows(last?.layout, commits.layout))
+    const current = { ...commits, ...oldest, ...timed(counters, () => nextMoves(last, commits, earlierRows, mono)) }
+    const skips = timed(counters, () => this.#skips.find(last, current, earlierRows, known, mono))
+    this.#last = current
     this.#progress = timed(counters, () => nextProgress(this.#progress, groups, columns.sums, mono))
     const listed = new Set(groups.map(({ group }) => group.id))
     for (const id of [...coordinators.flatMap(({ deleted }) => deleted), ...(expected.get(undefined) ?? [])])
@@ -103,11 +108,26 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     return {
       // List the fields explicitly: an object spread for each of thousands of groups would take longer than the rest of
       // the poll.
-      groups: groups.map(({ group: { id, type, state, members, assignment, memberList, coordinator } }) => {
+      groups: groups.map(({ group, response }) => {
+        const { id, type, state, members, assignment, memberList, membersJson, coordinator } = group
         const { advancedAt, observedSince = mono, rebalances } = this.#progress.get(id) ?? {}
-        return { id, type, state, members, assignment, memberList, coordinator, advancedAt, observedSince, rebalances }
+        return {
+          id,
+          type,
+          state,
+          members,
+          assignment,
+          memberList,
+          membersJson,
+          areOffsetsUnknown: response === undefined,
+          coordinator,
+          advancedAt,
+          observedSince,
+          rebalances,
+        }
       }),
-      commits: this.#last,
+      commits: current,
+      skips,
       knownIds: this.#knownGroups.size === groups.length ? columns.layout.ids : [...this.#knownGroups].sort(),
       // Ignore NOT_COORDINATOR for a group that another broker lists. The old coordinator returns that error while the
       // group's offsets partition moves.

@@ -30,25 +30,38 @@ export function nextProgress(
   return progress
 }
 
-/** See `Commits.unmovedSince`. */
-export function nextUnmovedSince(
+type Moves = Required<Pick<Commits, 'unmovedSince' | 'lastPauseMs' | 'lastStep'>>
+
+/** `earlierRows` is the result of `mapCommitRows`. */
+export function nextMoves(
   last: Commits | undefined,
-  { layout, committed }: Pick<Commits, 'layout' | 'committed'>,
+  { committed }: Pick<Commits, 'committed'>,
+  earlierRows: Int32Array | undefined,
   mono: number,
-): Float64Array {
-  const since = new Float64Array(committed.length).fill(mono)
-  if (last === undefined) return since
-  const earlierRows = last.layout === layout ? undefined : mapCommitRows(last.layout, layout)
-  for (let row = 0; row < since.length; row++) {
+): Moves {
+  const unmovedSince = new Float64Array(committed.length).fill(mono)
+  const lastPauseMs = new Float32Array(committed.length)
+  const lastStep = new Float32Array(committed.length)
+  for (let row = 0; last !== undefined && row < committed.length; row++) {
     const earlier = earlierRows?.[row] ?? row
-    const hadUnread = (last.lag[earlier] ?? 0) > 0 && last.writtenAt[earlier] !== Infinity
-    if (hadUnread && last.committed[earlier] === committed[row]) since[row] = last.unmovedSince?.[earlier] ?? mono
+    const step = (committed[row] ?? Number.NaN) - (last.committed[earlier] ?? Number.NaN)
+    const since = last.unmovedSince?.[earlier] ?? mono
+    if (step > 0) {
+      lastPauseMs[row] = mono - since
+      lastStep[row] = step
+    } else if (step === 0) {
+      lastPauseMs[row] = last.lastPauseMs?.[earlier] ?? 0
+      lastStep[row] = last.lastStep?.[earlier] ?? 0
+      const hadUnread = (last.lag[earlier] ?? 0) > 0 && last.writtenAt[earlier] !== Infinity
+      if (hadUnread || (last.lost[earlier] ?? 0) > 1) unmovedSince[row] = since
+    }
   }
-  return since
+  return { unmovedSince, lastPauseMs, lastStep }
 }
 
-/** For each row of `to`, the row of the same group and partition in `from`, or -1. */
-function mapCommitRows(from: GroupLayout, to: GroupLayout): Int32Array {
+/** For each row of `to`, the row of the same group and partition in `from`, or -1. undefined if there is nothing to map. */
+export function mapCommitRows(from: GroupLayout | undefined, to: GroupLayout): Int32Array | undefined {
+  if (from === undefined || from === to) return undefined
   const partitionRows = mapRows(from.partitions, to.partitions)
   const groupIndexes = new Map(from.ids.map((id, index) => [id, index]))
   const groups = to.ids.map((id) => groupIndexes.get(id) ?? -1)

@@ -2,10 +2,9 @@
 import type { CoordinatorKind } from '../../model/coordinators.ts'
 import { topicsByName } from '../../model/topology.ts'
 import { transactionTopic, type BlockedPartition } from '../../model/transactions.ts'
-import { groupsBehind, type LaggingGroup } from '../groups/consumer-lag.ts'
+import { isWithinLimits, lagBreaches } from '../groups/breaches.ts'
 import { pendingCoordinators } from '../groups/coordinators.ts'
 import { unusableTopics, type UnusableTopic } from '../groups/internal-topics.ts'
-import { groupLags, lagOf } from '../groups/lag-totals.ts'
 import { isUnwritable } from '../partitions/health.ts'
 import { hangingTransactions } from '../groups/transactions.ts'
 import type { Situation } from '../situation.ts'
@@ -89,27 +88,12 @@ export function isNoTransactionHanging(situation: Situation): boolean {
 /** Two hours, so that an hourly batch consumer never alerts. */
 export const maxLagMs = 7_200_000
 
-function isLagTooHigh({ ms, isProgressing, members, isAbandoned }: LaggingGroup): boolean {
-  return ms > maxLagMs && !isAbandoned && (isProgressing || members !== 0)
-}
-
 export function groupBehind(situation: Situation): readonly Detection[] {
-  return (groupsBehind(situation) ?? [])
-    .filter(isLagTooHigh)
+  return lagBreaches(situation)
+    .filter(({ begins }) => begins)
     .map(({ id }) => ({ ...present, subject: { consumergroup: id } }))
 }
 
-/** A group whose consumers have exited raises no new alert, but it has not caught up. Only its lag can show that. */
 export function hasGroupCaughtUp(situation: Situation, { consumergroup: id = '' }: Subject): boolean {
-  if (!areAllPartitionsAvailable(situation)) return false
-  const reported = groupLags(situation)?.reported.find(({ group }) => group.id === id)
-  if (reported === undefined) return isGroupDeleted(situation, id)
-  const { seconds = 0, isAgePartial } = lagOf(reported.totals, situation.at.mono)
-  return !isAgePartial && seconds * 1_000 <= maxLagMs
-}
-
-function isGroupDeleted({ view }: Situation, id: string): boolean {
-  if (view.groups === undefined) return false
-  const { knownIds, unlistedPartitions = [] } = view.groups.value
-  return !knownIds.includes(id) && unlistedPartitions.length === 0
+  return areAllPartitionsAvailable(situation) && isWithinLimits(situation, id)
 }

@@ -3,7 +3,7 @@
  * means: the age of its lag, and how close that lag is to deletion.
  */
 import type { Configs } from '../../model/configs.ts'
-import type { Commits, Group, Groups } from '../../model/groups.ts'
+import { topicNameAt, type Commits, type Group, type Groups } from '../../model/groups.ts'
 import { memoize } from '../../model/memoize.ts'
 import type { Layout } from '../../model/topology.ts'
 import type { BrokerVerdicts } from '../brokers/brokers.ts'
@@ -34,7 +34,7 @@ export function currentCommits({ view, judgement }: Situation): ValidCommits | u
 }
 
 /** What a coordinator has reported is outdated once that coordinator is down. */
-export function hasLiveCoordinator({ judgement }: Situation, { coordinator }: Group): boolean {
+function hasLiveCoordinator({ judgement }: Situation, { coordinator }: Group): boolean {
   return judgement.brokers.get(coordinator)?.state !== 'down'
 }
 
@@ -53,15 +53,13 @@ export function assignedPartitions(commits: Commits, row: number, situation: Sit
   return group.assignment.get(topicNameAt(commits, row))?.length ?? 0
 }
 
-/** Whether the group has members, but none of them consumes this topic. */
-export function hasAbandoned({ groups }: Groups, groupIndex: number, topic: string): boolean {
-  const consumed = groups[groupIndex]?.assignment
-  return consumed !== undefined && consumed.size > 0 && !consumed.has(topic)
+/** Whether every coordinator has listed its groups, and none has this one. */
+export function isAbsent({ knownIds, unlistedPartitions = [] }: Groups, id: string): boolean {
+  return unlistedPartitions.length === 0 && !setOf(knownIds).has(id)
 }
 
-export function topicNameAt({ layout: { partitions, partitionOf } }: Commits, row: number): string {
-  return partitions.topics[partitions.topicOf[partitionOf[row] ?? -1] ?? -1]?.name ?? ''
-}
+/** The list of ids keeps its identity from poll to poll while the groups stay the same. */
+const setOf = memoize((ids: readonly string[]) => new Set(ids))
 
 /** The age of the oldest unread record, or 0 without lag. NaN: not known. */
 export function lagSeconds({ lag, writtenAt }: Commits, row: number, { at }: Situation): number {

@@ -1,8 +1,7 @@
-/** Sums the consumer lag of each group over its partitions, for the list of groups and for the history of their lag. */
-import type { Commits, Group, Groups } from '../../model/groups.ts'
+/** Sums the consumer lag of each group and topic over its partitions. */
+import { isPurgedBy, type Commits, type Group, type Groups } from '../../model/groups.ts'
 import { memoize } from '../../model/memoize.ts'
-import type { Situation } from '../situation.ts'
-import { downBrokers, hasAbandoned, topicNameAt, validCommits } from './commits.ts'
+import { validCommits } from './commits.ts'
 
 /** The totals of some rows of `Commits`. */
 export interface LagTotals {
@@ -16,24 +15,76 @@ export interface LagTotals {
   beyondEnd: number
   /** The partitions that have lag, but whose oldest unread record has no known age. */
   undated: number
+  /** The sum of the committed offsets. */
+  committed: number
   records: number
+  /** Without the partitions in which only transaction markers and aborted records are left. */
+  readable: number
   /** When the oldest unread record was written, in `mono` ms. Infinity if no such record is known. */
   oldestAt: number
   /** Records that were deleted before the group had read them. */
   lost: number
 }
 
-export interface GroupLag {
-  readonly group: Group
-  /** The group's rows of `Commits` are `firstRow` up to, but not including, `endRow`. */
+export interface TopicTotals extends Readonly<LagTotals> {
+  readonly topic: string
+  /** The rows of `Commits` are `firstRow` up to, but not including, `endRow`. */
   readonly firstRow: number
   readonly endRow: number
-  /** Leaves out the topics that the group no longer consumes, because their lag grows until the offsets expire. */
-  readonly totals: Readonly<LagTotals>
+  /** Also counts the partitions without a row. */
+  readonly topicPartitions: number
 }
 
-export function emptyTotals(): LagTotals {
-  return { known: 0, unknown: 0, uncommitted: 0, beyondEnd: 0, undated: 0, records: 0, oldestAt: Infinity, lost: 0 }
+export interface GroupLag {
+  readonly group: Group
+  readonly topics: readonly TopicTotals[]
+}
+
+export function emptyTotals(
+  topic = '',
+  firstRow = 0,
+  topicPartitions = 0,
+): LagTotals & Omit<TopicTotals, keyof LagTotals | 'endRow'> & { endRow: number } {
+  return {
+    topic,
+    firstRow,
+    endRow: firstRow,
+    topicPartitions,
+    known: 0,
+    unknown: 0,
+    uncommitted: 0,
+    beyondEnd: 0,
+    undated: 0,
+    committed: 0,
+    records: 0,
+    readable: 0,
+    oldestAt: Infinity,
+    lost: 0,
+  }
+}
+
+export const noTopicTotals: TopicTotals = emptyTotals()
+
+const summed = [
+  'known',
+  'unknown',
+  'uncommitted',
+  'beyondEnd',
+  'undated',
+  'committed',
+  'records',
+  'readable',
+  'lost',
+] as const
+
+export function sumOf(parts: readonly Readonly<LagTotals>[]): Readonly<LagTotals> {
+  if (parts.length < 2) return parts[0] ?? noTopicTotals
+  const sum = emptyTotals()
+  for (const part of parts) {
+    for (const key of summed) sum[key] += part[key]
+    sum.oldestAt = Math.min(sum.oldestAt, part.oldestAt)
+  }
+  return sum
 }
 
 /** Changes `totals` in place, because there may be half a million rows. */
@@ -43,6 +94,7 @@ export function addRow(totals: LagTotals, commits: Commits, row: number, isValid
     if (!isValid || commits.end[row] !== commits.start[row]) totals.uncommitted++
     return
   }
+  totals.committed += commits.committed[row] ?? 0
   if (!isValid || Number.isNaN(lag)) {
     totals.unknown++
     return
@@ -51,16 +103,10 @@ export function addRow(totals: LagTotals, commits: Commits, row: number, isValid
   if (lag < 0) totals.beyondEnd++
   if (lag <= 0) return
   totals.records += lag
-  const lost = commits.lost[row] ?? Number.NaN
-  if (lost > 0) totals.lost += lost
   const writtenAt = commits.writtenAt[row] ?? Number.NaN
+  if (writtenAt !== Infinity) totals.readable += lag
   if (Number.isNaN(writtenAt)) totals.undated++
   else if (writtenAt < totals.oldestAt) totals.oldestAt = writtenAt
-}
-
-/** The lag in records, or undefined unless it is known for every partition with a committed offset. */
-export function exactLag({ known, unknown, records }: Readonly<LagTotals>): number | undefined {
-  return known > 0 && unknown === 0 ? records : undefined
 }
 
 export interface Lag {
@@ -85,43 +131,35 @@ export function lagOf(totals: Readonly<LagTotals>, nowMs: number): Lag {
   }
 }
 
-export interface GroupLags {
-  /** `mono` ms at which the poll began. */
-  readonly polledAt: number
-  /** The lag of each group that a coordinator has reported, sorted by id. */
-  readonly reported: readonly GroupLag[]
-  /** Also has the groups whose coordinator has not responded. */
-  readonly knownIds: readonly string[]
-}
-
-/** undefined without current data on groups. */
-export function groupLags({ view: { groups }, judgement }: Situation): GroupLags | undefined {
-  if (groups === undefined) return undefined
-  return {
-    polledAt: groups.at.mono,
-    // Summed on demand, because the history of the lag skips most polls.
-    get reported() {
-      return sumLags(groups.value, downBrokers(judgement.brokers))
-    },
-    knownIds: groups.value.knownIds,
-  }
-}
-
-const sumLags = memoize((groups: Groups, down: ReadonlySet<number>): readonly GroupLag[] => {
+/** Parallel to `groups.groups`. */
+export const sumLags = memoize((groups: Groups, down: ReadonlySet<number>): readonly GroupLag[] => {
   const { commits, isValid } = validCommits(groups, down)
   const { groupOf, partitionOf, partitions } = commits.layout
   let row = 0
   return groups.groups.map((group, index) => {
-    const firstRow = row
-    const totals = emptyTotals()
-    let lastTopic = -1
-    let isAbandoned = false
-    for (; groupOf[row] === index; row++) {
-      const topic = partitions.topicOf[partitionOf[row] ?? -1] ?? -1
-      if (topic !== lastTopic) isAbandoned = hasAbandoned(groups, index, topicNameAt(commits, row))
-      lastTopic = topic
-      if (!isAbandoned) addRow(totals, commits, row, isValid(row))
+    const topics: TopicTotals[] = []
+    while (groupOf[row] === index) {
+      const topic = partitions.topicOf[partitionOf[row] ?? -1]
+      const { name, count } = partitions.topics[topic ?? -1] ?? {}
+      const totals = emptyTotals(name, row, count)
+      for (; groupOf[row] === index && partitions.topicOf[partitionOf[row] ?? -1] === topic; row++) {
+        addRow(totals, commits, row, isValid(row))
+        totals.lost += lostAt(commits, row, group)
+      }
+      if (totals.lost > 0 && isPurgedBy(group.id, totals.topic)) totals.lost = 0
+      totals.endRow = row
+      topics.push(totals)
     }
-    return { group, firstRow, endRow: row, totals }
+    return { group, topics }
   })
 })
+
+/**
+ * Transaction markers and aborted records that were deleted before the exporter started look like lost records. So a
+ * single offset does not count, nor does an empty log at whose end a consumer may have been waiting all along.
+ */
+function lostAt({ lost, start, end, lastPauseMs }: Commits, row: number, { members }: Group): number {
+  const records = lost[row] ?? 0
+  if (!(records > 1)) return 0
+  return start[row] === end[row] && members !== 0 && !lastPauseMs?.[row] ? 0 : records
+}

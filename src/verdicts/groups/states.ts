@@ -1,109 +1,109 @@
-/** Decides the state of each consumer group: whether it keeps up, and if not, why. */
+/** Judges all consumer groups. The page, the JSON, the series, `status` and the alerts read these verdicts. */
 import { groupBy } from '../../model/group-by.ts'
-import { isRebalancing, type Group, type Groups } from '../../model/groups.ts'
+import { defaultLimits, type GroupLimit, type GroupLimits } from '../../model/group-limits.ts'
+import type { Groups } from '../../model/groups.ts'
 import { memoize } from '../../model/memoize.ts'
-import { groupsBehind, settledMs, type LaggingGroup } from './consumer-lag.ts'
-import { diagnosisOf, waitingGroups, type Diagnosis, type Waiting } from './diagnosis.ts'
-import type { StalledGroup } from './stalled-groups.ts'
+import { mapRows } from '../../model/topology.ts'
+import type { Observed } from '../../model/view.ts'
+import { isUnwritable, type PartitionHealth } from '../partitions/health.ts'
 import type { Situation } from '../situation.ts'
-import { hasLiveCoordinator } from './commits.ts'
-import { emptyTotals, groupLags, lagOf, type GroupLag, type Lag, type LagTotals } from './lag-totals.ts'
+import { downBrokers, isAbsent, validCommits } from './commits.ts'
+import { groupLevels, type PollFacts } from './diagnosis.ts'
+import { sumLags, type GroupLag } from './lag-totals.ts'
+import { candidatesFor, candidatesOfAll, expectedGroups, limitFor } from './limits.ts'
+import type { StalledGroup } from './stalled-groups.ts'
+import { neverUsed, type GroupUses } from './use.ts'
+import { judgeGroup, type GroupVerdict } from './verdict.ts'
 
-/** Worst first. An `idle` group has no consumers, and has committed nothing recently. */
-export const groupLevels = ['critical', 'warning', 'unknown', 'ok', 'idle'] as const
-export type GroupLevel = (typeof groupLevels)[number]
-
-export interface GroupEvidence {
-  /** Absent while the group's coordinator does not respond. */
-  readonly group: Group | undefined
-  readonly totals: Readonly<LagTotals>
-  readonly stall: StalledGroup | undefined
-  readonly waiting: Waiting | undefined
-  readonly lagging: LaggingGroup | undefined
-  /** Why the group is `lagging`. */
-  readonly diagnosis: Diagnosis | undefined
+interface Poll extends PollFacts {
+  readonly groups: Groups
+  readonly down: ReadonlySet<number>
 }
 
-interface Rule {
-  readonly state: string
-  readonly level: GroupLevel
-  readonly applies: (evidence: GroupEvidence, nowMs: number) => boolean
+/** undefined without current data on groups. */
+export function pollFactsOf({ view, judgement: { health, brokers } }: Situation): Poll | undefined {
+  const isAnyUnwritable = health !== undefined && health.waiting + health.leaderless + health.unreachableLeader > 0
+  const blocked = view.transactions?.value.blocked ?? []
+  return view.groups && pollOf(view.groups, downBrokers(brokers), isAnyUnwritable ? health : undefined, blocked)
 }
 
-/** Consumers that use assign() commit without being members. */
-function hasNoConsumers({ group }: GroupEvidence, nowMs: number): boolean {
-  return group?.members === 0 && nowMs - (group.advancedAt ?? -Infinity) >= settledMs
-}
-
-/** The first rule that applies decides. */
-const rules = [
-  { state: 'stalled', level: 'critical', applies: ({ stall }) => stall !== undefined },
-  { state: 'unreported', level: 'unknown', applies: ({ group }) => group === undefined },
-  { state: 'unused', level: 'idle', applies: ({ group }) => group?.members === 0 && group.advancedAt === undefined },
-  { state: 'records_missed', level: 'critical', applies: ({ totals }) => totals.lost > 0 },
-  {
-    state: 'waiting',
-    level: 'critical',
-    applies: (evidence, nowMs) => evidence.waiting !== undefined && !hasNoConsumers(evidence, nowMs),
+const pollOf = memoize(
+  (
+    { value: groups, at }: Observed<Groups>,
+    down: ReadonlySet<number>,
+    health: PartitionHealth | undefined,
+    blocked: PollFacts['blocked'],
+  ): Poll => {
+    const { commits, isValid } = validCommits(groups, down)
+    const rows = health && mapRows(health.layout, commits.layout.partitions)
+    const isUnwritableAt =
+      health && ((row: number) => isUnwritable(health, rows?.[commits.layout.partitionOf[row] ?? -1] ?? -1))
+    return { groups, down, commits, isValid, blocked, nowMs: at.mono, isUnwritable: isUnwritableAt }
   },
-  { state: 'beyond_log_end', level: 'warning', applies: ({ totals }) => totals.beyondEnd > 0 },
-  { state: 'behind', level: 'warning', applies: ({ lagging }) => lagging !== undefined },
-  { state: 'lag_unknown', level: 'unknown', applies: ({ totals }) => totals.unknown > 0 },
-  { state: 'age_unknown', level: 'unknown', applies: ({ totals }) => totals.undated > 0 },
-  { state: 'no_offsets', level: 'unknown', applies: ({ totals }) => totals.known === 0 },
-  { state: 'offsets_missing', level: 'unknown', applies: ({ totals }) => totals.uncommitted > 0 },
-  { state: 'rebalancing', level: 'unknown', applies: ({ group }) => group !== undefined && isRebalancing(group) },
-  { state: 'consumers_left', level: 'idle', applies: hasNoConsumers },
-] as const satisfies readonly Rule[]
-
-/** Every lag is known, and younger than a minute. */
-const keepingUp = { state: 'keeping_up', level: 'ok' } as const
-
-export type GroupState = (typeof rules)[number]['state'] | typeof keepingUp.state
-
-export interface GroupVerdict {
-  readonly id: string
-  readonly state: GroupState
-  readonly level: GroupLevel
-  readonly lag: Lag
-  readonly evidence: GroupEvidence
-}
-
-const noTotals: Readonly<LagTotals> = emptyTotals()
+)
 
 /** Every known group, worst first. undefined without current data on groups, unless some are known to be stalled. */
 export function judgeGroups(situation: Situation): readonly GroupVerdict[] | undefined {
-  const { view, judgement, at } = situation
-  const stalls = new Map(judgement.stalledGroups?.map((stall) => [stall.id, stall]))
-  if (view.groups === undefined && stalls.size === 0) return undefined
-  const consumed = groupsBehind(situation)?.filter(({ isAbandoned }) => !isAbandoned)
-  const behind = new Map(consumed?.map((lagging) => [lagging.id, lagging]))
-  const waiting = waitingGroups(situation)
-  const verdictOn = (id: string, lag?: GroupLag): GroupVerdict => {
-    const { group, totals = noTotals } = lag !== undefined && hasLiveCoordinator(situation, lag.group) ? lag : {}
-    const lagging = behind.get(id)
-    const diagnosis = lagging && diagnosisOf(situation, lagging)
-    const evidence = { group, totals, stall: stalls.get(id), waiting: waiting.get(id), lagging, diagnosis }
-    const { state, level } = rules.find(({ applies }) => applies(evidence, at.mono)) ?? keepingUp
-    return { id, state, level, lag: lagOf(totals, at.mono), evidence }
+  const { view, history, judgement } = situation
+  const poll = pollFactsOf(situation)
+  const stalled = judgement.stalledGroups ?? []
+  const limits = view.groupLimits ?? defaultLimits
+  if (poll !== undefined) return judgePoll(poll, history.groupUses, limits, stalled)
+  return stalled.length === 0 ? undefined : judgeStalled(stalled, history.groupUses, limits)
+}
+
+const judgePoll = memoize((poll: Poll, uses: GroupUses, limits: GroupLimits, stalled: readonly StalledGroup[]) =>
+  judgeAll(poll, uses, limits, stalled),
+)
+const judgeStalled = memoize((stalled: readonly StalledGroup[], uses: GroupUses, limits: GroupLimits) =>
+  judgeAll(undefined, uses, limits, stalled),
+)
+
+function judgeAll(
+  poll: Poll | undefined,
+  uses: GroupUses,
+  limits: GroupLimits,
+  stalled: readonly StalledGroup[],
+): readonly GroupVerdict[] {
+  const stalls = new Map(stalled.map((stall) => [stall.id, stall]))
+  const expected = expectedGroups(limits)
+  const verdictOn = (id: string, candidates: readonly GroupLimit[] = candidatesFor(limits, id), lag?: GroupLag) => {
+    const facts = {
+      id,
+      lag: lag !== undefined && poll?.down.has(lag.group.coordinator) === false ? lag : undefined,
+      isAbsent: lag === undefined && poll !== undefined && isAbsent(poll.groups, id),
+      use: uses.byId.get(id) ?? neverUsed,
+      stall: stalls.get(id),
+      expectedBy: expected.get(id),
+      limitOf: (topic: string) => limitFor(limits, candidates, topic),
+    }
+    return judgeGroup(facts, poll, poll?.nowMs ?? 0)
   }
-  const groups = (groupLags(situation)?.reported ?? []).map((lag) => verdictOn(lag.group.id, lag))
-  for (const id of unreportedIds(view.groups?.value, stalls.keys())) groups.push(verdictOn(id))
-  return worstFirst(groups)
+  if (poll === undefined) return worstFirst(stalled.map(({ id }) => verdictOn(id)))
+  const { ids } = poll.commits.layout
+  const candidates = candidatesOfAll(ids, limits)
+  const reported = sumLags(poll.groups, poll.down).map((lag, i) => verdictOn(lag.group.id, candidates[i], lag))
+  const others = new Set([...poll.groups.knownIds, ...stalls.keys(), ...expected.keys(), ...uses.byId.keys()])
+  for (const id of ids) others.delete(id)
+  return worstFirst([...reported, ...[...others].map((id) => verdictOn(id))])
 }
 
-/** The groups that are known to exist, but that no coordinator has reported in the last poll. */
-function unreportedIds(reported: Groups | undefined, stalledIds: Iterable<string>): ReadonlySet<string> {
-  if (reported === undefined) return new Set(stalledIds)
-  const { ids } = reported.commits.layout
-  const candidates = [...(reported.knownIds === ids ? [] : reported.knownIds), ...stalledIds]
-  if (candidates.length === 0) return new Set()
-  const reportedIds = setOf(ids)
-  return new Set(candidates.filter((id) => !reportedIds.has(id)))
+export function verdictOnGroup(situation: Situation, id: string): GroupVerdict | undefined {
+  return indexOf(judgeGroups(situation) ?? []).get(id)
 }
 
-/** The list of ids keeps its identity from poll to poll while the groups stay the same. */
-const setOf = memoize((ids: readonly string[]) => new Set(ids))
+const indexOf = memoize(
+  (verdicts: readonly GroupVerdict[]) => new Map(verdicts.map((verdict) => [verdict.id, verdict])),
+)
+
+/** The configured entries, each with the number of existing groups that it applies to. */
+export function entriesInUse(situation: Situation): ReadonlyMap<GroupLimit, number> {
+  const counts = new Map(situation.view.groupLimits?.entries.map((entry) => [entry, 0]))
+  for (const { limits, isMissing } of judgeGroups(situation) ?? []) {
+    for (const limit of limits) if (limit.entry > 0 && !isMissing) counts.set(limit, (counts.get(limit) ?? 0) + 1)
+  }
+  return counts
+}
 
 /** Groups that keep up are sorted by id, so that their rows stay in place when the page refreshes. */
 function worstFirst(groups: readonly GroupVerdict[]): readonly GroupVerdict[] {

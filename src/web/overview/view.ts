@@ -45,6 +45,7 @@ ${affected !== undefined && history}${lowerCards(status, tallies, links)}</div>`
 
 /** The sections of the status that the first screen does not show. */
 const lowerSections = [
+  { id: 'groups', isFolded: false },
   { id: 'lag', isFolded: false },
   { id: 'notes', isFolded: false },
   { id: 'changes', isFolded: false },

@@ -1,0 +1,66 @@
+/** The verdict on each consumer group, and its limits. No family has a series for each partition. */
+import { labelsOf } from '../verdicts/groups/limits.ts'
+import { exceeds } from '../verdicts/groups/breaches.ts'
+import { diagnosisTraits, groupLevels } from '../verdicts/groups/diagnosis.ts'
+import { judgeGroups } from '../verdicts/groups/states.ts'
+import type { GroupVerdict } from '../verdicts/groups/verdict.ts'
+import { aggregation, counter, gauge, series, type Family, type Row } from './family.ts'
+
+const levels = groupLevels.toReversed()
+
+const forEachGroup =
+  (rowsOf: (verdict: GroupVerdict) => readonly Row[]): Family['rows'] =>
+  (state) =>
+    (judgeGroups(state) ?? []).flatMap(rowsOf)
+
+/** A value that is not finite has no series. */
+const valueOfGroup = (valueOf: (verdict: GroupVerdict) => number): Family['rows'] =>
+  forEachGroup((verdict) => {
+    const value = valueOf(verdict)
+    return Number.isFinite(value) ? [series({ consumergroup: verdict.id }, value)] : []
+  })
+
+export const groupVerdictFamilies: readonly Family[] = [
+  gauge(
+    'kafka_ha_consumergroup_diagnosis',
+    `The group's diagnosis, with its level: ${levels.map((level, i) => `${i} ${level}`).join(', ')}. ${aggregation.max}`,
+    ['consumergroup', 'diagnosis', 'cause'],
+    forEachGroup(({ id, level, diagnosis: { kind } }) => [
+      series({ consumergroup: id, diagnosis: kind, cause: diagnosisTraits[kind].cause ?? '' }, levels.indexOf(level)),
+    ]),
+  ),
+  gauge(
+    'kafka_ha_consumergroup_over_limit',
+    `1 if the group is over a limit for its lag, or is expected and missing. Abandoned groups count too. ${aggregation.max}`,
+    ['consumergroup'],
+    valueOfGroup((verdict) => Number(exceeds(verdict))),
+  ),
+  gauge(
+    'kafka_ha_consumergroup_lag_limit_seconds',
+    `The strictest limit for the age of the group's oldest unconsumed record. Absent if the group is ignored. ${aggregation.max}`,
+    ['consumergroup'],
+    valueOfGroup(
+      ({ limits }) => Math.min(...limits.map((limit) => (limit.isIgnored ? Infinity : limit.maxLagMs))) / 1_000,
+    ),
+  ),
+  gauge(
+    'kafka_ha_consumergroup_lag_limit_records',
+    `The strictest limit for the group's lag in records, if one is configured. ${aggregation.max}`,
+    ['consumergroup'],
+    valueOfGroup(({ limits }) => Math.min(...limits.map(({ maxRecords = Infinity }) => maxRecords))),
+  ),
+  counter(
+    'kafka_ha_consumergroup_skipped_records_total',
+    `Records that the group skipped after Kafka had deleted its position. An estimate for running consumers. ${aggregation.max}`,
+    ['consumergroup'],
+    valueOfGroup(({ use }) => use.skippedTotal),
+  ),
+  gauge(
+    'kafka_ha_consumergroup_label',
+    `1 for each label that group.limits gives the group. ${aggregation.max}`,
+    ['consumergroup', 'name', 'value'],
+    forEachGroup(({ id, limits }) =>
+      labelsOf(limits).map(([name, value]) => series({ consumergroup: id, name, value }, 1)),
+    ),
+  ),
+]

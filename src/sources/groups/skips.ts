@@ -1,0 +1,94 @@
+/**
+ * Counts the records that a group has skipped because Kafka deleted them first. A consumer that finds its position
+ * deleted jumps to the start or the end of the log, and its next commit erases every trace of that.
+ */
+import { isPurgedBy, topicNameAt, type Commits, type Skip } from '../../model/groups.ts'
+import { findRow, topicsByName, type Offsets } from '../../model/topology.ts'
+
+/** A commit that has advanced much further than the one before. It is a skip if the log start has passed `from`. */
+interface Jump extends Pick<Skip, 'group' | 'topic' | 'partition'> {
+  readonly from: number
+  /** The records beyond those that the consumer reads at its pace. */
+  readonly excess: number
+  readonly isToEnd: boolean
+  readonly at: number
+}
+
+/** Retention does not overtake a consumer that is less behind. */
+const minAgeMs = 20_000
+/** A little longer than the poll interval. */
+const minPauseMs = 20_000
+/** Log start offsets come from another source, and can be this much older than the commits. */
+const startAgeMs = 6_000
+const maxPendingJumps = 10_000
+
+export class Skips {
+  #pending: readonly Jump[] = []
+
+  /** `earlierRows` maps the rows of `commits` to those of `last`, if their layouts differ. */
+  find(
+    last: Commits | undefined,
+    commits: Commits,
+    earlierRows: Int32Array | undefined,
+    offsets: Pick<Offsets, 'layout' | 'earliest'>,
+    mono: number,
+  ): readonly Skip[] {
+    if (last === undefined) return []
+    const skips: Skip[] = []
+    const jumps = [...this.#pending]
+    for (let row = 0; row < commits.committed.length; row++) {
+      const found = moveAt(last, earlierRows?.[row] ?? row, commits, row, mono)
+      if (found === undefined) continue
+      if ('excess' in found) jumps.push(found)
+      else skips.push(found)
+    }
+    const pending: Jump[] = []
+    for (const jump of jumps) {
+      const { group, topic, partition, from, excess, isToEnd, at } = jump
+      const deleted = logStartOf(offsets, jump) - from
+      const records = isToEnd ? excess : Math.min(deleted, excess)
+      if (deleted > 1) skips.push({ group, topic, partition, records, isInferred: true })
+      else if (mono - at < startAgeMs && pending.length < maxPendingJumps) pending.push(jump)
+    }
+    this.#pending = pending
+    return skips
+  }
+}
+
+function logStartOf({ layout, earliest }: Pick<Offsets, 'layout' | 'earliest'>, jump: Jump): number {
+  const topic = topicsByName(layout).get(jump.topic)
+  return (topic && earliest[findRow(layout, topic, jump.partition)]) ?? Number.NaN
+}
+
+function moveAt(last: Commits, earlier: number, commits: Commits, row: number, mono: number): Skip | Jump | undefined {
+  const from = last.committed[earlier] ?? Number.NaN
+  const to = commits.committed[row] ?? Number.NaN
+  if (!(to > from)) return undefined
+  // A single offset is usually a transaction marker.
+  const lost = last.lost[earlier] ?? 0
+  const wasOvertaken = lost > 1
+  const pauseMs = commits.lastPauseMs?.[row] ?? 0
+  if (!wasOvertaken && !(mono - pauseMs - (last.writtenAt[earlier] ?? mono) >= minAgeMs)) return undefined
+
+  const usualPauseMs = last.lastPauseMs?.[earlier] ?? 0
+  const wasRunning = usualPauseMs > 0 && pauseMs <= Math.max(minPauseMs, 1.5 * usualPauseMs)
+  if (!wasRunning) {
+    // If the log was empty when the exporter started, the deleted records may all have been aborted ones.
+    const mayBeAborted = usualPauseMs === 0 && last.start[earlier] === last.end[earlier]
+    const hasPassed = wasOvertaken && !mayBeAborted && to >= (last.start[earlier] ?? 0)
+    return hasPassed ? placed(commits, row, { records: lost, isInferred: false }) : undefined
+  }
+  // A consumer reads on from its buffer after the deletion. The number of commits between two polls varies.
+  const expected = (last.lastStep?.[earlier] ?? 0) * Math.max(1, pauseMs / usualPauseMs)
+  const excess = Math.round(to - from - expected)
+  if (excess <= Math.max(1, expected * (wasOvertaken ? 0.5 : 1))) return undefined
+  return placed(commits, row, { from, excess, isToEnd: to >= (last.end[earlier] ?? Infinity), at: mono })
+}
+
+function placed<Move extends object>(commits: Commits, row: number, move: Move) {
+  const { ids, groupOf, partitions, partitionOf } = commits.layout
+  const group = ids[groupOf[row] ?? -1] ?? ''
+  const topic = topicNameAt(commits, row)
+  if (isPurgedBy(group, topic)) return undefined
+  return { group, topic, partition: partitions.partition[partitionOf[row] ?? -1] ?? -1, ...move }
+}

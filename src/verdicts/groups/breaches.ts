@@ -1,0 +1,113 @@
+/** Decides what the alerts on consumer groups rest on: who is over a limit or has lost records, and when that is over. */
+import { groupBy } from '../../model/group-by.ts'
+import type { GroupLimit } from '../../model/group-limits.ts'
+import { memoize } from '../../model/memoize.ts'
+import type { Situation } from '../situation.ts'
+import { isAbsent } from './commits.ts'
+import type { Diagnosis } from './diagnosis.ts'
+import { judgeGroups, verdictOnGroup } from './states.ts'
+import { isInUse, isOfTool } from './use.ts'
+import { worstTopicFirst, type GroupVerdict, type TopicVerdict } from './verdict.ts'
+
+export interface Breach {
+  readonly id: string
+  readonly limit: GroupLimit
+  /** False for a group that was not seen in regular use. Its breach keeps an alert firing, but starts none. */
+  readonly begins: boolean
+  readonly verdict: GroupVerdict
+  readonly diagnosis: Diagnosis
+  /** The topics over the limit, worst first. Empty for a loss and for a missing group. */
+  readonly topics: readonly TopicVerdict[]
+}
+
+/** One for each group and entry. */
+export function lagBreaches(situation: Situation): readonly Breach[] {
+  return breachesIn(judgeGroups(situation) ?? [], situation.view.groups?.at.mono ?? 0).lag
+}
+
+export function lossBreaches(situation: Situation): readonly Breach[] {
+  return breachesIn(judgeGroups(situation) ?? [], situation.view.groups?.at.mono ?? 0).loss
+}
+
+/** The groups that are due an alert, or that have a fault which will not pass by itself. Worst first. */
+export function groupsInTrouble(situation: Situation): readonly GroupVerdict[] | undefined {
+  const isInTrouble = (verdict: GroupVerdict): boolean =>
+    isOverLimit(verdict) ||
+    ['records_skipped', 'stuck', 'rebalancing', 'unread_partitions'].includes(verdict.diagnosis.kind)
+  return (
+    situation.view.groups &&
+    judgeGroups(situation)?.filter((verdict) => verdict.level !== 'idle' && isInTrouble(verdict))
+  )
+}
+
+const breachesIn = memoize((verdicts: readonly GroupVerdict[], nowMs: number) => {
+  const lag: Breach[] = []
+  const loss: Breach[] = []
+  for (const verdict of verdicts) {
+    if (isFinishedTool(verdict) || (verdict.losses.length === 0 && !isOverLimit(verdict))) continue
+    const { id, use, expectedBy, diagnosis: ofGroup } = verdict
+    const breach = (limit: GroupLimit, diagnosis: Diagnosis, topics: readonly TopicVerdict[] = []): Breach => {
+      return {
+        id,
+        limit,
+        begins: expectedBy !== undefined || isInUse(id, use, limit, nowMs),
+        verdict,
+        diagnosis,
+        topics,
+      }
+    }
+    const over = verdict.topics.filter((topic) => topic.isOverLimit).sort(worstTopicFirst)
+    const isKafka = ofGroup.kind === 'stalled' || ofGroup.kind === 'waiting_for_kafka'
+    for (const [limit, topics] of groupBy(over, (topic) => topic.limit))
+      lag.push(breach(limit, (isKafka ? undefined : topics[0]?.diagnosis) ?? ofGroup, topics))
+    if (over.length === 0 && expectedBy !== undefined && verdict.isMissing) lag.push(breach(expectedBy, ofGroup))
+    for (const [limit, [largest]] of groupBy(verdict.losses, (each) => each.limit))
+      if (largest !== undefined && !limit.isIgnored) loss.push(breach(limit, largest))
+  }
+  return { lag, loss }
+})
+
+/** A console consumer never comes back under the same name. */
+const isFinishedTool = ({ id, use, expectedBy }: GroupVerdict): boolean =>
+  use.isIdle && expectedBy === undefined && isOfTool(id)
+
+const isOverLimit = ({ topics, isMissing }: GroupVerdict): boolean =>
+  isMissing || topics.some((topic) => topic.isOverLimit)
+
+/** Whether the group is over one of these limits. undefined if a part of its lag is not known. */
+export function exceeds(
+  verdict: GroupVerdict,
+  applies: (limit: GroupLimit) => boolean = () => true,
+): boolean | undefined {
+  const { isReported, isMissing, expectedBy } = verdict
+  if (!isReported) return undefined
+  if (isMissing && expectedBy !== undefined && applies(expectedBy)) return true
+  const topics = verdict.topics.filter(({ limit, isAbandoned }) => !isAbandoned && !limit.isIgnored && applies(limit))
+  if (topics.some((topic) => topic.isOverLimit)) return true
+  // A consumer that returns after its offsets have expired has caught up only once it commits.
+  const isUnknown = ({ totals, use }: TopicVerdict): boolean =>
+    totals.unknown + totals.undated > 0 || (totals.known === 0 && totals.uncommitted > 0 && use?.wasComplete === true)
+  return topics.some(isUnknown) ? undefined : false
+}
+
+/** Whether fresh facts show that the group is within these limits, or was deleted. The id '' asks if all groups are known. */
+export function isWithinLimits(situation: Situation, id: string, applies?: (limit: GroupLimit) => boolean): boolean {
+  return holdsFor(situation, id, (verdict) => isFinishedTool(verdict) || exceeds(verdict, applies) === false)
+}
+
+export function isLossOver(situation: Situation, id: string): boolean {
+  return holdsFor(situation, id, (verdict) => {
+    const { isReported, totals, losses } = verdict
+    return (
+      isFinishedTool(verdict) || (isReported && totals.unknown === 0 && losses.every(({ limit }) => limit.isIgnored))
+    )
+  })
+}
+
+function holdsFor(situation: Situation, id: string, holds: (verdict: GroupVerdict) => boolean): boolean {
+  const groups = situation.view.groups?.value
+  if (groups === undefined) return false
+  const verdict = verdictOnGroup(situation, id)
+  if (verdict !== undefined) return holds(verdict)
+  return isAbsent(groups, id) && (id !== '' || groups.knownIds.length === groups.groups.length)
+}

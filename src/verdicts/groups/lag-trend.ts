@@ -1,0 +1,59 @@
+/** Decides whether a group that commits is catching up or falling behind. */
+
+/** Taken when the group commits, which is the low point of the sawtooth of its lag. */
+export interface LagMark {
+  /** `mono` ms. */
+  readonly at: number
+  readonly lag: number
+  readonly committed: number
+  readonly partitions: number
+}
+
+/** The trend runs from `oldest` to `newest`. `middle` takes the place of `oldest` once it is old enough. */
+export interface LagMarks {
+  readonly oldest: LagMark
+  readonly middle: LagMark
+  readonly newest: LagMark
+  /** The time between the last two marks. */
+  readonly pauseMs: number
+}
+
+/** Both rates are in records per second. */
+export interface LagTrend {
+  readonly direction: 'growing' | 'shrinking' | 'steady'
+  readonly consumed: number
+  readonly produced: number
+}
+
+/** Four polls. */
+const windowMs = 55_000
+
+export function nextMarks(before: LagMarks | undefined, mark: LagMark): LagMarks {
+  const pauseMs = mark.at - (before?.newest.at ?? mark.at)
+  // What came before a stall or a rewind says nothing about the consumers' speed now.
+  const isContinued =
+    before?.newest.partitions === mark.partitions &&
+    mark.committed > before.newest.committed &&
+    pauseMs <= Math.max(windowMs, 2 * before.pauseMs)
+  if (!isContinued) return { oldest: mark, middle: mark, newest: mark, pauseMs }
+  return mark.at - before.middle.at < windowMs
+    ? { oldest: before.oldest, middle: before.middle, newest: mark, pauseMs }
+    : { oldest: before.middle, middle: mark, newest: mark, pauseMs }
+}
+
+/** undefined until the group has committed for long enough. */
+export function lagTrendOf(marks: LagMarks | undefined): LagTrend | undefined {
+  if (marks === undefined || marks.newest.at - marks.oldest.at < windowMs) return undefined
+  const { oldest, newest } = marks
+  const seconds = (newest.at - oldest.at) / 1_000
+  const consumed = newest.committed - oldest.committed
+  const growth = newest.lag - oldest.lag
+  // A mark can be one commit interval late.
+  const isSteady = Math.abs(growth) <= Math.min(consumed, newest.lag) / 10
+  const direction = growth > 0 ? 'growing' : 'shrinking'
+  return {
+    direction: isSteady ? 'steady' : direction,
+    consumed: consumed / seconds,
+    produced: Math.max(0, consumed + growth) / seconds,
+  }
+}

@@ -1,0 +1,49 @@
+/** Decides which entry of the limits applies to a group and a topic, and which groups are expected to exist. */
+import { isExactName, matcherOf, type GroupLimit, type GroupLimits } from '../../model/group-limits.ts'
+import { memoize } from '../../model/memoize.ts'
+
+const groupMatchers = memoize(({ entries }: GroupLimits) => entries.map(({ groups }) => matcherOf(groups)))
+const topicMatcher = memoize(({ topics }: GroupLimit) => matcherOf(topics))
+
+/** The entries that can apply to a group, in order. The last one applies to every topic. */
+export function candidatesFor(limits: GroupLimits, id: string): readonly GroupLimit[] {
+  const matchers = groupMatchers(limits)
+  const candidates: GroupLimit[] = []
+  for (let i = 0; i < matchers.length; i++) {
+    const entry = limits.entries[i]
+    if (entry === undefined || matchers[i]?.(id) !== true) continue
+    candidates.push(entry)
+    if (entry.topics.length === 0) return candidates
+  }
+  return [...candidates, limits.byDefault]
+}
+
+/** Parallel to `ids`, which keeps its identity while the groups stay the same. */
+export const candidatesOfAll = memoize((ids: readonly string[], limits: GroupLimits) =>
+  ids.map((id) => candidatesFor(limits, id)),
+)
+
+export function limitFor(limits: GroupLimits, candidates: readonly GroupLimit[], topic: string): GroupLimit {
+  return candidates.find((entry) => topicMatcher(entry)(topic)) ?? limits.byDefault
+}
+
+/** Group id -> the entry that names it exactly. */
+export const expectedGroups = memoize((limits: GroupLimits): ReadonlyMap<string, GroupLimit> => {
+  const expected = new Map<string, GroupLimit>()
+  for (const id of limits.entries.flatMap(({ groups }) => groups.filter(isExactName))) {
+    const entry = candidatesFor(limits, id).find(({ groups, isIgnored }) => !isIgnored && groups.includes(id))
+    if (entry !== undefined) expected.set(id, entry)
+  }
+  return expected
+})
+
+/** An entry for certain groups that names a topic exactly says that they must read all of it. */
+export function expectsTopic({ groups, topics }: GroupLimit, topic: string): boolean {
+  return groups.length > 0 && topics.includes(topic)
+}
+
+/** The distinct labels of these entries. One name can have several values. */
+export function labelsOf(limits: readonly GroupLimit[]): readonly (readonly [name: string, value: string])[] {
+  const labels = limits.flatMap((limit) => Object.entries(limit.labels))
+  return limits.length === 1 ? labels : [...new Map(labels.map((label) => [label.join('='), label])).values()]
+}
