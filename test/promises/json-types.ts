@@ -7,6 +7,7 @@ import type { StartAnswer } from '../../src/failover-test/requests.ts'
 import type { FailoverTestStatus } from '../../src/model/failover-test.ts'
 import type { IncidentListJson } from '../../src/report/json.ts'
 import type { FleetStatus } from '../../src/status/fleet.ts'
+import type { GroupsJson } from '../../src/status/groups-json.ts'
 import type { Status } from '../../src/status/status-json.ts'
 import type { RestartPlan } from '../../src/may-stop/answers.ts'
 import type { ReleaseAnswer, TurnAnswer } from '../../src/may-stop/turn-requests.ts'
@@ -18,6 +19,7 @@ export interface ServedJson {
   status: Status
   'fleet-status': FleetStatus
   failovers: FailoverList
+  groups: GroupsJson
   incidents: IncidentListJson
   'may-stop': TurnAnswer
   'may-stop-release': ReleaseAnswer

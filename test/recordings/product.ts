@@ -14,6 +14,7 @@ import type { Entry } from '../../src/journal/kinds.ts'
 import { createLogger } from '../../src/journal/logger.ts'
 import { addressText } from '../../src/model/address.ts'
 import { incidentListJson } from '../../src/report/json.ts'
+import { groupSection } from '../../src/state/groups-section.ts'
 import { availabilitySection } from '../../src/state/availability-section.ts'
 import { dataLossSection } from '../../src/state/data-loss.ts'
 import { failoverSection } from '../../src/state/failovers-section.ts'
@@ -78,6 +79,7 @@ export const startExporter: StartExporter = (setup) => {
     availabilitySection(incidents.recorder.availability),
     dataLossSection(store, clock),
     turnSection(store, clock),
+    groupSection(store, clock),
     alerts.section,
   ]
   const stateFile = new StateFile(setup.stateFile, sections, {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { groupDetailOf, groupListOf } from '../../src/status/groups.ts'
+import { groupDetailOf, groupListOf, wordingOf as groupWording } from '../../src/status/groups.ts'
 import { keptSamples, LagHistory, maxTrackedGroups, sampleIntervalMs, trendOf } from '../../src/status/lag-history.ts'
+import { groupsBehind } from '../../src/verdicts/groups/consumer-lag.ts'
 import { find } from '../alerts/watched.ts'
 import { withGroups, type GroupSpec } from '../support/consumer-groups.ts'
 import { healthy, rightAfterTheKill } from '../support/scenes.ts'
@@ -19,8 +20,13 @@ const cases: readonly (readonly [string, Omit<GroupSpec, 'id'>, string, number |
   ['a transaction marker is never read', { offsets: [{ lag: 1, ageMs: Infinity }], ...never }, 'ok: keeping up', 1],
   ['assign() commits without members', { offsets: [{ lag: 3 }], members: 0 }, 'ok: keeping up', 3],
   ['an old lag', { offsets: [old] }, 'warning: behind', 500],
-  ['members without progress', { offsets: [old], advancedAt: longAgo }, 'warning: not committing', 500],
-  ['the consumers have left', { offsets: [old], advancedAt: longAgo, members: 0 }, 'warning: consumers gone', 500],
+  ['members without progress', { offsets: [unmoved], advancedAt: longAgo }, 'warning: not committing', 500],
+  [
+    'the consumers have left',
+    { offsets: [{ ...unmoved, ageMs: 9e6 }], advancedAt: longAgo, members: 0 },
+    'warning: consumers gone',
+    500,
+  ],
   ['a record blocks one partition', { offsets: [{ lag: 0 }, unmoved], memberList }, 'warning: stuck', 500],
   [
     'a backlog is read one partition at a time',
@@ -30,7 +36,7 @@ const cases: readonly (readonly [string, Omit<GroupSpec, 'id'>, string, number |
   ],
   [
     'the other partitions stopped with it',
-    { offsets: [{ lag: 0 }, { ...old, unmovedMs: 70_000 }], advancedAt: startedAt.mono - 30_000 },
+    { offsets: [{ lag: 0 }, { ...old, unmovedMs: 70_000 }], advancedAt: startedAt.mono - 35_000 },
     'warning: behind',
     500,
   ],
@@ -42,18 +48,18 @@ const cases: readonly (readonly [string, Omit<GroupSpec, 'id'>, string, number |
   ],
   [
     'a rebalance that has just begun',
-    { offsets: [old], advancedAt: longAgo, rebalances: { since: startedAt.mono, lastAt: startedAt.mono } },
+    { offsets: [unmoved], advancedAt: longAgo, rebalances: { since: startedAt.mono, lastAt: startedAt.mono } },
     'warning: not committing',
     500,
   ],
   ['a leftover group is no alarm', { offsets: [{ ...old, lost: 7 }], ...never, members: 0 }, 'idle: no consumers', 500],
-  ['retention overtook the group', { offsets: [{ ...old, lost: 7 }] }, 'critical: records missed', 500],
+  ['retention overtook the group', { offsets: [{ ...old, lost: 7 }] }, 'critical: records skipped', 500],
   ['a negative lag cancels no other lag', { offsets: [{ lag: -9 }, { lag: 9 }] }, 'warning: beyond the log end', 9],
   ['one unknown partition', { offsets: [{ lag: 0 }, { lag: Number.NaN }] }, 'unknown: unknown', 0],
   ['a lag of unknown age', { offsets: [{ lag: 5, ageMs: Number.NaN }] }, 'unknown: unknown', 5],
-  ['no commit is neither 0 nor the whole log', { offsets: [{ lag: 'none' }] }, 'unknown: no offsets', undefined],
-  ['one partition without a commit', { offsets: [{ lag: 0 }, { lag: 'none' }] }, 'unknown: offsets missing', 0],
-  ['a rebalance', { offsets: [{ lag: 0 }], state: 'PreparingRebalance' }, 'unknown: rebalancing', 0],
+  ['no commit is neither 0 nor the whole log', { offsets: [{ lag: 'none' }] }, 'unknown: unknown', undefined],
+  ['one partition without a commit', { offsets: [{ lag: 0 }, { lag: 'none' }] }, 'unknown: unknown', 0],
+  ['a rebalance', { offsets: [{ lag: 0 }], state: 'PreparingRebalance' }, 'unknown: unknown', 0],
   [
     'an abandoned topic does not count',
     { offsets: [{ ...old, topic: 'former' }, { lag: 2 }], assignment: new Map([['orders', [0]]]) },
@@ -62,8 +68,12 @@ const cases: readonly (readonly [string, Omit<GroupSpec, 'id'>, string, number |
   ],
 ]
 
-const statusOf = (spec: Omit<GroupSpec, 'id'>, store = healthy()) =>
-  groupListOf(withGroups(store, [{ id: 'g', ...spec }]).state).groups?.[0]
+function statusOf(spec: Omit<GroupSpec, 'id'>, store = healthy()) {
+  const verdict = groupListOf(withGroups(store, [{ id: 'g', ...spec }]).state).groups?.[0]
+  if (verdict === undefined) return undefined
+  const { label, text, advice } = groupWording(verdict)
+  return { ...verdict, label, text: `${text} ${advice}`.trim() }
+}
 
 describe('the state of a group', () => {
   it.each(cases)('%s', (_, spec, state, records) => {
@@ -108,6 +118,17 @@ describe('the state of a group', () => {
     expect(statusOf({ offsets, members: 0, advancedAt: longAgo }, store)?.label).not.toBe('waiting for Kafka')
   })
 
+  it('names a transaction that is open at its offset', () => {
+    const at = (start: number) => {
+      const open = { topic: 'orders', partition: 0, start, since: longAgo }
+      return statusOf(
+        { offsets: [unmoved], advancedAt: longAgo },
+        healthy().receives('transactions', { blocked: [open] } as never),
+      )?.label
+    }
+    expect([at(9_999_500), at(9_999_900)]).toEqual(['open transaction', 'not committing'])
+  })
+
   it('is stalled while a dead broker blocks its commits', () => {
     expect(statusOf({ offsets: [{ lag: 0 }] }, rightAfterTheKill())).toMatchObject({
       level: 'critical',
@@ -138,6 +159,29 @@ describe('the list of groups', () => {
     expect(detail?.partitions.slice(0, 3).map(({ partition }) => partition)).toEqual([80, 79, 78])
     expect([detail?.partitions.length, detail?.morePartitions]).toEqual([50, 31])
     expect(detail?.topics).toMatchObject([{ partitions: 81, lag: { records: 3_160, isPartial: true } }])
+  })
+})
+
+describe('lagging groups', () => {
+  const aged = (hours: number, topic = 'orders') => ({ topic, lag: 8, ageMs: hours * 3_600_000, leader: 3 })
+  const behind = (specs: readonly GroupSpec[], store = healthy()) =>
+    groupsBehind(withGroups(store, specs).state)?.map(
+      ({ verdict, topic }) => `${verdict.id} ${topic.topic} ${topic.ageMs / 3_600_000}`,
+    )
+
+  it('are sorted by lag, each with its worst topic, and unused groups and abandoned topics come last', () => {
+    expect(
+      behind([
+        { id: 'old', members: 0, ...never, offsets: [aged(90)] },
+        { id: 'billing', offsets: [aged(2), aged(1, 'returns')] },
+        { id: 'moved', assignment: new Map([['returns', [0]]]), offsets: [aged(9), aged(3, 'returns')] },
+        { id: 'quick', offsets: [aged(0.01)] },
+      ]),
+    ).toEqual(['moved returns 3', 'billing orders 2', 'old orders 90', 'moved orders 9'])
+  })
+
+  it('are omitted while their broker is down', () => {
+    expect(behind([{ id: 'billing', offsets: [aged(2)] }], rightAfterTheKill())).toEqual([])
   })
 })
 

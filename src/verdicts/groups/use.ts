@@ -9,7 +9,7 @@ import type { View } from '../../model/view.ts'
 import { isAbsent } from './commits.ts'
 import { sumLags, type GroupLag } from './lag-totals.ts'
 import { nextMarks, type LagMarks } from './lag-trend.ts'
-import { candidatesOfAll, limitFor } from './limits.ts'
+import { candidatesFor, candidatesOfAll, limitFor } from './limits.ts'
 import { ifExpired, nextTopicUse, type TopicFacts, type TopicUse } from './topic-use.ts'
 
 /** A run of skips in one topic. `partition` and `at` are those of the last one. */
@@ -86,8 +86,12 @@ export function nextGroupUses(before: GroupUses, view: View, down: ReadonlySet<n
       byId.set(id, use)
       continue
     }
+    const candidates = candidatesFor(limits, id)
     const topics = use.topics.flatMap((topic) => ifExpired(topic, facts) ?? [])
-    if (topics.length > 0 && !isOfTool(id) && expiredGroups++ < maxExpiredGroups)
+    const wasRegular = topics.some(
+      ({ topic, wasOverLimit }) => wasOverLimit || isRegular(use, limitFor(limits, candidates, topic)),
+    )
+    if (wasRegular && !isOfTool(id) && expiredGroups++ < maxExpiredGroups)
       byId.set(id, { ...use, topics, lost: 0, skipped: nextSkipped(use.skipped, [], at.mono) })
   }
   return { byId, hasListed: before.hasListed || !groups.unlistedPartitions?.length }
@@ -183,11 +187,15 @@ const abandonedAfterMs = 3 * 86_400_000
 
 /** Whether the group's consumers are running or will be missed. An expected group counts without this. */
 export function isInUse(id: string, use: GroupUse, limit: GroupLimit, nowMs: number): boolean {
-  const { usedAt = -Infinity, createdAt = -Infinity } = use
+  const { usedAt = -Infinity } = use
   if (!use.isIdle) return true
   if (isOfTool(id) || nowMs - usedAt > abandonedAfterMs + limit.maxLagMs) return false
   // Consumers that use assign() show only by their commits.
   if (!use.hadMembers && nowMs - usedAt < pausedMs) return true
+  return isRegular(use, limit)
+}
+
+function isRegular({ usedAt = -Infinity, createdAt = -Infinity }: GroupUse, limit: GroupLimit): boolean {
   const isSelected = limit.groups.some((pattern) => pattern !== '*')
   return isSelected || usedAt - createdAt >= Math.min(regularAfterMs, limit.maxLagMs)
 }

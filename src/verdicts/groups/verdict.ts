@@ -91,7 +91,8 @@ export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs
   const applying = isReported ? counted.map(({ limit }) => limit) : use.topics.map(({ topic }) => limitOf(topic))
   const limits = applying.length === 0 ? [expectedBy ?? limitOf('')] : [...new Set(applying)]
   const isIgnored = limits.every((limit) => limit.isIgnored)
-  const isMissed = expectedBy !== undefined || limits.some((limit) => isInUse(id, use, limit, nowMs))
+  const hasExpired = topics.some((topic) => topic.use?.expiredAt !== undefined)
+  const isMissed = expectedBy !== undefined || hasExpired || limits.some((limit) => isInUse(id, use, limit, nowMs))
 
   const found: Diagnosis[] = facts.stall === undefined ? [] : [{ kind: 'stalled', stall: facts.stall }]
   if (isMissed) {

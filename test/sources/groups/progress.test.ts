@@ -1,8 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { nextProgress, nextUnmovedSince, type Progress } from '../../../src/sources/groups/progress.ts'
+import { mapCommitRows, nextMoves, nextProgress, type Progress } from '../../../src/sources/groups/progress.ts'
 import { groupsOf, type GroupSpec } from '../../support/consumer-groups.ts'
 
 const commitsOf = (now: number, ...specs: readonly GroupSpec[]) => groupsOf(specs, now).commits
+type Commits = ReturnType<typeof commitsOf>
+const nextUnmovedSince = (before: Commits, after: Commits, now: number) =>
+  nextMoves(before, after, mapCommitRows(before.layout, after.layout), now).unmovedSince
 
 describe('an offset counts as unmoved', () => {
   it('only while it stays the same and there is a record to read', () => {

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { offsetsPartitionOf, type Commits, type Group, type Groups } from '../../../src/model/groups.ts'
-import { laggingGroups } from '../../../src/verdicts/groups/consumer-lag.ts'
+import { offsetsPartitionOf } from '../../../src/model/groups.ts'
 import { judgeStalledGroups } from '../../../src/verdicts/groups/stalled-groups.ts'
 import { health, type PartitionHealth } from '../../../src/verdicts/partitions/health.ts'
 import { layoutOf } from '../../support/views.ts'
@@ -80,102 +79,6 @@ describe('stalled groups', () => {
     expect(judgeStalledGroups({ knownIds: ['b'] }, healthOf([health.leaderless, health.fine]))).toEqual([
       { id: 'b', offsetsPartition: 0, since: 1_000, cause: 'unwritable' },
     ])
-  })
-})
-
-describe('lagging groups', () => {
-  const hour = 3_600_000
-  const now = 100 * hour
-  const layout = layoutOf({ orders: [0, 1], returns: [0] })
-  const group = (id: string, more: Partial<Group>): Group => ({
-    id,
-    type: 'classic',
-    state: 'Stable',
-    members: 2,
-    coordinator: 1,
-    observedSince: now - hour,
-    advancedAt: now - 5_000,
-    ...more,
-  })
-
-  /** Each group has commits for all three partitions. `ages` are the ages of its oldest unread records. */
-  function behind(groups: readonly (readonly [Group, ages: readonly [number, number, number]])[], dead = 9) {
-    const rows = groups.flatMap(([, ages], g) => ages.map((age, partition) => ({ g, partition, age })))
-    const column = (value: (row: (typeof rows)[number]) => number): Float64Array => Float64Array.from(rows, value)
-    const commits: Commits = {
-      layout: {
-        ids: groups.map(([{ id }]) => id),
-        partitions: layout,
-        groupOf: Int32Array.from(rows, ({ g }) => g),
-        partitionOf: Int32Array.from(rows, ({ partition }) => partition),
-      },
-      committed: column(() => 1),
-      end: column(() => 9),
-      start: column(() => 0),
-      lag: column(({ age }) => (age === 0 ? 0 : 8)),
-      writtenAt: column(({ age }) => (age === 0 ? Infinity : now - age)),
-      lost: column(({ age }) => (age === 0 ? Infinity : now - age)),
-      answeredBy: Int32Array.from(rows, () => 1),
-    }
-    const known: Groups = {
-      groups: groups.map(([member]) => member),
-      commits,
-      knownIds: [],
-      deniedCount: 0,
-      omitted: 0,
-    }
-    return laggingGroups(known, new Map([[dead, { state: 'down', reason: undefined }]]), now)
-  }
-
-  it('are sorted by lag, each with its worst topic, and unused groups come last', () => {
-    const unused = group('old', { members: 0, advancedAt: undefined })
-    const known = behind([
-      [unused, [90 * hour, 0, 0]],
-      [group('billing', {}), [0, 2 * hour, hour]],
-      [group('etl', { advancedAt: now - hour }), [0, 0, 3 * hour]],
-      [group('quick', {}), [30_000, 0, 0]],
-    ])
-    expect(known).toMatchObject([
-      {
-        id: 'etl',
-        topic: 'returns',
-        ms: 3 * hour,
-        members: 2,
-        isProgressing: false,
-        stalledSince: now - hour,
-        isAbandoned: false,
-      },
-      {
-        id: 'billing',
-        topic: 'orders',
-        ms: 2 * hour,
-        members: 2,
-        isProgressing: true,
-        stalledSince: undefined,
-        isAbandoned: false,
-      },
-      {
-        id: 'old',
-        topic: 'orders',
-        ms: 90 * hour,
-        members: 0,
-        isProgressing: false,
-        stalledSince: now - hour,
-        isAbandoned: false,
-      },
-    ])
-  })
-
-  it('list an abandoned topic separately, after the topics that the members consume', () => {
-    const moved = group('moved', { assignment: new Map([['returns', [0]]]) })
-    expect(behind([[moved, [9 * hour, 0, hour]]])).toMatchObject([
-      { topic: 'returns', isAbandoned: false },
-      { topic: 'orders', isAbandoned: true },
-    ])
-  })
-
-  it('are omitted while their broker is down', () => {
-    expect(behind([[group('billing', {}), [0, 2 * hour, hour]]], 1)).toEqual([])
   })
 })
 

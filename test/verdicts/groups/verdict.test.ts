@@ -1,0 +1,299 @@
+import { describe, expect, it } from 'vitest'
+import { matcherOf } from '../../../src/model/group-limits.ts'
+import { membersJsonOf } from '../../../src/model/groups.ts'
+import { breachText, commandsFor } from '../../../src/status/group-diagnosis.ts'
+import { groupsJsonOf } from '../../../src/status/groups-json.ts'
+import { wordingOf as groupWording } from '../../../src/status/groups.ts'
+import { LagHistory } from '../../../src/status/lag-history.ts'
+import { lagBreaches } from '../../../src/verdicts/groups/breaches.ts'
+import { groupsView } from '../../../src/web/groups/view.ts'
+import { wordingOf } from '../../support/wording.ts'
+import { partition, Story } from './story.ts'
+
+const [hour, day] = [3_600, 86_400]
+const minute = { maxLagMs: 60_000 }
+const named = { ...minute, groups: ['billing'] }
+const assigned = (...topics: readonly string[]) => ({
+  group: { assignment: new Map(topics.map((topic) => [topic, [0]])) },
+})
+const member = (n: number) => ({ clientId: `app-${n}`, host: '/10.0.0.7', assignment: new Map([['orders', [n]]]) })
+const twoMembers = { group: { members: 2, membersJson: membersJsonOf([member(0), member(1)]) } }
+const noMembers = { group: { members: 0 } }
+
+type Entries = ConstructorParameters<typeof Story>
+const running = (...entries: Entries) => new Story(...entries).run(60)
+const created = (...entries: Entries) => new Story(...entries).with({ exists: false }).run(15).with({ exists: true })
+const twoTopics = (...entries: Entries) =>
+  new Story(...entries).with({ partitions: [partition('audit'), partition()], ...assigned('audit', 'orders') }).run(60)
+const dropAudit = (story: Story) => story.with(assigned('orders')).set({ reads: 0 }, 0).run(90)
+const batchJob = () => created().run(60).stop().run(hour, 600).resume().run(60).stop()
+const expired = () =>
+  running()
+    .stop()
+    .run(7 * day, day)
+    .with({ exists: false })
+    .run(15)
+const grow = (story: Story) => story.with({ partitions: [...story.partitions, partition('orders', NaN)] }).run(120)
+
+const stories: readonly (readonly [string, string, () => Story])[] = [
+  [
+    'a record blocks one partition',
+    'stuck, alerts',
+    () => running(minute).with(twoMembers).set({ reads: 0 }, 1).run(75),
+  ],
+  ['the same within the default limit', 'stuck, silent', () => running().set({ reads: 0 }, 1).run(75)],
+  [
+    'one member is stuck, and another is slow',
+    'stuck, silent',
+    () => running().with(twoMembers).set({ reads: 0.2 }, 0).set({ reads: 0 }, 1).run(300),
+  ],
+  ['every partition stops', 'not_committing, alerts', () => running(minute).set({ reads: 0 }).run(75)],
+  ['the consumers exit', 'consumers_gone, alerts', () => running(minute).stop().run(75)],
+  [
+    'a rebalance does not end',
+    'rebalancing, alerts',
+    () =>
+      running(minute)
+        .with({ group: { state: 'Reconciling' } })
+        .set({ reads: 0 })
+        .run(75),
+  ],
+  [
+    'a rebalance of a deployment',
+    'unknown, silent',
+    () =>
+      running(minute)
+        .with({ group: { state: 'Reconciling' } })
+        .set({ reads: 0 })
+        .run(30),
+  ],
+  ['slow consumers', 'too_slow, alerts', () => running(minute).set({ reads: 0.2 }).run(180)],
+  ['a limit in records', 'too_slow, alerts', () => running({ maxRecords: 50 }).set({ reads: 0.8 }).run(180)],
+  ['a replay', 'catching_up, silent', () => running().set({ committed: 7_000, reads: 6 }).run(120)],
+  [
+    'the first commit after a stall',
+    'behind, silent',
+    () => running().stop().run(600).resume().set({ reads: 3 }).run(15),
+  ],
+  ['a batch job between its runs', 'periodic, silent', () => batchJob().run(3_000, 600)],
+  ['a batch job that has missed two runs', 'consumers_gone, alerts', () => batchJob().run(3 * hour, 600)],
+  [
+    'commits at checkpoints',
+    'periodic, silent',
+    () => new Story().stop().run(300).set({ reads: Infinity }).run(15).stop().run(240),
+  ],
+  [
+    'a short look at a topic',
+    'no_consumers, lasts',
+    () =>
+      created()
+        .run(120)
+        .stop()
+        .run(3 * hour, hour),
+  ],
+  [
+    'a console consumer that ran for an hour',
+    'no_consumers, silent',
+    () => created(minute).with({ id: 'console-consumer-7' }).run(hour, 600).stop().run(120),
+  ],
+  ['a group that was never seen alive', 'no_consumers, lasts', () => new Story(minute).stop().run(120)],
+  ['the same, but expected', 'consumers_gone, alerts', () => new Story(named).stop().run(120)],
+  ['an expected group vanishes', 'missing, alerts', () => running(named).with({ exists: false }).run(15)],
+  [
+    'an earlier entry ignores it',
+    'deleted, silent',
+    () => running({ isIgnored: true }, named).with({ exists: false }).run(15),
+  ],
+  [
+    'an ignored group',
+    'consumers_gone, silent',
+    () =>
+      running({ isIgnored: true })
+        .stop()
+        .run(3 * hour, hour),
+  ],
+  [
+    'a restart with the state file',
+    'consumers_gone, alerts',
+    () =>
+      running()
+        .stop()
+        .run(hour, 600)
+        .restart(true)
+        .run(2 * hour, 600),
+  ],
+  [
+    'a restart without it',
+    'no_consumers, lasts',
+    () =>
+      running()
+        .stop()
+        .run(hour, 600)
+        .restart(false)
+        .run(2 * hour, 600),
+  ],
+  [
+    'an operator deletes the group',
+    'deleted, silent',
+    () => running().stop().run(day, day).with({ exists: false }).run(15),
+  ],
+  ['the offsets expire', 'offsets_expired, lasts', expired],
+  ['the same after a restart', 'offsets_expired, lasts', () => expired().restart(true).run(15)],
+  ['the consumers return after that', 'keeping_up, silent', () => expired().with({ exists: true }).resume().run(30)],
+  [
+    'the offsets cannot be read',
+    'unknown, not known',
+    () =>
+      running()
+        .with({ group: { areOffsetsUnknown: true } })
+        .set({ committed: NaN })
+        .run(15),
+  ],
+  ['a topic loses its members', 'unread_partitions, silent', () => dropAudit(twoTopics(named))],
+  ['the same a day later', 'keeping_up, silent', () => dropAudit(twoTopics(named)).run(day, day)],
+  [
+    'the same during a rebalance',
+    'unread_partitions, silent',
+    () =>
+      dropAudit(twoTopics(named))
+        .with({ group: { state: 'Assigning' } })
+        .run(15),
+  ],
+  [
+    'the same if an entry names the topic',
+    'unread_partitions, alerts',
+    () => dropAudit(twoTopics({ ...named, topics: ['audit'] })),
+  ],
+  [
+    'the same if it was over its limit',
+    'unread_partitions, alerts',
+    () => dropAudit(twoTopics(minute).set({ reads: 0 }, 0).run(90)),
+  ],
+  [
+    'the limit of another topic',
+    'stuck, silent',
+    () =>
+      twoTopics({ ...minute, topics: ['ord*'] })
+        .set({ reads: 0 }, 0)
+        .run(90),
+  ],
+  [
+    'assign() misses a new partition',
+    'unread_partitions, alerts',
+    () => grow(new Story(minute).with(noMembers).run(60)),
+  ],
+  [
+    'a group has always read some partitions',
+    'unread_partitions, silent',
+    () => grow(new Story(minute).with(noMembers)),
+  ],
+]
+
+describe('the verdict on a group', () => {
+  it.each(stories)('%s: %s', (_, outcome, play) => {
+    expect(play().outcome).toBe(outcome)
+  })
+
+  it('wording', async () => {
+    const texts = stories.map(([name, , play]) => {
+      const { state, verdict } = play()
+      const breach = lagBreaches(state).at(0)
+      const { text = '', advice = '' } = (breach ? breachText(breach) : verdict && groupWording(verdict)) ?? {}
+      const commands = verdict ? commandsFor(verdict.diagnosis, verdict, state) : []
+      return [name, [text, advice, ...commands.flatMap((each) => [each.text, each.command])].join(' ').trim()] as const
+    })
+    await expect(wordingOf(texts.filter(([, text]) => text !== ''))).toMatchFileSnapshot('__snapshots__/verdicts.txt')
+  })
+})
+
+describe('skipped records', () => {
+  /** The consumer is at 10,120 of 10,360. */
+  const slow = (topic = 'orders') =>
+    new Story()
+      .with({ partitions: [partition(topic)] })
+      .run(60)
+      .set({ reads: 0.2 })
+      .run(300)
+
+  it.each([
+    ['a reset to the earliest offset', 180, () => slow().set({ start: 10_300, committed: 10_300 })],
+    ['a reset to the latest offset', 240, () => slow().set({ start: 10_200, committed: 10_360 })],
+    [
+      'a deletion that is seen before the reset',
+      177,
+      () => slow().set({ start: 10_300 }).run(15).set({ committed: 10_300 }),
+    ],
+    [
+      'a deletion that is seen after the reset',
+      180,
+      () => slow().set({ committed: 10_300 }).run(15).set({ start: 10_300 }),
+    ],
+  ])('are estimated after %s', (_, records, play) => {
+    const story = play().run(60)
+    expect(story.loss).toMatchObject({ records, isInferred: true })
+    expect(story.verdict?.use.skippedTotal).toBe(records)
+  })
+
+  it('are counted for stopped consumers, and reported for an hour, also after a restart', () => {
+    const story = running().stop().run(300).set({ start: 10_200 }).run(15)
+    const loss = { records: 280, isInferred: false }
+    expect(story.loss).toMatchObject(loss)
+    expect(story.resume().run(60).restart(true).run(60).loss).toMatchObject(loss)
+    expect(story.run(hour, 600).loss).toBeUndefined()
+  })
+
+  it.each([
+    ['the consumer reads the deleted records from its buffer', () => slow().set({ start: 10_128 })],
+    ['the consumer speeds up', () => slow().set({ reads: 50 }).run(60).set({ start: 10_300 })],
+    [
+      'Kafka Streams purges what it has read',
+      () => slow('billing-by-key-repartition').set({ start: 10_300, committed: 10_300 }),
+    ],
+    ['a group without lag has a short retention', () => running().set({ start: 10_070 })],
+    ['an abandoned group is overtaken', () => new Story().stop().run(300).set({ start: 10_200 })],
+  ])('are not reported if %s', (_, play) => {
+    expect(play().run(60).loss).toBeUndefined()
+  })
+})
+
+it.each([
+  ['pay*', 'payments', true],
+  ['pay', 'payments', false],
+  ['*-eu-*', 'a-eu-1', true],
+  ['a.b', 'axb', false],
+  ['ab*ba', 'aba', false],
+  ['a*b*b', 'ab', false],
+])('the pattern %s and the name %s match: %s', (pattern, name, isMatch) => {
+  expect(matcherOf([pattern])(name)).toBe(isMatch)
+})
+
+describe('a stuck group with an owner', () => {
+  const { state } = running({ ...named, labels: { team: 'a&b' } }, { groups: ['typo-*'] })
+    .with(twoMembers)
+    .set({ reads: 0 }, 1)
+    .run(75)
+  const page = (query: Record<string, string>): string =>
+    groupsView(
+      { state: () => state, lagSamples: () => new LagHistory() },
+      { root: './', hasRunbook: false },
+      new URLSearchParams(query),
+    ).body.text
+
+  it('has its partition and its member in the JSON', () => {
+    const partition = { topic: 'orders', partition: 1, offset: 10_060, member: 'app-1 at 10.0.0.7' }
+    expect(groupsJsonOf(state, new URLSearchParams({ label: 'team=a&b' })).groups).toMatchObject([
+      { id: 'billing', diagnosis: 'stuck', cause: 'application', isOverLimit: true, entries: [1], partition },
+    ])
+  })
+
+  it('is listed with its entry, and only for its team', () => {
+    expect(page({})).toMatch(/label=team%3Da%26b.*\(entry 1\).*typo-\*.*matches nothing/s)
+    expect(['team=a&b', 'team=other'].map((label) => page({ label }).includes('group=billing'))).toEqual([true, false])
+  })
+
+  it('has a page with the limit in its chart, and the stuck partition first', () => {
+    expect(page({ group: 'billing' })).toMatch(
+      /class="limit".*Partitions, worst first.*orders-1.*stuck.*app-1.*orders-0/s,
+    )
+  })
+})
