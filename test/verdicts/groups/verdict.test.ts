@@ -277,7 +277,7 @@ describe('a stuck group with an owner', () => {
       { state: () => state, lagSamples: () => new LagHistory() },
       { root: './', hasRunbook: false },
       new URLSearchParams(query),
-    ).body.text
+    ).body.toString()
 
   it('has its partition and its member in the JSON', () => {
     const partition = { topic: 'orders', partition: 1, offset: 10_060, member: 'app-1 at 10.0.0.7' }
