@@ -76,6 +76,7 @@ function rowSchema(toMono: (unix: number) => number) {
     topic: z.string(),
     usedAt: time.optional(),
     isDropped: z.boolean(),
+    wasAssigned: z.boolean(),
     wasOverLimit: z.boolean(),
     wasComplete: z.boolean(),
     uncommitted: arrayOf(z.object({ partition: amount, end: amount, since: time.optional() })).transform((all) =>

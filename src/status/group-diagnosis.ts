@@ -61,7 +61,7 @@ export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): Diag
       )
     case 'missing':
       return said(
-        `Entry ${verdict.expectedBy?.entry ?? 0} of group.limits expects this group, but Kafka shows neither members nor offsets of it.`,
+        `Entry ${verdict.expectedBy?.entry ?? 0} of group.limits expects this group, but Kafka shows neither offsets nor working consumers of it.`,
         'Check that the application runs with this group.id, and that no ACL hides the group from the exporter. If the group is retired, remove it from the entry.',
       )
     case 'unread_partitions':

@@ -91,7 +91,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     const last = this.#last
     const earlierRows = timed(counters, () => mapCommitRows(last?.layout, commits.layout))
     const current = { ...commits, ...oldest, ...timed(counters, () => nextMoves(last, commits, earlierRows, mono)) }
-    const skips = timed(counters, () => this.#skips.find(last, current, earlierRows, known, mono))
+    const skips = timed(counters, () => this.#skips.find(last, current, earlierRows, known, mono, view.configs?.value))
     this.#last = current
     this.#progress = timed(counters, () => nextProgress(this.#progress, groups, columns.sums, mono))
     const listed = new Set(groups.map(({ group }) => group.id))

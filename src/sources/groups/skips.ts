@@ -4,6 +4,7 @@
  */
 import { isPurgedBy, topicNameAt, type Commits, type Skip } from '../../model/groups.ts'
 import { findRow, topicsByName, type Offsets } from '../../model/topology.ts'
+import type { Configs } from '../../model/configs.ts'
 
 /** A commit that has advanced much further than the one before. It is a skip if the log start has passed `from`. */
 interface Jump extends Pick<Skip, 'group' | 'topic' | 'partition'> {
@@ -12,10 +13,15 @@ interface Jump extends Pick<Skip, 'group' | 'topic' | 'partition'> {
   readonly excess: number
   readonly isToEnd: boolean
   readonly at: number
+  /** The age of the record at `from`. Infinity if its deletion was seen. */
+  readonly ageMs: number
+  /** The row in the poll at `at`, and the consumer's usual step there. */
+  readonly row: number
+  readonly usualStep: number
 }
 
 /** Retention does not overtake a consumer that is less behind. */
-const minAgeMs = 20_000
+const minAgeMs = 35_000
 /** A little longer than the poll interval. */
 const minPauseMs = 20_000
 /** Log start offsets come from another source, and can be this much older than the commits. */
@@ -32,6 +38,7 @@ export class Skips {
     earlierRows: Int32Array | undefined,
     offsets: Pick<Offsets, 'layout' | 'earliest'>,
     mono: number,
+    configs?: Configs,
   ): readonly Skip[] {
     if (last === undefined) return []
     const skips: Skip[] = []
@@ -45,8 +52,12 @@ export class Skips {
     const pending: Jump[] = []
     for (const jump of jumps) {
       const { group, topic, partition, from, excess, isToEnd, at } = jump
+      // A consumer may itself delete what it has read. Retention spares such young records.
+      if (jump.ageMs + minPauseMs < (configs?.topics.get(topic)?.retentionMs ?? 0)) continue
       const deleted = logStartOf(offsets, jump) - from
       const records = isToEnd ? excess : Math.min(deleted, excess)
+      // As the consumer's pace, a skip would hide the next one.
+      if (deleted > 1 && at === mono) commits.lastStep?.set([jump.usualStep], jump.row)
       if (deleted > 1) skips.push({ group, topic, partition, records, isInferred: true })
       else if (mono - at < startAgeMs && pending.length < maxPendingJumps) pending.push(jump)
     }
@@ -68,21 +79,25 @@ function moveAt(last: Commits, earlier: number, commits: Commits, row: number, m
   const lost = last.lost[earlier] ?? 0
   const wasOvertaken = lost > 1
   const pauseMs = commits.lastPauseMs?.[row] ?? 0
-  if (!wasOvertaken && !(mono - pauseMs - (last.writtenAt[earlier] ?? mono) >= minAgeMs)) return undefined
+  const ageMs = wasOvertaken ? Infinity : mono - (last.writtenAt[earlier] ?? mono)
+  if (!(ageMs >= minAgeMs)) return undefined
 
   const usualPauseMs = last.lastPauseMs?.[earlier] ?? 0
   const wasRunning = usualPauseMs > 0 && pauseMs <= Math.max(minPauseMs, 1.5 * usualPauseMs)
-  if (!wasRunning) {
+  if (!wasRunning && wasOvertaken) {
     // If the log was empty when the exporter started, the deleted records may all have been aborted ones.
     const mayBeAborted = usualPauseMs === 0 && last.start[earlier] === last.end[earlier]
-    const hasPassed = wasOvertaken && !mayBeAborted && to >= (last.start[earlier] ?? 0)
+    const hasPassed = !mayBeAborted && to >= (last.start[earlier] ?? 0)
     return hasPassed ? placed(commits, row, { records: lost, isInferred: false }) : undefined
   }
   // A consumer reads on from its buffer after the deletion. The number of commits between two polls varies.
-  const expected = (last.lastStep?.[earlier] ?? 0) * Math.max(1, pauseMs / usualPauseMs)
+  const expected = (last.lastStep?.[earlier] ?? 0) * (wasRunning ? Math.max(1, pauseMs / usualPauseMs) : 1)
   const excess = Math.round(to - from - expected)
   if (excess <= Math.max(1, expected * (wasOvertaken ? 0.5 : 1))) return undefined
-  return placed(commits, row, { from, excess, isToEnd: to >= (last.end[earlier] ?? Infinity), at: mono })
+  // A consumer that has just started may really have read to the end.
+  const isToEnd =
+    usualPauseMs > 0 && pauseMs <= 3 * Math.max(minPauseMs, usualPauseMs) && to >= (last.end[earlier] ?? Infinity)
+  return placed(commits, row, { from, excess, isToEnd, at: mono, ageMs, row, usualStep: expected })
 }
 
 function placed<Move extends object>(commits: Commits, row: number, move: Move) {

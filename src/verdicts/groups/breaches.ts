@@ -6,8 +6,9 @@ import type { Situation } from '../situation.ts'
 import { isAbsent } from './commits.ts'
 import type { Diagnosis } from './diagnosis.ts'
 import { judgeGroups, verdictOnGroup } from './states.ts'
-import { isInUse, isOfTool } from './use.ts'
+import { isInUse, isOfTool, pausedMs } from './use.ts'
 import { worstTopicFirst, type GroupVerdict, type TopicVerdict } from './verdict.ts'
+import { isRebalancing } from '../../model/groups.ts'
 
 export interface Breach {
   readonly id: string
@@ -32,8 +33,7 @@ export function lossBreaches(situation: Situation): readonly Breach[] {
 /** The groups that are due an alert, or that have a fault which will not pass by itself. Worst first. */
 export function groupsInTrouble(situation: Situation): readonly GroupVerdict[] | undefined {
   const isInTrouble = (verdict: GroupVerdict): boolean =>
-    isOverLimit(verdict) ||
-    ['records_skipped', 'stuck', 'rebalancing', 'unread_partitions'].includes(verdict.diagnosis.kind)
+    isOverLimit(verdict) || ['records_skipped', 'stuck', 'rebalancing'].includes(verdict.diagnosis.kind)
   return (
     situation.view.groups &&
     judgeGroups(situation)?.filter((verdict) => verdict.level !== 'idle' && isInTrouble(verdict))
@@ -50,22 +50,27 @@ const breachesIn = memoize((verdicts: readonly GroupVerdict[], nowMs: number) =>
       return {
         id,
         limit,
-        begins: expectedBy !== undefined || isInUse(id, use, limit, nowMs),
+        begins: !awaitsAssignment(verdict, nowMs) && (expectedBy !== undefined || isInUse(id, use, limit, nowMs)),
         verdict,
         diagnosis,
         topics,
       }
     }
     const over = verdict.topics.filter((topic) => topic.isOverLimit).sort(worstTopicFirst)
-    const isKafka = ofGroup.kind === 'stalled' || ofGroup.kind === 'waiting_for_kafka'
     for (const [limit, topics] of groupBy(over, (topic) => topic.limit))
-      lag.push(breach(limit, (isKafka ? undefined : topics[0]?.diagnosis) ?? ofGroup, topics))
+      lag.push(breach(limit, (ofGroup.kind === 'stalled' ? undefined : topics[0]?.diagnosis) ?? ofGroup, topics))
     if (over.length === 0 && expectedBy !== undefined && verdict.isMissing) lag.push(breach(expectedBy, ofGroup))
     for (const [limit, [largest]] of groupBy(verdict.losses, (each) => each.limit))
       if (largest !== undefined && !limit.isIgnored) loss.push(breach(limit, largest))
   }
   return { lag, loss }
 })
+
+/** Only its first assignment shows which topics a group has dropped. */
+function awaitsAssignment({ group, use }: GroupVerdict, nowMs: number): boolean {
+  if (group === undefined || use.topics.some(({ wasAssigned }) => wasAssigned)) return false
+  return (isRebalancing(group) || group.members === undefined) && nowMs - (group.observedSince ?? nowMs) < pausedMs
+}
 
 /** A console consumer never comes back under the same name. */
 const isFinishedTool = ({ id, use, expectedBy }: GroupVerdict): boolean =>
@@ -82,6 +87,7 @@ export function exceeds(
   const { isReported, isMissing, expectedBy } = verdict
   if (!isReported) return undefined
   if (isMissing && expectedBy !== undefined && applies(expectedBy)) return true
+  if (verdict.topics.length === 0 && verdict.group !== undefined && isRebalancing(verdict.group)) return undefined
   const topics = verdict.topics.filter(({ limit, isAbandoned }) => !isAbandoned && !limit.isIgnored && applies(limit))
   if (topics.some((topic) => topic.isOverLimit)) return true
   // A consumer that returns after its offsets have expired has caught up only once it commits.

@@ -104,6 +104,8 @@ export interface Activity {
 
 /** A pause of this many times the last one is no longer the group's rhythm. */
 const pauseTolerance = 1.5
+/** The default of max.poll.interval.ms. While other partitions advance, no batch or backlog excuses a longer pause. */
+const maxBatchMs = 300_000
 
 export function activityOf(group: Group, use: GroupUse, nowMs: number): Activity {
   const { advancedAt = -Infinity, resumedAt = -Infinity, usedAt = -Infinity, lastIdleMs } = use
@@ -114,7 +116,7 @@ export function activityOf(group: Group, use: GroupUse, nowMs: number): Activity
     rebalancingMs: lastAt - since,
     // Consumers that use assign() commit without being members.
     hasNoConsumers: group.members === 0 && (use.hadMembers ? nowMs - advancedAt : idleMs) >= pausedMs,
-    isBetweenRuns: usedAt - resumedAt < lastIdleMs && nowMs - usedAt <= pauseTolerance * lastIdleMs,
+    isBetweenRuns: usedAt - resumedAt < lastIdleMs / 3 && nowMs - usedAt <= pauseTolerance * lastIdleMs,
     trend: lagTrendOf(use.marks),
   }
 }
@@ -172,10 +174,11 @@ export class PartitionJudge {
     const unmovedMs = this.unmovedAt(row)
     const usualMs = pauseTolerance * (this.#facts.commits.lastPauseMs?.[row] ?? 0)
     if (unmovedMs < pausedMs) return this.#byTrend(usualMs > 0)
-    if (unmovedMs <= usualMs) {
+    const isLeftBehind = this.#isLeftBehind(row)
+    if (unmovedMs <= Math.min(usualMs, isLeftBehind ? maxBatchMs : Infinity)) {
       // A slow consumer also commits rarely, but each of its commits leaves old records unread.
-      if (this.ageAt(row) > usualMs + pausedMs) return this.#byTrend(true)
-      if (isWithinLimit) return 'periodic'
+      if (this.ageAt(row) - unmovedMs > Math.max(pausedMs, usualMs / 4)) return this.#byTrend(true)
+      if (isWithinLimit && !isLeftBehind) return 'periodic'
     }
     return this.#whyUnmoved(row, topic)
   }
@@ -188,20 +191,23 @@ export class PartitionJudge {
     const isPartlyAssigned = assignment !== undefined && (assignment.get(totals.topic)?.length ?? 0) < totals.known
     if (isPartlyAssigned && assignment.get(totals.topic)?.includes(this.numberAt(row)) !== true)
       return 'unread_partitions'
-    // The other partitions must have advanced long after this one stopped. Otherwise, the whole group may have stopped.
-    const { nowMs, commits } = this.#facts
-    const isLeftBehind = (this.#use.advancedAt ?? -Infinity) - (nowMs - this.unmovedAt(row)) >= pausedMs
-    if (!isLeftBehind) {
+    const { commits } = this.#facts
+    if (!this.#isLeftBehind(row)) {
       if (idleMs < pausedMs) return 'behind'
       const isOnlyOne = totals.readable === commits.lag[row] && this.#topics.length === 1
       return isOnlyOne && (commits.lastPauseMs?.[row] ?? 0) > 0 ? 'stuck' : 'not_committing'
     }
     // A consumer may work through its backlog one partition at a time.
     const moving = (this.#moving ??= this.#findMoving())
-    if (moving.members.has(this.memberAt(row))) return this.#byTrend(true)
+    if (this.unmovedAt(row) < maxBatchMs && moving.members.has(this.memberAt(row))) return this.#byTrend(true)
     return assignment === undefined && totals.known > 1 && !moving.topics.has(totals.topic)
       ? 'unread_partitions'
       : 'stuck'
+  }
+
+  /** The other partitions must have advanced long after this one stopped. Otherwise, the whole group may have stopped. */
+  #isLeftBehind(row: number): boolean {
+    return (this.#use.advancedAt ?? -Infinity) - (this.#facts.nowMs - this.unmovedAt(row)) >= pausedMs
   }
 
   /** The group's trend says nothing about a partition that may be stuck. */

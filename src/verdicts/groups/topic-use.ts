@@ -1,5 +1,4 @@
 /** Remembers how a group uses one topic: whether it still reads it, and which partitions it has never committed in. */
-import type { GroupLimit } from '../../model/group-limits.ts'
 import type { Commits, Group } from '../../model/groups.ts'
 import { topicsByName, type Offsets } from '../../model/topology.ts'
 import type { TopicTotals } from './lag-totals.ts'
@@ -20,7 +19,8 @@ export interface TopicUse {
   readonly usedAt?: number | undefined
   /** In the last known assignment, no member had the topic. That outlasts a rebalance and an empty group. */
   readonly isDropped: boolean
-  /** The lag was over its limit when a member last had the topic. Losing that member is no recovery. */
+  readonly wasAssigned: boolean
+  /** The lag was over its limit before the topic was dropped. Losing its members is no recovery. */
   readonly wasOverLimit: boolean
   /** The group once had an offset in every partition, so it does not read a few by design. */
   readonly wasComplete: boolean
@@ -54,7 +54,7 @@ export function nextTopicUse(
   before: TopicUse | undefined,
   { assignment, members = 0 }: Group,
   totals: TopicTotals,
-  limit: GroupLimit,
+  isOver: boolean,
   facts: TopicFacts,
 ): TopicUse {
   const { topic, committed, known, unknown, readable, oldestAt } = totals
@@ -65,13 +65,14 @@ export function nextTopicUse(
   const isAssigned = assignment?.size ? assignment.has(topic) : undefined
   const isDropped = isAssigned === undefined ? before?.isDropped === true && !hasMoved : !isAssigned
   const isKnown = unknown + totals.undated === 0
-  const isOver = nowMs - oldestAt > limit.maxLagMs || readable > (limit.maxRecords ?? Infinity)
+  const wasAssigned = isAssigned === true || before?.wasAssigned === true
   const isComplete = partitions === totals.topicPartitions
   return {
     topic,
     usedAt: !isDropped && (members > 0 || hasMoved) ? nowMs : before?.usedAt,
     isDropped,
-    wasOverLimit: (isOver && isAssigned === true) || (before?.wasOverLimit === true && (isOver || !isKnown)),
+    wasAssigned,
+    wasOverLimit: (isOver && wasAssigned && !isDropped) || (before?.wasOverLimit === true && (isOver || !isKnown)),
     wasComplete: isComplete || before?.wasComplete === true,
     uncommitted: isComplete || isDropped ? noneUncommitted : nextUncommitted(before, totals, facts),
     committed,
@@ -113,7 +114,7 @@ function nextUncommitted(before: TopicUse | undefined, totals: TopicTotals, fact
  * use. If they are gone sooner, they were deleted on purpose, and the result is undefined.
  */
 export function ifExpired(before: TopicUse, { commits, offsetsRetentionMs, nowMs }: TopicFacts): TopicUse | undefined {
-  const { topic, expiredAt, usedAt = nowMs, records } = before
+  const { topic, expiredAt, oldestAt = nowMs, usedAt = oldestAt, records } = before
   if (!topicsByName(commits.layout.partitions).has(topic)) return undefined
   if (expiredAt !== undefined) return nowMs - expiredAt < keepExpiredMs ? before : undefined
   const hasExpired = records > 0 && nowMs - usedAt >= offsetsRetentionMs - expirySlackMs

@@ -7,7 +7,7 @@ import { defaultLimits, type GroupLimit } from '../../model/group-limits.ts'
 import type { Skip } from '../../model/groups.ts'
 import type { View } from '../../model/view.ts'
 import { isAbsent } from './commits.ts'
-import { sumLags, type GroupLag } from './lag-totals.ts'
+import { sumLags, type GroupLag, type TopicTotals } from './lag-totals.ts'
 import { nextMarks, type LagMarks } from './lag-trend.ts'
 import { candidatesFor, candidatesOfAll, limitFor } from './limits.ts'
 import { ifExpired, nextTopicUse, type TopicFacts, type TopicUse } from './topic-use.ts'
@@ -88,10 +88,10 @@ export function nextGroupUses(before: GroupUses, view: View, down: ReadonlySet<n
     }
     const candidates = candidatesFor(limits, id)
     const topics = use.topics.flatMap((topic) => ifExpired(topic, facts) ?? [])
-    const wasRegular = topics.some(
-      ({ topic, wasOverLimit }) => wasOverLimit || isRegular(use, limitFor(limits, candidates, topic)),
-    )
-    if (wasRegular && !isOfTool(id) && expiredGroups++ < maxExpiredGroups)
+    const wasRegular = topics.some(({ topic }) => isRegular(use, limitFor(limits, candidates, topic)))
+    // An earlier process may have fired an alert for a group that this one has never seen in use.
+    const mayAlert = wasRegular || (topics.length > 0 && use.usedAt === undefined)
+    if (mayAlert && !isOfTool(id) && expiredGroups++ < maxExpiredGroups)
       byId.set(id, { ...use, topics, lost: 0, skipped: nextSkipped(use.skipped, [], at.mono) })
   }
   return { byId, hasListed: before.hasListed || !groups.unlistedPartitions?.length }
@@ -127,7 +127,7 @@ function nextUse(
     usedAt,
     advancedAt,
     hadMembers: before.hadMembers || members > 0,
-    isIdle: !isUsed && lag.group.members === 0,
+    isIdle: !isUsed && (lag.group.members === 0 || before.isIdle),
     resumedAt: hasResumed ? nowMs : before.resumedAt,
     lastIdleMs: hasResumed ? idleMs : before.lastIdleMs,
     topics,
@@ -148,9 +148,15 @@ function nextTopics(
   facts: TopicFacts,
 ): readonly TopicUse[] {
   const earlier = new Map(before.map((use) => [use.topic, use]))
-  const current = topics.map((totals) =>
-    nextTopicUse(earlier.get(totals.topic), group, totals, limitOf(totals.topic), facts),
-  )
+  const records = new Map<GroupLimit, number>()
+  for (const { topic, readable } of topics) {
+    const { isDropped = false, wasOverLimit = false } = earlier.get(topic) ?? {}
+    if (!isDropped || wasOverLimit) records.set(limitOf(topic), readable + (records.get(limitOf(topic)) ?? 0))
+  }
+  const isOver = ({ topic, oldestAt, readable }: TopicTotals, limit = limitOf(topic)): boolean =>
+    facts.nowMs - oldestAt > limit.maxLagMs ||
+    (readable > 0 && (records.get(limit) ?? 0) > (limit.maxRecords ?? Infinity))
+  const current = topics.map((totals) => nextTopicUse(earlier.get(totals.topic), group, totals, isOver(totals), facts))
   for (const { topic } of topics) earlier.delete(topic)
   for (const gone of earlier.values()) {
     const expired = ifExpired(gone, facts)
@@ -193,6 +199,12 @@ export function isInUse(id: string, use: GroupUse, limit: GroupLimit, nowMs: num
   // Consumers that use assign() show only by their commits.
   if (!use.hadMembers && nowMs - usedAt < pausedMs) return true
   return isRegular(use, limit)
+}
+
+/** Whether the page says that the group's consumers are gone, and not just that it has none. */
+export function isMissed(id: string, use: GroupUse, limit: GroupLimit, nowMs: number): boolean {
+  if (!use.isIdle) return true
+  return use.usedAt !== undefined && !isOfTool(id) && (isRegular(use, limit) || nowMs - use.usedAt < limit.maxLagMs)
 }
 
 function isRegular({ usedAt = -Infinity, createdAt = -Infinity }: GroupUse, limit: GroupLimit): boolean {

@@ -19,7 +19,7 @@ import { lagOf, noTopicTotals, sumOf, type GroupLag, type Lag, type LagTotals, t
 import { expectsTopic } from './limits.ts'
 import type { StalledGroup } from './stalled-groups.ts'
 import type { TopicUse } from './topic-use.ts'
-import { isInUse, pausedMs, type GroupUse } from './use.ts'
+import { isMissed, pausedMs, type GroupUse } from './use.ts'
 
 export interface TopicVerdict {
   readonly topic: string
@@ -55,7 +55,7 @@ export interface GroupVerdict {
   readonly limits: readonly GroupLimit[]
   /** The entry that names the group exactly. */
   readonly expectedBy: GroupLimit | undefined
-  /** The group is expected, but has neither members nor offsets. */
+  /** The group is expected, but has neither offsets nor working consumers. */
   readonly isMissing: boolean
   /** Fresh facts show the group's offsets, or that it does not exist. */
   readonly isReported: boolean
@@ -91,21 +91,20 @@ export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs
   const applying = isReported ? counted.map(({ limit }) => limit) : use.topics.map(({ topic }) => limitOf(topic))
   const limits = applying.length === 0 ? [expectedBy ?? limitOf('')] : [...new Set(applying)]
   const isIgnored = limits.every((limit) => limit.isIgnored)
-  const hasExpired = topics.some((topic) => topic.use?.expiredAt !== undefined)
-  const isMissed = expectedBy !== undefined || hasExpired || limits.some((limit) => isInUse(id, use, limit, nowMs))
+  const isWanted = expectedBy !== undefined || limits.some((limit) => isMissed(id, use, limit, nowMs))
 
   const found: Diagnosis[] = facts.stall === undefined ? [] : [{ kind: 'stalled', stall: facts.stall }]
-  if (isMissed) {
+  if (isWanted) {
     found.push(...losses.filter(({ limit }) => isIgnored || !limit.isIgnored))
     for (const { diagnosis, limit } of topics.toSorted(worstTopicFirst))
       if (diagnosis !== undefined && (isIgnored || !limit.isIgnored)) found.push(diagnosis)
   }
-  found.push(isMissed || !isReported ? otherwise(facts, isReported, totals, activity) : { kind: 'no_consumers' })
+  found.push(isWanted || !isReported ? otherwise(facts, isReported, totals, activity) : { kind: 'no_consumers' })
   const [diagnosis = { kind: 'keeping_up' }, ...others] = found.sort((a, b) => rankOf[a.kind] - rankOf[b.kind])
   const also = others.find(({ kind }) => kind !== diagnosis.kind && rankOf[kind] < rankOf.behind)
   const isMissing = found.some(({ kind }) => kind === 'missing')
   const exceeded = isMissing ? [expectedBy] : topics.flatMap(({ isOverLimit, limit }) => (isOverLimit ? [limit] : []))
-  const isCritical = isMissed && exceeded.some((limit) => limit?.severity === 'critical')
+  const isCritical = isWanted && exceeded.some((limit) => limit?.severity === 'critical')
   const level = isIgnored ? 'idle' : isCritical ? 'critical' : diagnosisTraits[diagnosis.kind].level
   return {
     id,
@@ -157,10 +156,10 @@ function measureTopics(facts: GroupFacts, nowMs: number): readonly Draft[] {
 }
 
 /** Since when records have waited in a partition without an offset that the group has to read. Infinity: in none. */
-function uncommittedSince({ lag, expectedBy }: GroupFacts, use: TopicUse | undefined, limit: GroupLimit): number {
+function uncommittedSince({ expectedBy }: GroupFacts, use: TopicUse | undefined, limit: GroupLimit): number {
   if (use === undefined || use.uncommitted.length === 0) return Infinity
   // Some applications never commit, and some read one partition for each group.
-  const isSubscribed = lag?.group.assignment !== undefined && (use.partitions > 0 || expectedBy !== undefined)
+  const isSubscribed = use.wasAssigned && (use.partitions > 0 || expectedBy !== undefined)
   if (!isSubscribed && !use.wasComplete && !expectsTopic(limit, use.topic)) return Infinity
   return Math.min(...use.uncommitted.map(({ since = Infinity }) => since))
 }
@@ -221,11 +220,11 @@ function worstPartition(verdict: TopicVerdict, judge: PartitionJudge, { commits 
 function lossesOf({ use, lag, limitOf }: GroupFacts, topics: readonly TopicVerdict[], nowMs: number): readonly Loss[] {
   if (use.lost === 0 && use.skipped.length === 0) return []
   const isNews = nowMs - (use.lostAt ?? -Infinity) < dayMs
-  // Running consumers may have fetched the records before the deletion.
+  // Running consumers may have fetched the records before the deletion. Between checkpoints, they usually have.
   const isInferred = lag?.group.members !== 0 || !use.hadMembers
-  const ahead = topics.flatMap(({ topic, totals: { lost } }) =>
-    isNews && lost > 0 ? [{ topic, records: lost, isInferred }] : [],
-  )
+  const ahead = topics
+    .filter(({ diagnosis }) => !isInferred || diagnosis?.kind !== 'periodic')
+    .flatMap(({ topic, totals: { lost } }) => (isNews && lost > 0 ? [{ topic, records: lost, isInferred }] : []))
   const losses = [...groupBy([...use.skipped, ...ahead], ({ topic }) => topic)].map(([topic, parts]): Loss => ({
     kind: 'records_skipped',
     topic,
@@ -246,6 +245,8 @@ function otherwise(
   const unknown = (reason: UnknownReason, partitions = 0): Diagnosis => ({ kind: 'unknown', reason, partitions })
   if (!isReported) return unknown('unreported')
   const isEmpty = isAbsent || (lag?.group.members === 0 && lag.topics.length === 0)
+  const neverSettles = lag?.topics.length === 0 && (activity?.rebalancingMs ?? 0) >= pausedMs
+  if (neverSettles && expectedBy !== undefined) return { kind: 'missing' }
   if (isEmpty) return { kind: expectedBy === undefined ? 'no_consumers' : 'missing' }
   if (totals.unknown > 0) return unknown('lag', totals.unknown)
   if (totals.undated > 0) return unknown('age')

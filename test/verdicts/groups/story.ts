@@ -27,7 +27,7 @@ export class Story {
   #exporter
   readonly #entries: readonly GroupLimit[]
 
-  constructor(...entries: readonly Partial<GroupLimit>[]) {
+  constructor(...entries: Partial<GroupLimit>[]) {
     this.#entries = entries.map((entry, i) => ({ ...defaultLimits.byDefault, entry: i + 1, ...entry }))
     this.#exporter = this.#start()
   }

@@ -170,6 +170,67 @@ const stories: readonly (readonly [string, string, () => Story])[] = [
     () => dropAudit(twoTopics(minute).set({ reads: 0 }, 0).run(90)),
   ],
   [
+    'only one of two dead services returns',
+    'unread_partitions, alerts',
+    () => dropAudit(twoTopics(minute).stop().run(90).resume()),
+  ],
+  [
+    'a consumer fails on the first record, and exits',
+    'unread_partitions, alerts',
+    () =>
+      grow(new Story(minute).with(assigned('orders')).with({ partitions: [partition(), partition('orders', NaN)] }))
+        .stop()
+        .run(15),
+  ],
+  [
+    'an expected group never finishes its first rebalance',
+    'missing, alerts',
+    () =>
+      new Story(named)
+        .with({ group: { state: 'Assigning' } })
+        .set({ committed: NaN })
+        .run(90),
+  ],
+  [
+    'offsets expire after a restart without state',
+    'no_consumers, lasts',
+    () =>
+      running()
+        .stop()
+        .restart(false)
+        .run(7 * day, day)
+        .with({ exists: false })
+        .run(15),
+  ],
+  [
+    'one consumer has a slow and a stuck partition',
+    'stuck, silent',
+    () => running().set({ reads: 0.2 }, 0).set({ reads: 0 }, 1).run(600),
+  ],
+  [
+    'a partition is stuck a second time',
+    'stuck, silent',
+    () => running().set({ reads: 0 }, 1).run(900).resume().run(15).set({ reads: 0 }, 1).run(120),
+  ],
+  [
+    'the consumers have been gone for five days',
+    'consumers_gone, lasts',
+    () =>
+      running()
+        .stop()
+        .run(5 * day, day),
+  ],
+  [
+    'an abandoned group cannot be described',
+    'no_consumers, lasts',
+    () =>
+      new Story(minute)
+        .stop()
+        .run(120)
+        .with({ group: { members: undefined } })
+        .run(15),
+  ],
+  [
     'the limit of another topic',
     'stuck, silent',
     () =>
@@ -217,6 +278,16 @@ describe('skipped records', () => {
 
   it.each([
     ['a reset to the earliest offset', 180, () => slow().set({ start: 10_300, committed: 10_300 })],
+    [
+      'a reset that follows a poll without a commit',
+      180,
+      () => slow().set({ reads: 0 }).run(15).set({ start: 10_300, committed: 10_300, reads: 0.2 }),
+    ],
+    [
+      'two resets in a row',
+      177,
+      () => slow().set({ start: 10_220, committed: 10_220 }).run(15).set({ start: 10_300, committed: 10_300 }),
+    ],
     ['a reset to the latest offset', 240, () => slow().set({ start: 10_200, committed: 10_360 })],
     [
       'a deletion that is seen before the reset',
