@@ -4,8 +4,8 @@
 # An alert resolves only when its condition is known to be false. No rule suppresses another: Alertmanager inhibits consequences.
 
 groups:
-  # The exporter decides these alerts, and has already waited (docs/alert-reference.md). Three rules combine the
-  # decisions of a cluster's exporters. An alert about lost records also outlasts the exporter, for an hour.
+  # The exporter decides these alerts, and has already waited (docs/alert-reference.md). The first rules combine the
+  # decisions of a cluster's exporters. An alert about data loss in Kafka also outlasts the exporter, for an hour.
   # All annotations use the same lookup, for the exporter's own text. Without it, the description has a fixed text.
   - name: kafka-ha-outage
     interval: 5s
@@ -16,24 +16,29 @@ groups:
       # last_over_time bridges a missed scrape.
       - record: kafka_ha:alert:state
         expr: |-
-          max by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, source, agreement) (
+          max by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (
             last_over_time(kafka_ha_alert_state{agreement="any"}[2m])
           )
           or
-          max by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, source, agreement) (last_over_time(kafka_ha_alert_state{alertname=~"KafkaNoBrokerFailureMargin|KafkaQuorumNoFailureMargin|KafkaLogDirOffline|KafkaHaBlind"}[2m]))
-          * (min by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, source, agreement) (last_over_time(kafka_ha_alert_state{alertname=~"KafkaNoBrokerFailureMargin|KafkaQuorumNoFailureMargin|KafkaLogDirOffline|KafkaHaBlind"}[2m])) > bool 0)
+          max by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (last_over_time(kafka_ha_alert_state{alertname=~"KafkaNoBrokerFailureMargin|KafkaQuorumNoFailureMargin|KafkaLogDirOffline|KafkaHaBlind"}[2m]))
+          * (min by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (last_over_time(kafka_ha_alert_state{alertname=~"KafkaNoBrokerFailureMargin|KafkaQuorumNoFailureMargin|KafkaLogDirOffline|KafkaHaBlind"}[2m])) > bool 0)
           or
-          min by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, source, agreement) (kafka_ha_alert_state{agreement="all"})
+          min by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (kafka_ha_alert_state{agreement="all"})
 
-      # An alert begins at state 2, unless the exporter that granted a turn explains it by maintenance.
+      # An alert begins at state 2, unless the exporter that granted a turn explains it by maintenance, or after a deferred wait.
       # It then lasts until state 0, also while its state is unknown or an exporter restarts. It also ends if its cluster
       # is retired, or if no exporter has reported its subject for 5 minutes although they check every subject.
       - record: kafka_ha:alert:active
         expr: |-
           (
             kafka_ha:alert:state == 2
-            unless on (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, source, agreement) (
+            unless on (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (
               present_over_time(kafka_ha_alert_planned[2m]) unless kafka_ha_alert_state == 2
+            )
+            or
+            2 + 0 * (
+              time() - kafka_ha:alert:deferred_since
+              >= min by (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id, agreement) (kafka_ha_alert_deferred_wait_seconds)
             )
             or
             kafka_ha:alert:active{alertname!~"KafkaRecordsTruncated|KafkaCanaryRecordsLost|KafkaUncleanLeaderElection"}
@@ -42,21 +47,33 @@ groups:
               kafka_ha:alert:active
               and on (job, namespace, cluster, kafka_cluster, alertname)
               min by (job, namespace, cluster, kafka_cluster, alertname) (kafka_ha_alert_all_checked) == 1
-              unless on (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, source, agreement)
+              unless on (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement)
               present_over_time(kafka_ha_alert_state[5m])
+              unless on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id, agreement)
+              present_over_time(kafka_ha_alert_deferred_wait_seconds[2m])
             )
           )
           unless on (job, namespace, cluster, kafka_cluster) kafka_ha:cluster:retired
+
+      # The labels from group.limits, as one exporter had them when the alert began.
+      - record: kafka_ha:alert:labels
+        expr: |-
+          topk by (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id) (1,
+            kafka_ha:alert:labels
+            or on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id)
+            group without (instance, pod, container, endpoint, service, node, prometheus_replica, pod_template_hash, controller_revision_hash, kubernetes_pod_name) (last_over_time(kafka_ha_alert_labels[2m]))
+          )
+          and on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id) kafka_ha:alert:active
 
       # The value is the id under which annotations look up their text, or 0 if no exporter has one.
       # Of the exporters that see the fault, the text comes from the one that sees the most of the cluster.
       - record: kafka_ha:alert:firing
         expr: |-
-          max by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, source) (
+          max by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id) (
             kafka_ha_alert_text_id
-            and topk by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, source) (1, kafka_ha_alert_text_rank)
+            and topk by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id) (1, kafka_ha_alert_text_rank)
           )
-          and on (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, source) kafka_ha:alert:active
+          and on (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id) kafka_ha:alert:active
           or 0 * max without (agreement) (kafka_ha:alert:active)
 
       - alert: KafkaCertificateExpired
@@ -225,6 +242,34 @@ groups:
           steps: *steps
           incident_url: *incident_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkalogdiroffline
+
+      - alert: KafkaConsumerGroupBehind
+        expr: |-
+          max without (alertname, routing_id) (label_replace(
+            kafka_ha:alert:firing{alertname="KafkaConsumerGroupBehind"}
+            * on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id) group_right () kafka_ha:alert:labels
+            or on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id) kafka_ha:alert:firing{alertname="KafkaConsumerGroupBehind"}
+          , "severity", "warning", "severity", ""))
+        labels: { severity: '{{ $labels.severity }}', component: kafka }
+        annotations:
+          summary: A consumer group has high lag.
+          description: |-
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. Check its consumers.{{ end }}
+          runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaconsumergroupbehind
+
+      - alert: KafkaRecordsLost
+        expr: |-
+          max without (alertname, routing_id) (label_replace(
+            kafka_ha:alert:firing{alertname="KafkaRecordsLost"}
+            * on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id) group_right () kafka_ha:alert:labels
+            or on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id) kafka_ha:alert:firing{alertname="KafkaRecordsLost"}
+          , "severity", "warning", "severity", ""))
+        labels: { severity: '{{ $labels.severity }}', component: kafka }
+        annotations:
+          summary: Records were deleted before a consumer group had read them.
+          description: |-
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Records were deleted before a consumer group had read them. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic's retention, then find the cause of the lag.{{ end }}
+          runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkarecordslost
 
       - alert: KafkaHaBlind
         expr: |-
@@ -441,36 +486,43 @@ groups:
           )
           > time() - 3 * 86400
 
+      # Prometheus times the wait for a group that is beyond the exporter's limit on alerts, or that only Prometheus
+      # has seen in use, because the exporter has restarted without a state file.
+      - record: kafka_ha:alert:deferred_since
+        expr: |-
+          (
+            kafka_ha:alert:deferred_since
+            or time() * group by (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id, agreement) (kafka_ha_alert_deferred_wait_seconds)
+          )
+          and on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id, agreement) (
+            kafka_ha_alert_deferred_wait_seconds{reason="too_many"}
+            or kafka_ha_alert_deferred_wait_seconds
+            and on (job, namespace, cluster, kafka_cluster, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds
+          )
+
       # An abandoned topic: the group has members, but none has been assigned this topic for 10 minutes. Its lag
       # raises no alert.
       - record: kafka_ha:consumergroup_topic:given_up
         expr: max by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (max_over_time(kafka_ha_consumergroup_assigned_partitions[10m])) == 0
 
-      # An hourly batch consumer lags by a little over an hour. A lag of 2 hours means that a run was missed.
-      - alert: KafkaConsumerGroupBehind
+      # The labels from group.limits, as one exporter had them. They stay while the groups are unknown.
+      - record: kafka_ha:consumergroup_topic:labels
         expr: |-
-          max by (job, namespace, cluster, kafka_cluster, consumergroup) (
-            last_over_time(kafka_ha_consumergroup_lag_seconds[2m])
-            unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:given_up
+          topk by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (1,
+            kafka_ha:consumergroup_topic:labels
+            and on (job, namespace, cluster, kafka_cluster, consumergroup, topic, routing_id) present_over_time(kafka_ha_alert_topic_labels[3m])
+            or on (job, namespace, cluster, kafka_cluster, consumergroup, topic)
+            group without (instance, pod, container, endpoint, service, node, prometheus_replica, pod_template_hash, controller_revision_hash, kubernetes_pod_name) (kafka_ha_alert_topic_labels)
+            or on (job, namespace, cluster, kafka_cluster, consumergroup, topic)
+            kafka_ha:consumergroup_topic:labels
+            and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha:source:blind{source=~"|topology|offsets|groups"}[3m])
           )
-          > 7200
-          and on (job, namespace, cluster, kafka_cluster, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds
-          or
-          -1 * group by (job, namespace, cluster, kafka_cluster, consumergroup) (ALERTS{alertname="KafkaConsumerGroupBehind",alertstate="firing"})
-          and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha:source:blind{source=~"|topology|offsets|groups"}[3m])
-        for: 5m
-        labels: { severity: warning, component: kafka }
-        annotations:
-          summary: A consumer group has high lag.
-          description: |-
-            {{ if lt $value 0.0 }}{{ printf "%.80q" $labels.consumergroup }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} had high consumer lag. Its current state is unknown.{{ else -}} {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" (or $labels.job "") (or $labels.namespace "") (or $labels.cluster "") (or $labels.kafka_cluster "") -}} The oldest record that {{ printf "%.80q" $labels.consumergroup }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} has not consumed is {{ $value | humanizeDuration }} old {{- range printf "topk(1, max by (topic, partition) (kafka_ha_consumergroup_lag_seconds{consumergroup=%q,%s} unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:given_up))" $labels.consumergroup $at | query }}, in {{ .Labels.topic }}-{{ .Labels.partition }} {{- range printf "max(kafka_consumergroup_current_offset{consumergroup=%q,topic=%q,partition=%q,%s}) - max(kafka_consumergroup_current_offset{consumergroup=%q,topic=%q,partition=%q,%s} offset 10m) >= 0" $labels.consumergroup .Labels.topic .Labels.partition $at $labels.consumergroup .Labels.topic .Labels.partition $at | query }}. In the last 10 minutes it has consumed {{ printf "%.0f" .Value }} records there: {{ if gt .Value 0.0 }}if the lag does not fall, add consumers or speed them up{{ else }}check whether its consumers are running, or are stuck on a record{{ end }}{{ end }}{{ end }}. {{- end }}
-          runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaconsumergroupbehind
 
       # The ratio predicts a loss only if Kafka has already deleted records (log start above 0) and retains at least
       # 1000. Lags under 2 hours are ignored, because they are normal for an hourly consumer.
-      - alert: KafkaRecordsAboutToBeLost
+      - record: kafka_ha:consumergroup_topic:retention_used
         expr: |-
-          max by (job, namespace, cluster, kafka_cluster, consumergroup) (
+          max by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (
             last_over_time(kafka_ha_consumergroup_retention_used_ratio[2m]) > 0.8
             unless last_over_time(kafka_ha_consumergroup_lag_seconds[2m]) < 7200
             unless on (job, namespace, cluster, kafka_cluster, instance, consumergroup) max by (job, namespace, cluster, kafka_cluster, instance, consumergroup) (last_over_time(kafka_ha_consumergroup_lag_seconds[2m])) < 7200
@@ -482,61 +534,48 @@ groups:
             )
           )
           and on (job, namespace, cluster, kafka_cluster, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds
-          or
-          -1 * group by (job, namespace, cluster, kafka_cluster, consumergroup) (ALERTS{alertname="KafkaRecordsAboutToBeLost",alertstate="firing"})
+
+      - alert: KafkaRecordsAboutToBeLost
+        expr: |-
+          max without (routing_id, topic) (
+            (
+              kafka_ha:consumergroup_topic:retention_used
+              * on (job, namespace, cluster, kafka_cluster, consumergroup, topic) group_right () kafka_ha:consumergroup_topic:labels
+              or on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:retention_used
+            )
+            unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) present_over_time(kafka_ha_alert_topic_ignored[2m])
+          )
+          or on (job, namespace, cluster, kafka_cluster, consumergroup)
+          -1 * group without (alertname, alertstate, severity, component) (ALERTS{alertname="KafkaRecordsAboutToBeLost",alertstate="firing"})
           and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha:source:blind{source=~"|topology|offsets|groups"}[3m])
         for: 5m
         labels: { severity: warning, component: kafka }
         annotations:
           summary: Retention is about to delete records that a consumer group has not read.
           description: |-
-            {{ if lt $value 0.0 }}{{ printf "%.80q" $labels.consumergroup }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} was about to lose records to retention. Its current state is unknown.{{ else -}} {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" (or $labels.job "") (or $labels.namespace "") (or $labels.cluster "") (or $labels.kafka_cluster "") -}} {{ printf "%.80q" $labels.consumergroup }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} has not read {{ $value | humanizePercentage }} of the retained records {{- range printf "topk(1, max by (topic) (kafka_ha_consumergroup_retention_used_ratio{consumergroup=%q,%s} unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:given_up))" $labels.consumergroup $at | query }} of topic {{ .Labels.topic }}{{ end }}. The oldest records are deleted first. If the disks have room, raise retention.ms or retention.bytes until the group has caught up. {{- end }}
+            {{ if lt $value 0.0 }}{{ printf "%.80q" $labels.consumergroup }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} was about to lose records to retention. Its current state is unknown.{{ else -}} {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" (or $labels.job "") (or $labels.namespace "") (or $labels.cluster "") (or $labels.kafka_cluster "") -}} {{ printf "%.80q" $labels.consumergroup }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} has not read {{ $value | humanizePercentage }} of the retained records {{- range printf "topk(1, max by (topic) (kafka_ha_consumergroup_retention_used_ratio{consumergroup=%q,%s} unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:given_up unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) present_over_time(kafka_ha_alert_topic_ignored[2m])))" $labels.consumergroup $at | query }} of topic {{ .Labels.topic }}{{ end }}. The oldest records are deleted first. If the disks have room, raise retention.ms or retention.bytes until the group has caught up. {{- end }}
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkarecordsabouttobelost
 
-      # A loss alerts for one day only. A newly started exporter mistakes deleted transaction markers and aborted
-      # records for lost records, so the rule ignores a loss of one record, and empty logs that still have assigned
-      # members. An absent series usually means no loss, and resolving 2 minutes late does no harm.
-      - alert: KafkaRecordsLost
-        expr: |-
-          sum by (job, namespace, cluster, kafka_cluster, consumergroup) (
-            max by (job, namespace, cluster, kafka_cluster, consumergroup, topic, partition) (kafka_ha_consumergroup_lost_records)
-            > 1
-            unless
-            max by (job, namespace, cluster, kafka_cluster, consumergroup, topic, partition) (kafka_ha_consumergroup_lost_records)
-            <=
-            max by (job, namespace, cluster, kafka_cluster, consumergroup, topic, partition) (
-              max_over_time(kafka_ha_consumergroup_lost_records[1h] offset 1d)
-            )
-            unless
-            max by (job, namespace, cluster, kafka_cluster, consumergroup, topic, partition) (
-              kafka_ha_consumergroup_lost_records
-              and on (job, namespace, cluster, kafka_cluster, instance, topic, partition) (kafka_topic_partition_current_offset == kafka_topic_partition_oldest_offset)
-              and on (job, namespace, cluster, kafka_cluster, instance, consumergroup, topic) kafka_ha_consumergroup_assigned_partitions > 0
-            )
-            unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:given_up
-          )
-          and on (job, namespace, cluster, kafka_cluster, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds
-          or
-          -1 * group by (job, namespace, cluster, kafka_cluster, consumergroup) (ALERTS{alertname="KafkaRecordsLost",alertstate="firing"})
-          and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha:source:blind{source=~"|topology|offsets|groups"}[3m])
-        for: 75s
-        keep_firing_for: 2m
-        labels: { severity: warning, component: kafka }
-        annotations:
-          summary: Records were deleted before a consumer group had read them.
-          description: |-
-            {{ if lt $value 0.0 }}{{ printf "%.80q" $labels.consumergroup }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} has lost records to retention. Its current state is unknown.{{ else -}} {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" (or $labels.job "") (or $labels.namespace "") (or $labels.cluster "") (or $labels.kafka_cluster "") -}} {{ printf "%.80q" $labels.consumergroup }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} can no longer read {{ printf "%.0f" $value }} records that were deleted {{- range printf "topk(1, sum by (topic) (max by (topic, partition) (kafka_ha_consumergroup_lost_records{consumergroup=%q,%s} unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:given_up)))" $labels.consumergroup $at | query }}, most of them in topic {{ .Labels.topic }}{{ end }}. If the disks have room, raise the topic's retention before more records are lost, then find the cause of the lag. {{- end }}
-          runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkarecordslost
-
-      - alert: KafkaCommitsBeyondEnd
+      - record: kafka_ha:consumergroup_topic:beyond_end
         expr: |-
           count by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (
             max by (job, namespace, cluster, kafka_cluster, consumergroup, topic, partition) (last_over_time(kafka_consumergroup_lag[2m])) < 0
           )
           and on (job, namespace, cluster, kafka_cluster, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds
           unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:given_up
-          or
-          -1 * group by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (ALERTS{alertname="KafkaCommitsBeyondEnd",alertstate="firing"})
+
+      - alert: KafkaCommitsBeyondEnd
+        expr: |-
+          max without (routing_id) (
+            (
+              kafka_ha:consumergroup_topic:beyond_end
+              * on (job, namespace, cluster, kafka_cluster, consumergroup, topic) group_right () kafka_ha:consumergroup_topic:labels
+              or on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:beyond_end
+            )
+            unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) present_over_time(kafka_ha_alert_topic_ignored[2m])
+          )
+          or on (job, namespace, cluster, kafka_cluster, consumergroup, topic)
+          -1 * group without (alertname, alertstate, severity, component) (ALERTS{alertname="KafkaCommitsBeyondEnd",alertstate="firing"})
           and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha:source:blind{source=~"|topology|offsets|groups"}[3m])
         for: 3m
         labels: { severity: warning, component: kafka }
@@ -545,10 +584,9 @@ groups:
           description: '{{ if lt $value 0.0 }}{{ printf "%.80q" $labels.consumergroup }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} had committed offsets beyond the end of topic {{ $labels.topic }}. Its current state is unknown.{{ else -}} {{ $value }} partition{{ if gt $value 1.0 }}s{{ end }} of topic {{ $labels.topic }} in {{ or $labels.kafka_cluster $labels.cluster $labels.job }} end{{ if eq $value 1.0 }}s{{ end }} before the offset that {{ printf "%.80q" $labels.consumergroup }} has committed: a disk was replaced, or an unclean election truncated the log. New records may go unread until the group''s offsets are reset. Stop its consumers, then reset the offsets as the runbook describes. {{- end }}'
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacommitsbeyondend
 
-      # Fires if records arrived over 30 minutes ago, and the group commits in other partitions of the topic but has
-      # never committed in this one. A new exporter has no samples from an hour ago; the last part keeps the alert
-      # firing meanwhile. The rule's input series disappear some seconds before kafka_ha:source:blind appears.
-      - alert: KafkaPartitionNeverCommitted
+      # Present if records arrived over 30 minutes ago, and the group commits in other partitions of the topic but has
+      # never committed in this one.
+      - record: kafka_ha:consumergroup_topic:never_committed
         expr: |-
           count by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (
             max by (job, namespace, cluster, kafka_cluster, consumergroup, topic, partition) (
@@ -561,11 +599,24 @@ groups:
             )
           )
           and on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_consumergroup_current_offset_sum
-          or
-          -1 * group by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (ALERTS{alertname="KafkaPartitionNeverCommitted",alertstate="firing"})
+
+      # A new exporter has no samples from an hour ago; the last part keeps the alert firing meanwhile.
+      # The rule's input series disappear some seconds before kafka_ha:source:blind appears.
+      - alert: KafkaPartitionNeverCommitted
+        expr: |-
+          max without (routing_id) (
+            (
+              kafka_ha:consumergroup_topic:never_committed
+              * on (job, namespace, cluster, kafka_cluster, consumergroup, topic) group_right () kafka_ha:consumergroup_topic:labels
+              or on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:never_committed
+            )
+            unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) present_over_time(kafka_ha_alert_topic_ignored[2m])
+          )
+          or on (job, namespace, cluster, kafka_cluster, consumergroup, topic)
+          -1 * group without (alertname, alertstate, severity, component) (ALERTS{alertname="KafkaPartitionNeverCommitted",alertstate="firing"})
           and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha:source:blind{source=~"|topology|offsets|groups"}[3m])
-          or
-          -1 * group by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (ALERTS{alertname="KafkaPartitionNeverCommitted",alertstate="firing"})
+          or on (job, namespace, cluster, kafka_cluster, consumergroup, topic)
+          -1 * group without (alertname, alertstate, severity, component) (ALERTS{alertname="KafkaPartitionNeverCommitted",alertstate="firing"})
           and on (job, namespace, cluster, kafka_cluster, consumergroup, topic) (
             kafka_ha_consumergroup_uncommitted_records > 0 unless kafka_ha_consumergroup_uncommitted_records offset 1h
           )

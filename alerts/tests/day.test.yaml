@@ -43,51 +43,18 @@ tests:
           - { labels: '{alertname="KafkaHaExporterDown",job="kafka"}', value: 1 }
           - { labels: '{alertname="KafkaHaNoExporter",job="kafka"}', value: 1 }
 
-  - name: 'KafkaConsumerGroupBehind: fires for a consumer that commits without being a member, for 3 days after its last commit'
+  - name: 'a deferred alert can begin for a consumer that commits without being a member, for 3 days after its last commit'
     interval: 5m
     input_series:
       - { series: 'kafka_consumergroup_members{job="kafka-ha",instance="a",consumergroup="flink"}', values: '0x1200' }
       - series: 'kafka_consumergroup_current_offset_sum{job="kafka-ha",instance="a",consumergroup="flink",topic="t"}'
         values: '0+10x24 240x1200'
-      - series: 'kafka_ha_consumergroup_lag_seconds{job="kafka-ha",instance="a",consumergroup="flink",topic="t",partition="0"}'
-        values: '0x24 0+300x1200'
+      - series: 'kafka_ha_alert_deferred_wait_seconds{job="kafka-ha",instance="a",alertname="KafkaConsumerGroupBehind",consumergroup="flink",agreement="any",reason="unused"}'
+        values: '_x48 300x1200'
     promql_expr_test:
-      - expr: ALERTS{alertname="KafkaConsumerGroupBehind",alertstate="firing"}
-        eval_time: 3h
-        exp_samples: []
-      - expr: ALERTS{alertname="KafkaConsumerGroupBehind",alertstate="firing"}
-        eval_time: 73h
-        exp_samples:
-          - labels: 'ALERTS{alertname="KafkaConsumerGroupBehind",alertstate="firing",severity="warning",component="kafka",job="kafka-ha",consumergroup="flink"}'
-            value: 1
-      - expr: ALERTS{alertname="KafkaConsumerGroupBehind",alertstate="firing"}
-        eval_time: 75h
-        exp_samples: []
-
-  - name: 'KafkaRecordsLost: fires for a new loss, and resolves a day later'
-    interval: 5m
-    input_series:
-      - { series: 'kafka_consumergroup_members{job="kafka-ha",instance="a",consumergroup="slow"}', values: '1x600' }
-      - series: 'kafka_consumergroup_current_offset_sum{job="kafka-ha",instance="a",consumergroup="slow",topic="t"}'
-        values: '5x600'
-      - series: 'kafka_ha_consumergroup_lost_records{job="kafka-ha",instance="a",consumergroup="slow",topic="t",partition="0"}'
-        values: '_x11 500x600'
-      - series: 'kafka_ha_consumergroup_lost_records{job="kafka-ha",instance="b",consumergroup="slow",topic="t",partition="0"}'
-        values: '_x11 500x600'
-      - series: 'kafka_ha_consumergroup_lost_records{job="kafka-ha",instance="a",consumergroup="slow",topic="u",partition="0"}'
-        values: '_x11 40x600'
-    alert_rule_test:
-      - { eval_time: 50m, alertname: KafkaRecordsLost }
-      - eval_time: 2h
-        alertname: KafkaRecordsLost
-        exp_alerts:
-          - exp_labels: { severity: warning, component: kafka, job: kafka-ha, consumergroup: slow }
-            exp_annotations:
-              summary: Records were deleted before a consumer group had read them.
-              description: '"slow" of kafka-ha can no longer read 540 records that were deleted, most of them in topic t. If the disks have room, raise the topic''s retention before more records are lost, then find the cause of the lag.'
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkarecordslost
-      - { eval_time: 26h, alertname: KafkaRecordsLost }
-      - { eval_time: 40h, alertname: KafkaRecordsLost }
+      - { expr: 'count(kafka_ha:alert:deferred_since)', eval_time: 3h, exp_samples: [] }
+      - { expr: 'count(kafka_ha:alert:deferred_since)', eval_time: 73h, exp_samples: [{ labels: '{}', value: 1 }] }
+      - { expr: 'count(kafka_ha:alert:deferred_since)', eval_time: 75h, exp_samples: [] }
 
   - name: 'a dead fleet pages for as long as its targets exist'
     interval: 15m

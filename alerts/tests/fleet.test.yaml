@@ -546,47 +546,6 @@ tests:
         exp_samples:
           - { labels: '{alertname="KafkaRecordsAboutToBeLost",kafka_cluster="pay"}', value: 1 }
 
-  - name: 'KafkaRecordsLost: an empty topic of the same name in another cluster does not hide it'
-    interval: 1m
-    input_series:
-      - {
-          series: 'kafka_consumergroup_members{job="k",instance="a",kafka_cluster="pay",consumergroup="g"}',
-          values: '1x90',
-        }
-      - {
-          series: 'kafka_consumergroup_current_offset_sum{job="k",instance="a",kafka_cluster="pay",consumergroup="g",topic="t"}',
-          values: '5x90',
-        }
-      - {
-          series: 'kafka_ha_consumergroup_lost_records{job="k",instance="a",kafka_cluster="pay",consumergroup="g",topic="t",partition="0"}',
-          values: '50x90',
-        }
-      - {
-          series: 'kafka_ha_consumergroup_assigned_partitions{job="k",instance="a",kafka_cluster="shop",consumergroup="g",topic="t"}',
-          values: '1x90',
-        }
-      - {
-          series: 'kafka_topic_partition_current_offset{job="k",instance="a",kafka_cluster="pay",topic="t",partition="0"}',
-          values: '900x90',
-        }
-      - {
-          series: 'kafka_topic_partition_oldest_offset{job="k",instance="a",kafka_cluster="pay",topic="t",partition="0"}',
-          values: '100x90',
-        }
-      - {
-          series: 'kafka_topic_partition_current_offset{job="k",instance="a",kafka_cluster="shop",topic="t",partition="0"}',
-          values: '7x90',
-        }
-      - {
-          series: 'kafka_topic_partition_oldest_offset{job="k",instance="a",kafka_cluster="shop",topic="t",partition="0"}',
-          values: '7x90',
-        }
-    promql_expr_test:
-      - expr: count by (alertname, kafka_cluster) (ALERTS{alertname="KafkaRecordsLost",alertstate="firing"})
-        eval_time: 20m
-        exp_samples:
-          - { labels: '{alertname="KafkaRecordsLost",kafka_cluster="pay"}', value: 1 }
-
   - name: 'KafkaPartitionNeverCommitted: records in a topic of the same name in another cluster do not cause it'
     interval: 1m
     input_series:

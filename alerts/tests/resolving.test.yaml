@@ -51,12 +51,12 @@ tests:
         values: 1x22 stale _x12 1x20
       - series: kafka_consumergroup_current_offset_sum{job="k",instance="a",consumergroup="g",topic="t"}
         values: 5x22 stale _x12 5x20
-      - series: kafka_ha_consumergroup_lag_seconds{job="k",instance="a",consumergroup="g",topic="t",partition="0"}
-        values: 9000x22 stale _x12 0x20
+      - series: kafka_ha_alert_state{job="k",instance="a",consumergroup="g",alertname="KafkaConsumerGroupBehind",agreement="any"}
+        values: 1x4 2x17 stale _x12 0x4 stale
       - series: kafka_consumergroup_lag{job="k",instance="a",consumergroup="g",topic="t",partition="0"}
         values: -4x22 stale _x12 0x20
-      - series: kafka_ha_consumergroup_lost_records{job="k",instance="a",consumergroup="g",topic="t",partition="0"}
-        values: 50x22 stale
+      - series: kafka_ha_alert_state{job="k",instance="a",consumergroup="g",alertname="KafkaRecordsLost",agreement="any"}
+        values: 1x4 2x17 stale _x12 0x4 stale
       - series: kafka_ha_source_up{job="k",instance="a",source="topology"}
         values: 0x22 stale _x12 1x20
       - series: kafka_ha_log_file_up{job="k",instance="a",file="/l"}
@@ -129,7 +129,7 @@ tests:
               consumergroup: g
             exp_annotations:
               summary: A consumer group has high lag.
-              description: '"g" of k had high consumer lag. Its current state is unknown.'
+              description: 'k: A consumer group has high lag. ("g") This may be out of date: no exporter has details now. Check its consumers.'
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaconsumergroupbehind
 
   - name: 'alerts do not resolve when things get worse: the quorum is lost, the broker with the failed disk stops, no broker responds'

@@ -4,9 +4,10 @@
  * stay active for a day.
  */
 import * as z from 'zod'
-import type { Labels } from '../incidents/alert-conditions.ts'
-import { labelsKey, type InheritedAlert } from '../incidents/alerts.ts'
-import { alertNames, alertRules } from '../verdicts/faults/alerts.ts'
+import { labelsKey, type Labels } from '../incidents/alert-conditions.ts'
+import type { InheritedAlert } from '../incidents/alerts.ts'
+import { alertNames, alertRules, isAboutGroup } from '../verdicts/faults/alerts.ts'
+import { clusterLabels } from '../model/alerts.ts'
 import type { Instant } from '../model/instant.ts'
 import type { Endpoint } from './endpoint.ts'
 import { labelsOf } from './outgoing-alerts.ts'
@@ -55,6 +56,7 @@ interface ActiveAlert {
 /** An alert that an exporter left behind. It may belong to a different cluster with the same labels. */
 export interface Orphan extends InheritedAlert {
   readonly clusterId: string | undefined
+  readonly isAbandoned: boolean
 }
 
 export class ActiveAlerts {
@@ -140,14 +142,29 @@ export class ActiveAlerts {
     this.#hasBeenRead = true
   }
 
-  /** Returns undefined unless this exporter would send an alert with exactly these labels. */
-  #asOrphan({ labels, startsAt, clusterId }: ActiveAlert): Orphan | undefined {
+  /** Returns undefined unless this exporter could send an alert with exactly these labels. */
+  #asOrphan({ labels, startsAt, clusterId, sender }: ActiveAlert): Orphan | undefined {
     const name = alertNames.find((known) => known === labels['alertname'])
     if (name === undefined) return undefined
     const { by = [] } = alertRules[name]
-    const subjectLabels = Object.fromEntries(by.map((label) => [label, labels[label] ?? '']))
+    const subjectLabels = {
+      ...Object.fromEntries(by.map((label) => [label, labels[label] ?? ''])),
+      ...(isAboutGroup(name) && this.#ownLabels(labels)),
+    }
     const hasOurLabels = labelsKey(labelsOf({ name, labels: subjectLabels }, this.#common)) === labelsKey(labels)
-    return hasOurLabels ? { name, labels: subjectLabels, startsAt, clusterId } : undefined
+    return hasOurLabels
+      ? { name, labels: subjectLabels, startsAt, clusterId, isAbandoned: sender === 'abandoned' }
+      : undefined
+  }
+
+  /** The labels that can have come from a group and its entry of `group.limits`. */
+  #ownLabels(labels: Labels): Labels {
+    const others = ['alertname', 'component', ...clusterLabels, ...Object.keys(this.#common)]
+    return Object.fromEntries(
+      Object.entries(labels).filter(([name, value]) =>
+        name === 'severity' ? value === 'critical' : !others.includes(name),
+      ),
+    )
   }
 }
 

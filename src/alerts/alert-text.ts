@@ -10,10 +10,10 @@ import { headlineOf } from '../status/findings.ts'
 import { findingsOfFaults, leadingKinds, trailingKinds } from '../status/notice-text.ts'
 import { findingOf, textBesideDownBrokers } from '../status/problem-text.ts'
 import { topicsWithLostCopies } from '../verdicts/data-loss/lost-copies.ts'
-import { alertRules, type AlertName, type AlertSubject } from '../verdicts/faults/alerts.ts'
+import { alertRules, isAboutGroup, type AlertName, type AlertSubject } from '../verdicts/faults/alerts.ts'
 import { shownFaults } from '../verdicts/faults/faults.ts'
 import { runbookOf } from '../verdicts/faults/kinds.ts'
-import { lagBreaches } from '../verdicts/groups/breaches.ts'
+import { breachOf } from '../verdicts/faults/group-breaches.ts'
 import { breachText } from '../status/group-diagnosis.ts'
 import { providerAdvice } from '../advice/managed-steps.ts'
 
@@ -106,6 +106,10 @@ const rows: Readonly<Record<AlertName, Row>> = {
     'An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.',
   ),
   KafkaConsumerGroupBehind: alone((group) => `high lag of ${group}`, 'Check its consumers.'),
+  KafkaRecordsLost: alone(
+    (group) => `deletion of unread records of ${group}`,
+    "If the disks have room, raise the topic's retention, then find the cause of the lag.",
+  ),
   KafkaHaBlind: alone(() => 'unreadable cluster state', "Check the exporter's log and its ACLs."),
   KafkaHaCanaryNotWorking: alone(() => 'faulty canary setup', onStatusPage),
 }
@@ -132,6 +136,11 @@ export function alertTextOf(alert: Alert, state: State): AlertText {
   if (holds === false) return { text: `No longer seen: ${titleOf(alert)}.`, shared: [], advice: '' }
   if (holds === undefined)
     return { text: `Seen earlier, and cannot be checked now: ${titleOf(alert)}.`, shared: [], advice: '' }
+  const breach = isAboutGroup(name) ? breachOf(state, name === 'KafkaRecordsLost' ? 'loss' : 'lag', labels) : undefined
+  if (breach !== undefined) {
+    const { text, advice } = breachText(breach)
+    return { text, shared: [text], advice }
+  }
   const findings = findingsOfAlert(state, name, labels)
   const isNeeded = isFixedByNextSteps(name) ? nextSteps(state).length === 0 : findings.length === 0
   const forOperator = isNeeded ? (rows[name].otherwise ?? '') : ''
@@ -186,8 +195,6 @@ function withoutFinding(alert: Alert, state: State): Wording {
     const hasNoAccess = shownFaults(state, ['no_access']).length > 0
     return { text: why, advice: hasNoAccess ? advice : "Check the exporter's log and its ACLs." }
   }
-  const breach = lagBreaches(state).find(({ id }) => id === alert.labels['consumergroup'])
-  if (breach !== undefined) return breachText(breach)
   return { text: by === undefined ? summary : `${capitalize(titleOf(alert))}.` }
 }
 

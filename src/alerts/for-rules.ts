@@ -2,12 +2,13 @@
 import { createHash } from 'node:crypto'
 import { steadyAdviceOf } from '../advice/full-advice.ts'
 import { nextSteps } from '../advice/next-steps.ts'
-import { nextDecisions, noDecisions, type Decision, type Decisions } from '../incidents/alert-decisions.ts'
+import { nextDecisions, noDecisions, type Decisions } from '../incidents/alert-decisions.ts'
+import { deferralsOf, type Deferral } from '../incidents/alert-deferrals.ts'
 import { alertKeyOf, type Alert } from '../incidents/alerts.ts'
 import { memoize } from '../model/memoize.ts'
 import { brokers } from '../model/text.ts'
 import type { State } from '../state/store.ts'
-import type { AlertSubject } from '../verdicts/faults/alerts.ts'
+import { isAboutGroup, type AlertSubject } from '../verdicts/faults/alerts.ts'
 import { areProbesCurrent } from '../verdicts/situation.ts'
 import { alertTextOf, isFixedByNextSteps } from './alert-text.ts'
 import { affectedOf, chatSafe, type Parts } from './outgoing-alerts.ts'
@@ -21,6 +22,8 @@ export interface RuleText extends AlertSubject, Parts {
 const intervalMs = 5_000
 /** Each new text is a new series, so a text whose figures alone have changed is kept for this long. */
 const keepFiguresMs = 600_000
+/** The worst partition of a slow group changes with every poll. Its text is kept for this long, unless the advice changes. */
+const keepGroupTextMs = 120_000
 
 const stepsOf = memoize((state: State) => chatSafe(steadyAdviceOf(state)))
 
@@ -34,10 +37,10 @@ function lastLeaderText(state: State): string {
   return `Do not restart ${brokers(ids, 'or')}: that would take partitions offline.`
 }
 
-/** Leaves only the order of magnitude of counts and durations. The ids of servers and the digits in names stay. */
+/** Leaves only the order of magnitude of counts and durations. The ids of servers, offsets and the digits in names stay. */
 export function withoutFigures(text: string): string {
   return text.replaceAll(
-    /((?:broker|controller|server)s? (?:\d+|, | and )+|[a-z_][\w.:-]*)|\d[\d,]*(?:\.\d+)?/gi,
+    /((?:broker|controller|server|offset)s? (?:\d+|, | and )+|[a-z_][\w.:-]*)|\d[\d,]*(?:\.\d+)?/gi,
     (figure, name?: string) => name ?? '#'.repeat(figure.length),
   )
 }
@@ -47,6 +50,7 @@ export class AlertsForRules {
   readonly #waits: () => ReadonlyMap<string, number>
   #decisions = noDecisions
   #decided: State | undefined
+  #deferrals: readonly Deferral[] | undefined
   #texts: ReadonlyMap<string, { readonly text: RuleText; readonly gist: string; readonly at: number }> = new Map()
   #worded: State | undefined
 
@@ -69,18 +73,23 @@ export class AlertsForRules {
       ? nextDecisions(this.#decisions, state, this.#waits())
       : { ...noDecisions, alerts: this.#decisions.alerts }
     this.#decided = state
+    this.#deferrals = undefined
     return this.#decisions
+  }
+
+  deferrals(state: State): readonly Deferral[] {
+    const decisions = this.decisions(state)
+    const decided = this.#decided ?? state
+    return (this.#deferrals ??= areProbesCurrent(decided) ? deferralsOf(decided, decisions, this.#waits()) : [])
   }
 
   texts(state: State): readonly RuleText[] {
     const decisions = this.decisions(state)
     const decided = this.#decided ?? state
     if (decided !== this.#worded) {
-      // The rule for consumer lag has its own text, and a hundred groups may fire.
-      const firing = decisions.known.filter(
-        ({ state, name }) => state === 'firing' && name !== 'KafkaConsumerGroupBehind',
-      )
-      const alerts = firing.flatMap((decision) => alertOf(decision, decisions) ?? [])
+      const firing = decisions.known.filter(({ state }) => state === 'firing')
+      const byKey = { any: keyed(decisions.alerts.any), all: keyed(decisions.alerts.all) }
+      const alerts = firing.flatMap((decision) => byKey[decision.agreement].get(alertKeyOf(decision)) ?? [])
       // If two faults fire one alert, a fault that still holds has the better text.
       alerts.sort((a, b) => Number(a.holds === true) - Number(b.holds === true))
       this.#texts = new Map(alerts.map((alert) => [alertKeyOf(alert), this.#word(alert, decided)]))
@@ -103,12 +112,13 @@ export class AlertsForRules {
     const gist = JSON.stringify({ ...parts, problem: withoutFigures(parts.problem) })
     const kept = this.#texts.get(key)
     if (kept?.gist === gist && state.at.mono - kept.at < keepFiguresMs) return kept
+    if (isAboutGroup(name) && kept?.text.advice === parts.advice && state.at.mono - kept.at < keepGroupTextMs)
+      return kept
     const hash = createHash('sha256').update(`${this.#salt} ${key}`).digest().readUIntBE(0, 6)
     return { text: { name, labels, id: 1e11 + (hash % 9e11), ...parts }, gist, at: state.at.mono }
   }
 }
 
-function alertOf(decision: Decision, { alerts }: Decisions): Alert | undefined {
-  const key = alertKeyOf(decision)
-  return alerts[decision.agreement].find((alert) => alert.name === decision.name && alertKeyOf(alert) === key)
+function keyed(alerts: readonly Alert[]): ReadonlyMap<string, Alert> {
+  return new Map(alerts.map((alert) => [alertKeyOf(alert), alert]))
 }

@@ -6,7 +6,7 @@ import { briefAdviceOf, cautionsBeside } from '../advice/full-advice.ts'
 import { downBrokers } from '../advice/recovery.ts'
 import type { Labels } from '../incidents/alert-conditions.ts'
 import type { Alert } from '../incidents/alerts.ts'
-import { alertRules, type AlertRule, type AlertSubject } from '../verdicts/faults/alerts.ts'
+import { alertRules, severityOf, type AlertRule, type AlertSubject } from '../verdicts/faults/alerts.ts'
 import { memoize } from '../model/memoize.ts'
 import type { Stop } from '../model/turns.ts'
 import { withoutControlCharacters } from '../model/text.ts'
@@ -162,9 +162,9 @@ export function chatSafe(text: string): string {
     .replaceAll('](', '] (')
 }
 
-export function labelsOf({ name, labels }: AlertSubject, common: Labels): Labels {
-  const { severity, component } = alertRules[name]
-  return { ...common, ...labels, alertname: name, severity, component }
+export function labelsOf(alert: AlertSubject, common: Labels): Labels {
+  const { name, labels } = alert
+  return { ...common, ...labels, alertname: name, severity: severityOf(alert), component: alertRules[name].component }
 }
 
 export function outgoingAlerts(
@@ -176,11 +176,7 @@ export function outgoingAlerts(
     const { name, holds, since, isPlanned = false, isInherited = false } = alert
     const status = statusOf(alert)
     let words: AlertTexts | undefined
-    // Add a remark to a resolved data loss alert, because "resolved" alone would suggest that the records came back.
-    const remark =
-      status === 'resolved' && alertRules[name].isAboutDataLoss === true
-        ? ' (none for an hour; lost records stay lost)'
-        : ''
+    const remark = status === 'resolved' ? remarkOnResolved(alert) : ''
     return {
       labels: labelsOf(alert, context.earlierLabelsOf?.(alert) ?? context.labels),
       status,
@@ -196,6 +192,12 @@ export function outgoingAlerts(
       words: () => (words ??= wordsOf(alert, state, context)),
     }
   })
+}
+
+/** "Resolved" alone would suggest that lost records came back. */
+function remarkOnResolved({ name }: Alert): string {
+  if (name === 'KafkaRecordsLost') return ' (lost records stay lost)'
+  return alertRules[name].isAboutDataLoss === true ? ' (none for an hour; lost records stay lost)' : ''
 }
 
 function statusOf({ startsAt, endsAt, holds }: Alert): OutgoingAlert['status'] {

@@ -5,10 +5,11 @@
  */
 import * as z from 'zod'
 import type { Config } from '../config/config.ts'
-import type { Labels } from '../incidents/alert-conditions.ts'
-import { isFiring, labelsKey, nextAlerts, withInherited, type Alert, type InheritedAlert } from '../incidents/alerts.ts'
+import { labelsKey, type Labels } from '../incidents/alert-conditions.ts'
+import { isBelow, isFiring, nextAlerts, withInherited, type Alert, type InheritedAlert } from '../incidents/alerts.ts'
 import { alertNames } from '../verdicts/faults/alerts.ts'
 import { shiftAlerts } from '../incidents/alert-times.ts'
+import { isSameRouting, routingIn, routingOf } from '../model/routing.ts'
 import { ClockFollower, time } from '../model/time-shift.ts'
 import { mergeStops } from '../model/turns.ts'
 import type { Section } from '../state/file.ts'
@@ -60,6 +61,8 @@ export class AlertSender {
   #alertmanagers: readonly Alertmanager[] = []
   #peers: readonly Peer[] = []
   #waits: ReadonlyMap<string, number> = new Map()
+  #minSeverity: AlertsConfig['severity'] = 'warning'
+  #routings: readonly Labels[] = []
   /** A reload updates it in place, because the webhooks hold it. */
   readonly #context: AlertContext
   /**
@@ -126,6 +129,8 @@ export class AlertSender {
         new Peer(new URL(url.reveal()).host, new Endpoint(url, version), log),
     )
     this.#waits = alerts.waits
+    this.#minSeverity = alerts.severity
+    this.#routings = [{}, ...config.groups.limits.entries.map(routingOf)]
     this.#updateLabels()
   }
 
@@ -161,7 +166,14 @@ export class AlertSender {
     this.#conditions = withMaintenance(this.#conditions, state.conditions, state, maintenance)
     this.#followClock(state)
     const before = withInherited(this.#alerts, this.#takeInherited(clusterId), at)
-    this.#alerts = nextAlerts(before, { ...state, conditions: this.#conditions }, at, this.#waits, maintenance)
+    this.#alerts = nextAlerts(
+      before,
+      { ...state, conditions: this.#conditions },
+      at,
+      this.#waits,
+      maintenance,
+      this.#minSeverity,
+    )
     if (this.#earlierLabels.size > 0) this.#updateLabels()
 
     const alerts = this.#alerts
@@ -223,9 +235,18 @@ export class AlertSender {
     // If there are too many orphans, drop the oldest. This is safe for abandoned alerts, because the next read of the
     // Alertmanager finds them again.
     this.#orphans = found.filter(isUndecided).slice(-maxUndecided)
-    const inherited = [...this.#restored, ...found.filter(isOfThisCluster)]
+    const inherited = [
+      ...this.#restored,
+      ...found.filter((orphan) => isOfThisCluster(orphan) && this.#mayBeOwn(orphan)),
+    ]
     this.#restored = []
-    return inherited.filter(({ name }) => this.#waits.get(name) !== Infinity)
+    return inherited.filter((alert) => this.#waits.get(alert.name) !== Infinity && !isBelow(alert, this.#minSeverity))
+  }
+
+  /** Labels that no entry has are those of an earlier configuration, unless another exporter still sends the alert. */
+  #mayBeOwn({ labels, isAbandoned, clusterId }: Orphan): boolean {
+    const routing = routingIn(labels)
+    return (isAbandoned && clusterId !== undefined) || this.#routings.some((own) => isSameRouting(own, routing))
   }
 
   async #readOrphans({ at }: State): Promise<void> {

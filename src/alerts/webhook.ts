@@ -1,5 +1,5 @@
 /** Decides when a webhook gets a message. message-text.ts has what the message says. */
-import { labelsKey } from '../incidents/alerts.ts'
+import { labelsKey } from '../incidents/alert-conditions.ts'
 import type { Instant } from '../model/instant.ts'
 import { isCritical, messageText } from './message-text.ts'
 import type { Notifier } from './receiver.ts'
@@ -119,10 +119,10 @@ class SentMessages {
 
   /** Includes alerts that an earlier exporter process fired, because that process may have announced them. */
   unreportedResolutions(alerts: readonly OutgoingAlert[]): readonly OutgoingAlert[] {
-    const pending = new Set(alerts.filter(({ status }) => status === 'pending').map(keyOf))
+    const open = new Set(alerts.filter(({ status }) => status !== 'resolved').map(problemOf))
     const inherited = alerts.filter((alert) => alert.isInherited && !this.#closed.has(keyOf(alert)))
     return [...this.#announced.values(), ...inherited].filter(
-      (alert) => alert.status === 'resolved' && !pending.has(keyOf(alert)),
+      (alert) => alert.status === 'resolved' && !open.has(problemOf(alert)),
     )
   }
 
@@ -159,6 +159,12 @@ function isAllClearPremature(
 function firedBefore({ startsAt, since }: OutgoingAlert, { wall, mono }: Instant): boolean {
   const clockJitterMs = 1_000
   return wall - startsAt > mono - since + clockJitterMs
+}
+
+/** A group can have several alerts of one name, for example after a reload. Its problem is over when all of them are. */
+function problemOf(alert: OutgoingAlert): string {
+  const { alertname = '', consumergroup } = alert.labels
+  return consumergroup === undefined ? keyOf(alert) : labelsKey({ alertname, consumergroup })
 }
 
 function keyOf({ labels }: OutgoingAlert): string {

@@ -20,7 +20,6 @@ Prints the Prometheus alert rules for your settings. It needs no cluster and no 
   --labels=NAME=VALUE     + Add this label to every alert.
   --severity=ALERT=VALUE  + Change an alert's severity. The value off leaves the alert out.
   --interval=TIME           How often the rules for outages run: from 5s (default) to 60s.
-  --max-lag=TIME            The consumer lag at which KafkaConsumerGroupBehind fires. Default: 2h.
   --canary-slo              Print the optional rules for the canary's error budget instead.
   --canary-objective=RATIO  Their objective. Default: ${defaultSettings.canaryObjective}.
   --format=FORMAT           rules (default), prometheusrule, or alertmanager for the matching routes and inhibitions.
@@ -49,16 +48,7 @@ export interface RulesOptions {
   readonly resource: Resource
 }
 
-const singleFlags = [
-  'runbook-url',
-  'selector',
-  'interval',
-  'max-lag',
-  'canary-objective',
-  'format',
-  'name',
-  'namespace',
-]
+const singleFlags = ['runbook-url', 'selector', 'interval', 'canary-objective', 'format', 'name', 'namespace']
 const listFlags = ['cluster-labels', 'labels', 'severity', 'metadata-labels']
 const flags = [...singleFlags, ...listFlags, 'canary-slo']
 
@@ -96,7 +86,6 @@ export function parseRulesOptions(argv: readonly string[]): {
     labels: read('labels', {}, (text) => alertLabelsOf(text, clusterLabels)),
     interval: read('interval', defaultSettings.interval, intervalOf),
     severities: read('severity', defaultSettings.severities, severitiesOf),
-    maxLagSeconds: read('max-lag', defaultSettings.maxLagSeconds, lagSecondsOf),
     canaryObjective: read('canary-objective', defaultSettings.canaryObjective, objectiveOf),
   }
   const format = read('format', 'rules', formatOf)
@@ -214,12 +203,6 @@ function intervalOf(text: string): string {
   return Number.isInteger(seconds) && seconds >= 5 && seconds <= 60
     ? `${seconds}s`
     : refuse('must be a time with its unit, in whole seconds from 5s to 60s')
-}
-
-function lagSecondsOf(text: string): number {
-  const seconds = Math.round((parseDuration(text) ?? 0) / 1_000)
-  // Offsets are polled, so a group that keeps up can seem some seconds behind.
-  return seconds >= 60 ? seconds : refuse('must be a time of at least 1m, such as 30m or 6h')
 }
 
 function objectiveOf(text: string): number {

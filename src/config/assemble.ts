@@ -2,7 +2,7 @@
 import { dirname, join } from 'node:path'
 import { factNames, sources, type FactName } from '../model/sources.ts'
 import { clusterLabels } from '../model/alerts.ts'
-import { alertNames, alertRules, type AlertName } from '../verdicts/faults/alerts.ts'
+import { alertNames, alertRules, isAboutGroup, type AlertName } from '../verdicts/faults/alerts.ts'
 import { maxCanaryIntervalMs, minCanaryIntervalMs } from '../model/canary.ts'
 import { chooseTimeZone } from '../model/time-zone.ts'
 import type {
@@ -165,8 +165,9 @@ function alertsConfig(validator: Validator): AlertsConfig | undefined {
   const reserved = settings['alert.labels'].find(([name]) => ['alertname', 'severity'].includes(name))
   if (reserved !== undefined)
     validator.problem(['alert.labels'], `${reserved[0]} is set by each alert and cannot be overridden`)
+  // An entry of group.limits can make a group's alert critical.
   const isBelowSeverity = (name: AlertName): boolean =>
-    settings['alert.severity'] === 'critical' && alertRules[name].severity !== 'critical'
+    settings['alert.severity'] === 'critical' && alertRules[name].severity !== 'critical' && !isAboutGroup(name)
   const disabled = alertNames.filter(isBelowSeverity).map((name) => [name, Infinity] as const)
   return {
     alertmanagers,

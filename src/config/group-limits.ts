@@ -35,7 +35,7 @@ const hints: ReadonlyMap<string, string> = new Map([
 ])
 
 /** Besides those that `checkLabel` refuses. */
-const labelsOfAlerts = ['alertname', 'alertstate', 'agreement', 'problem', 'route', 'severity']
+const labelsOfAlerts = ['alertname', 'alertstate', 'agreement', 'problem', 'routing_id']
 
 export function lagLimit(): ValueType<number> {
   const { parse, placeholder } = duration()

@@ -1,7 +1,14 @@
 /** The condition of each direct alert: the faults of its kinds, merged by the alert's labels. */
 import { groupBy } from '../model/group-by.ts'
+import { routingIn } from '../model/routing.ts'
 import type { Stop } from '../model/turns.ts'
-import { alertingKinds, alertRules, type AlertingKind, type AlertSubject } from '../verdicts/faults/alerts.ts'
+import {
+  alertingKinds,
+  alertRules,
+  severityOf,
+  type AlertingKind,
+  type AlertSubject,
+} from '../verdicts/faults/alerts.ts'
 import { faultsOf, type Fault } from '../verdicts/faults/faults.ts'
 import { faultKinds } from '../verdicts/faults/kinds.ts'
 import type { Watched } from '../verdicts/faults/fault.ts'
@@ -13,25 +20,74 @@ export interface AlertCondition extends AlertSubject, Partial<Pick<Fault, 'since
   readonly holds: boolean | undefined
   /** The alert has several faults, and one of them is unknown. */
   readonly isPartlyUnknown?: boolean
+  /** The wait of each fault that holds, if one of them has its own. */
+  readonly waitsMs?: readonly (number | undefined)[]
 }
 
 type Faults = readonly Fault<AlertingKind>[]
 
-/** The current alert conditions. If a firing alert is not in this list, `isKnownFalse` decides whether it resolves. */
-export function conditionsOf(situation: Watched, maintenance: Stop, kinds = alertingKinds): readonly AlertCondition[] {
+/** The limit on alerts of one name and severity, for all routings together. */
+const maxOfName = 1_000
+
+/**
+ * The current alert conditions. If a firing alert is not in this list, `isKnownFalse` decides whether it resolves.
+ * `open` has the alerts that are pending or firing.
+ */
+export function conditionsOf(
+  situation: Watched,
+  maintenance: Stop,
+  kinds = alertingKinds,
+  open: readonly AlertSubject[] = [],
+): readonly AlertCondition[] {
   const faults = faultsOf(situation, kinds, maintenance).filter(({ severity }) => severity !== 'note')
-  return [...groupBy(faults, ({ kind }) => faultKinds[kind].alert.name)].flatMap(([name, ofAlert]) =>
-    [...groupBy(ofAlert, ({ subject }) => JSON.stringify(subject)).values()]
-      .slice(0, alertRules[name].maxCount)
-      .map((parts) => {
-        const labels = parts[0]?.subject ?? {}
-        return {
-          name,
-          labels,
-          ...(alertRules[name].unless?.(situation, labels) === true ? { holds: false } : merged(parts)),
-        }
-      }),
+  return [...groupBy(faults, ({ kind }) => faultKinds[kind].alert.name)].flatMap(([name, ofAlert]) => {
+    const ofName = open.filter((alert) => alert.name === name)
+    // By group and not by subject, because a reload may have changed the other labels.
+    const openGroups = new Set(ofName.map(({ labels }) => labels['consumergroup']))
+    const alerting = ofAlert.filter(
+      ({ begins, subject }) => begins !== false || openGroups.has(subject['consumergroup']),
+    )
+    const conditions = [...groupBy(alerting, ({ subject }) => labelsKey(subject)).values()].map((parts) => {
+      const labels = parts[0]?.subject ?? {}
+      return {
+        name,
+        labels,
+        ...(alertRules[name].unless?.(situation, labels) === true ? { holds: false } : merged(parts)),
+      }
+    })
+    return limited(conditions, ofName, alertRules[name].maxCount)
+  })
+}
+
+/** An open alert keeps its place. Neither warnings nor another team's alerts can take the place of a critical one. */
+function limited(
+  conditions: readonly AlertCondition[],
+  open: readonly AlertSubject[],
+  maxCount = Infinity,
+): readonly AlertCondition[] {
+  if (conditions.length <= maxCount) return conditions
+  const openKeys = new Set(open.map(({ labels }) => labelsKey(labels)))
+  const byOpen = groupBy(conditions, ({ labels }) => openKeys.has(labelsKey(labels)))
+  const counts = new Map<string, number>()
+  const count = (key: string): number => {
+    const next = (counts.get(key) ?? 0) + 1
+    counts.set(key, next)
+    return next
+  }
+  return [...(byOpen.get(true) ?? []), ...(byOpen.get(false) ?? [])].filter(
+    (condition) =>
+      count(labelsKey(routingIn(condition.labels))) <= maxCount && count(severityOf(condition)) <= maxOfName,
   )
+}
+
+/** The wait that the user has configured for a condition. If several entries share an alert, the shortest applies. */
+export function customWaitOf(
+  { name, waitsMs }: Pick<AlertCondition, 'name' | 'waitsMs'>,
+  waits: ReadonlyMap<string, number>,
+): number | undefined {
+  const ofName = waits.get(name)
+  if (waitsMs === undefined || ofName === Infinity) return ofName
+  return Math.min(...waitsMs.map((ms) => ms ?? ofName ?? alertRules[name].forMs))
 }
 
 function merged(parts: Faults): Omit<AlertCondition, keyof AlertSubject> {
@@ -47,10 +103,17 @@ function merged(parts: Faults): Omit<AlertCondition, keyof AlertSubject> {
       since: starts.length > 0 ? Math.min(...starts) : undefined,
       isOverdue: overdue.length > 0 ? overdue.includes(true) : undefined,
       isPlanned: unplanned.length === 0,
+      ...(deciding.some(({ waitMs }) => waitMs !== undefined) && { waitsMs: deciding.map(({ waitMs }) => waitMs) }),
     }
   }
   // A fault that did not hold when last known does not keep the alert firing: its source may be disabled.
   const unknown = parts.filter(({ holds }) => holds === undefined)
   const isFalse = unknown.length < parts.length && unknown.every(({ since }) => since === undefined)
   return { holds: isFalse ? false : undefined, isPartlyUnknown: unknown.length > 0 }
+}
+
+/** A key that does not depend on the order of the labels. Empty labels are ignored, as in Prometheus. */
+export function labelsKey(labels: Labels): string {
+  const pairs = Object.entries(labels).filter(([, value]) => value !== '')
+  return JSON.stringify(pairs.sort(([a], [b]) => (a < b ? -1 : 1)))
 }

@@ -8,15 +8,19 @@ import type { Instant } from '../model/instant.ts'
 import { nameText, truncate } from '../model/text.ts'
 import type { Stop } from '../model/turns.ts'
 import {
+  alertingKinds,
   alertNames,
   alertRules,
+  isAboutGroup,
   isKnownFalse,
   isRefutedByHealth,
+  severityOf,
+  type AlertRule,
   type AlertSubject,
 } from '../verdicts/faults/alerts.ts'
 import type { Watched } from '../verdicts/faults/fault.ts'
 import { serversInMaintenance } from '../verdicts/turn-phases.ts'
-import { conditionsOf, type AlertCondition } from './alert-conditions.ts'
+import { conditionsOf, customWaitOf, labelsKey, type AlertCondition } from './alert-conditions.ts'
 
 export interface Alert extends AlertSubject {
   /** Whether the alert's condition holds now. undefined if that is not known. */
@@ -67,6 +71,7 @@ const maxUnknownMs = 300_000
  * - `waits`: for each alert name, the user's setting for how long the condition must hold before the alert fires (ms).
  *   Infinity disables the alert.
  * - `maintenance`: the servers in maintenance, including those that other exporters report.
+ * - `minSeverity`: an alert below it stays pending.
  */
 export function nextAlerts(
   before: readonly Alert[],
@@ -74,24 +79,34 @@ export function nextAlerts(
   now: Instant,
   waits: ReadonlyMap<string, number> = new Map(),
   maintenance: Stop = serversInMaintenance(situation.turns),
+  minSeverity: AlertRule['severity'] = 'warning',
 ): readonly Alert[] {
-  const conditions = conditionsOf(situation, maintenance)
+  const conditions = conditionsOf(situation, maintenance, alertingKinds, before.filter(isOpen))
   // A pending alert suppresses its consequences too. Otherwise they would fire first if the user has configured a
   // longer wait for the cause.
   const causes = [
     ...before.filter(isFiring),
     ...conditions.filter((each) => each.holds === true && waits.get(each.name) !== Infinity && canInhibit(each)),
   ]
-  return alertsAfter(before, conditions, situation, now, { waits, causes })
+  return alertsAfter(before, conditions, situation, now, { waits, causes, minSeverity })
 }
 
-/** `causes`: the alerts that keep their consequences from firing. */
+/** Pending or firing. */
+export const isOpen = (alert: Alert): boolean => alert.holds === true || isFiring(alert)
+
+interface Restraints {
+  readonly waits: ReadonlyMap<string, number>
+  /** The alerts that keep their consequences from firing. */
+  readonly causes: readonly AlertSubject[]
+  readonly minSeverity?: AlertRule['severity']
+}
+
 export function alertsAfter(
   before: readonly Alert[],
   current: readonly AlertCondition[],
   situation: Watched,
   now: Instant,
-  { waits, causes }: { readonly waits: ReadonlyMap<string, number>; readonly causes: readonly AlertSubject[] },
+  { waits, causes, minSeverity }: Restraints,
 ): readonly Alert[] {
   const holding = current
     .filter(({ holds }) => holds === true)
@@ -99,9 +114,11 @@ export function alertsAfter(
   if (before.length + holding.length === 0) return before
   const known = new Map(before.map((alert) => [alertKeyOf(alert), alert]))
   const conditions = new Map(current.map((condition) => [alertKeyOf(condition), condition]))
+  // Thousands of groups may alert, and their alerts inhibit nothing.
+  const inhibitors = causes.filter(({ name }) => !isAboutGroup(name))
   const held = holding.map((condition) => {
-    const isMuted = causes.some((cause) => inhibits(cause, condition))
-    return whileHolding(known.get(alertKeyOf(condition)), condition, now, waits.get(condition.name), isMuted)
+    const isMuted = isBelow(condition, minSeverity) || inhibitors.some((cause) => inhibits(cause, condition))
+    return whileHolding(known.get(alertKeyOf(condition)), condition, now, customWaitOf(condition, waits), isMuted)
   })
   const others = before.flatMap((alert): readonly Alert[] => {
     const { startsAt } = alert
@@ -109,9 +126,17 @@ export function alertsAfter(
     if (condition?.holds === true || startsAt === undefined) return []
     const isFalse =
       condition === undefined ? isKnownFalse(situation, { ...alert, startsAt }) : refutes(condition, alert)
-    return isFalse ? whileFalse({ ...alert, startsAt }, now) : whileUnknown({ ...alert, startsAt }, situation, now)
+    // A resolved alert must not wait for an abandoned group, whose lag never ends.
+    const isClosed = alert.endsAt !== undefined && isAboutGroup(alert.name)
+    return isFalse || isClosed
+      ? whileFalse({ ...alert, startsAt }, now)
+      : whileUnknown({ ...alert, startsAt }, situation, now)
   })
   return [...held, ...others]
+}
+
+export function isBelow(alert: AlertSubject, minSeverity: AlertRule['severity'] | undefined): boolean {
+  return minSeverity === 'critical' && severityOf(alert) !== 'critical'
 }
 
 function canInhibit({ name, isPlanned, isOverdue }: AlertCondition): boolean {
@@ -232,10 +257,4 @@ export function alertEventOf(alert: Alert, isDelivered: boolean | undefined): Al
 
 export function alertKeyOf({ name, labels }: AlertSubject): string {
   return `${name} ${labelsKey(labels)}`
-}
-
-/** A key that does not depend on the order of the labels. Empty labels are ignored, as in Prometheus. */
-export function labelsKey(labels: AlertSubject['labels']): string {
-  const pairs = Object.entries(labels).filter(([, value]) => value !== '')
-  return JSON.stringify(pairs.sort(([a], [b]) => (a < b ? -1 : 1)))
 }

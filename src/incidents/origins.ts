@@ -309,6 +309,7 @@ const asCause = {
   disk_filling: noCause,
   certificate_expiring: noCause,
   group_behind: noCause,
+  group_lost_records: noCause,
   blind: noCause,
   canary_not_working: noCause,
   canary_waiting: noCause,

@@ -3,16 +3,29 @@ import { isFixedByNextSteps } from '../alerts/alert-text.ts'
 import type { RuleText } from '../alerts/for-rules.ts'
 import { descriptionParts } from '../alerts/outgoing-alerts.ts'
 import { alertStates, noDecisions, type Decision } from '../incidents/alert-decisions.ts'
+import type { GroupLimit } from '../model/group-limits.ts'
+import { routingIdOf, routingIn } from '../model/routing.ts'
 import type { State } from '../state/store.ts'
 import { verdictOf, verdicts } from '../status/verdict.ts'
 import { alertNames, subjectLabels, type AlertSubject } from '../verdicts/faults/alerts.ts'
+import { judgeGroups } from '../verdicts/groups/states.ts'
 import type { ExporterState } from './exporter.ts'
-import { aggregation, gauge, maxLabelBytes, scalarGauge, series, type Family, type Row } from './family.ts'
+import { aggregation, gauge, labelText, maxLabelBytes, scalarGauge, series, type Family, type Row } from './family.ts'
 
-const ofAlert = ['alertname', ...subjectLabels]
+const ofAlert = ['alertname', ...subjectLabels, 'routing_id']
 
 function labelsOf({ name, labels }: AlertSubject): Readonly<Record<string, string>> {
-  return { alertname: name, ...Object.fromEntries(subjectLabels.map((label) => [label, labels[label] ?? ''])) }
+  return {
+    alertname: name,
+    ...Object.fromEntries(subjectLabels.map((label) => [label, labels[label] ?? ''])),
+    routing_id: routingIdOf(routingIn(labels)),
+  }
+}
+
+const ofGroup = ['alertname', 'consumergroup', 'routing_id']
+
+function groupLabelsOf({ name, labels }: AlertSubject): Readonly<Record<string, string>> {
+  return { alertname: name, consumergroup: labels['consumergroup'] ?? '', routing_id: routingIdOf(routingIn(labels)) }
 }
 
 const decisionSeries = (decision: Decision, value: number): Row =>
@@ -20,6 +33,7 @@ const decisionSeries = (decision: Decision, value: number): Row =>
 
 export function alertFamilies(exporterState: () => ExporterState = () => ({})): readonly Family[] {
   const decisions = (state: State) => exporterState().forRules?.decisions(state) ?? noDecisions
+  const deferrals = (state: State) => exporterState().forRules?.deferrals(state) ?? []
   const texts = (state: State) => exporterState().forRules?.texts(state) ?? []
   return [
     scalarGauge(
@@ -69,7 +83,53 @@ export function alertFamilies(exporterState: () => ExporterState = () => ({})): 
       ['text_id', 'annotation', 'piece', 'text'],
       (state) => texts(state).flatMap((text) => textSeries(text, exporterState().incidentUrl)),
     ),
+    gauge(
+      'kafka_ha_alert_deferred_wait_seconds',
+      `The wait of a group's alert whose condition holds, but which the exporter does not start: it has not seen the group in use (unused), or has too_many alerts. ${aggregation.min}`,
+      [...ofGroup, 'agreement', 'reason'],
+      (state) =>
+        deferrals(state).map(({ agreement, reason, waitMs, ...alert }) =>
+          series({ ...groupLabelsOf(alert), agreement, reason }, waitMs / 1_000),
+        ),
+    ),
+    gauge(
+      'kafka_ha_alert_labels',
+      `1, with the labels and the severity that group.limits gives a pending, firing or deferred alert. ${aggregation.max}`,
+      [...ofGroup, 'severity'],
+      (state) =>
+        [...decisions(state).known.filter(({ state }) => state !== 'inactive'), ...deferrals(state)]
+          .filter(({ labels }) => Object.keys(routingIn(labels)).length > 0)
+          .map((alert) => series({ ...groupLabelsOf(alert), severity: '', ...alert.labels }, 1)),
+    ),
+    gauge(
+      'kafka_ha_alert_topic_labels',
+      `1, with the labels that group.limits gives a group's topic. Absent if there are none. ${aggregation.max}`,
+      ['consumergroup', 'topic', 'routing_id'],
+      (state) =>
+        topicSeries(state, ({ labels }) => {
+          const id = routingIdOf(labels)
+          return id === '' ? undefined : `,${labelText({ routing_id: id, ...labels })}`
+        }),
+    ),
+    gauge(
+      'kafka_ha_alert_topic_ignored',
+      `1 if group.limits ignores a group's topic. ${aggregation.max}`,
+      ['consumergroup', 'topic'],
+      (state) => topicSeries(state, ({ isIgnored }) => (isIgnored ? '' : undefined)),
+    ),
   ]
+}
+
+/** `moreLabels` returns the text that follows the labels of group and topic, or undefined for no series. */
+function* topicSeries(state: State, moreLabels: (limit: GroupLimit) => string | undefined): Iterable<Row> {
+  const texts = new Map<GroupLimit, string | undefined>()
+  for (const { id, topics } of judgeGroups(state) ?? []) {
+    for (const { topic, limit } of topics) {
+      if (!texts.has(limit)) texts.set(limit, moreLabels(limit))
+      const more = texts.get(limit)
+      if (more !== undefined) yield { labels: `${labelText({ consumergroup: id, topic })}${more}`, value: 1 }
+    }
+  }
 }
 
 /** An isolated exporter gives other steps, and so does one that watches no quorum or does not know of a turn. */

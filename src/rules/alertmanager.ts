@@ -78,6 +78,7 @@ route:
   group_interval: 80s
   repeat_interval: 12h
   routes:
+    # Put the routes for the labels of group.limits here: the first route that matches takes the alert.
     - matchers: ['severity="critical"']
       receiver: page
       # The nested route inherits this interval.
@@ -87,6 +88,9 @@ route:
         - matchers: ['${urgent}']
           group_by: [${labels}, alertname]
           group_interval: 15s
+        # A consumer group's page must not absorb an outage of Kafka, or the page of another team.
+        - matchers: ['consumergroup!=""']
+          group_by: [${labels}, consumergroup]
 
 # A cause inhibits its consequences. Alerts about the impact on clients are never inhibited.
 inhibit_rules:

@@ -1,12 +1,21 @@
 /** The rules for the alerts that the exporter decides. They are derived from the table of faults. */
 import { adviceWithoutSteps, isFixedByNextSteps, ownCautionOf } from '../alerts/alert-text.ts'
-import { alertingKinds, alertNames, alertRules, subjectLabels, type AlertName } from '../verdicts/faults/alerts.ts'
+import {
+  alertingKinds,
+  alertNames,
+  alertRules,
+  isAboutGroup,
+  subjectLabels,
+  type AlertName,
+} from '../verdicts/faults/alerts.ts'
 import { faultKinds } from '../verdicts/faults/kinds.ts'
-import { cluster, clusterName } from './placeholders.ts'
+import { ofGroup } from './consumers.ts'
+import { cluster, clusterName, group } from './placeholders.ts'
+import { alertLabelsRule, firingWithLabels } from './routing.ts'
 import type { Alerting, Cause, Rule } from './rule.ts'
 
 /** Their rules look further back than the exporter can, so they are written in PromQL. */
-const needsHistory: readonly AlertName[] = ['KafkaConsumerGroupBehind', 'KafkaDiskFullSoon']
+const needsHistory: readonly AlertName[] = ['KafkaDiskFullSoon']
 const decided = alertNames.filter((name) => !needsHistory.includes(name))
 
 /** The time of the last event, by the alert that lasts for an hour after it. */
@@ -22,9 +31,7 @@ const undecidable: Readonly<Partial<Record<AlertName, string>>> = {
 and on (${cluster}) max by (${cluster}) (min_over_time(kafka_ha_cluster_reachable[2m])) == 1`,
 }
 
-/** The labels that `subjectLabels` has for consumer groups are left out, because no rule here reads those decisions. */
-const subjects = subjectLabels.filter((label) => decided.some((name) => alertRules[name].by?.includes(label) === true))
-const alert = `${cluster}, alertname, ${subjects.join(', ')}`
+const alert = `${cluster}, alertname, ${subjectLabels.join(', ')}, routing_id`
 
 /** These wait for minutes. A veto that is two minutes old cannot delay them much, unlike an alert about an outage. */
 const slowWithVeto = alertingKinds
@@ -54,7 +61,7 @@ export const sharedRules: readonly Rule[] = [
   {
     record: 'kafka_ha:alert:active',
     comment: `
-      An alert begins at state 2, unless the exporter that granted a turn explains it by maintenance.
+      An alert begins at state 2, unless the exporter that granted a turn explains it by maintenance, or after a deferred wait.
       It then lasts until state 0, also while its state is unknown or an exporter restarts. It also ends if its cluster
       is retired, or if no exporter has reported its subject for 5 minutes although they check every subject.`,
     expr: `
@@ -62,6 +69,11 @@ export const sharedRules: readonly Rule[] = [
         kafka_ha:alert:state == 2
         unless on (${alert}, agreement) (
           present_over_time(kafka_ha_alert_planned[2m]) unless kafka_ha_alert_state == 2
+        )
+        or
+        2 + 0 * (
+          time() - kafka_ha:alert:deferred_since
+          >= min by (${ofGroup}) (kafka_ha_alert_deferred_wait_seconds)
         )
         or
         kafka_ha:alert:active{alertname!~"${Object.keys(eventTimes).join('|')}"}
@@ -72,10 +84,13 @@ export const sharedRules: readonly Rule[] = [
           min by (${cluster}, alertname) (kafka_ha_alert_all_checked) == 1
           unless on (${alert}, agreement)
           present_over_time(kafka_ha_alert_state[5m])
+          unless on (${ofGroup})
+          present_over_time(kafka_ha_alert_deferred_wait_seconds[2m])
         )
       )
       unless on (${cluster}) kafka_ha:cluster:retired`,
   },
+  alertLabelsRule,
   {
     record: 'kafka_ha:alert:firing',
     comment: `
@@ -101,11 +116,13 @@ function lookup(annotation: string, otherwise = ''): string {
 function ruleOf(name: AlertName): Alerting {
   const { by = [], severity, component, summary } = alertRules[name]
   const labels = [cluster, ...by].join(', ')
-  const firing = `max by (${labels}) (kafka_ha:alert:firing{alertname="${name}"})`
+  const firing = isAboutGroup(name)
+    ? firingWithLabels(name)
+    : `max by (${labels}) (kafka_ha:alert:firing{alertname="${name}"})`
   const time = eventTimes[name]
   const withoutDecision =
     time === undefined ? undecidable[name] : `0 * group by (${labels}) (time() - max_over_time(${time}[1h]) < 3600)`
-  const subject = by.map((label) => `${label}={{ $labels.${label} }}`).join(', ')
+  const subject = isAboutGroup(name) ? group : by.map((label) => `${label}={{ $labels.${label} }}`).join(', ')
   const doubt = time === undefined && 'This may be out of date: no exporter has details now.'
   const withoutLookup = [summary, subject && `(${subject})`, doubt, adviceWithoutSteps(name)].filter(Boolean).join(' ')
   return {
@@ -126,8 +143,11 @@ function ruleOf(name: AlertName): Alerting {
   }
 }
 
-export function decidedRules(severity: Alerting['severity']): readonly Rule[] {
-  return decided.filter((name) => alertRules[name].severity === severity).map(ruleOf)
+/** `group.limits` can make a group's alert critical, so its rule must not take an evaluation longer than the others. */
+export function decidedRules(maxSeverity: Alerting['severity']): readonly Rule[] {
+  return decided
+    .filter((name) => (isAboutGroup(name) ? 'critical' : alertRules[name].severity) === maxSeverity)
+    .map(ruleOf)
 }
 
 /** The inhibitions that the exporter applies to its direct alerts. */

@@ -12,8 +12,8 @@ export const mainGroups: readonly Group[] = [
   {
     name: 'kafka-ha-outage',
     comment: `
-      The exporter decides these alerts, and has already waited (docs/alert-reference.md). Three rules combine the
-      decisions of a cluster's exporters. An alert about lost records also outlasts the exporter, for an hour.
+      The exporter decides these alerts, and has already waited (docs/alert-reference.md). The first rules combine the
+      decisions of a cluster's exporters. An alert about data loss in Kafka also outlasts the exporter, for an hour.
       All annotations use the same lookup, for the exporter's own text. Without it, the description has a fixed text.`,
     interval,
     rules: [...sharedRules, ...decidedRules('critical')],

@@ -2,6 +2,7 @@
  * The places in the rules at which a user's settings go. The `rules` command fills them in here, and the Helm chart in
  * templates/_rules.tpl. A test compares the two.
  */
+import { replicaLabels } from '../model/alerts.ts'
 import type { Settings } from './settings.ts'
 
 /** The labels that identify a cluster. */
@@ -10,6 +11,8 @@ export const cluster = '@cluster@'
 export const target = '@target@'
 /** The labels that, with `instance`, identify a process. A fleet's process has no cluster. */
 export const exporter = '@exporter@'
+/** The usual target labels that do not identify a cluster. */
+export const replica = '@replica@'
 /** A template for the cluster's name. */
 export const clusterName = '{{ or @names@ }}'
 /** Sets the template variable `$at` to the matchers of the alert's cluster. */
@@ -18,8 +21,22 @@ export const defineAt = '{{ $at := printf "@matchers@" @values@ -}}'
 export const group = '{{ printf "%.80q" $labels.consumergroup }}'
 export const runbookUrl = '@runbookUrl@'
 export const interval = '@interval@'
-export const maxLagSeconds = '@maxLagSeconds@'
 export const canaryObjective = '@canaryObjective@'
+
+/**
+ * Marks the part of an alert's expression whose series keep their own labels. The user's labels are only their defaults.
+ * A template in `labels` would not do: if it made two series equal, the whole rule would fail.
+ */
+export const withDefaultLabels = (expr: string): string => `@defaults@${expr}@endDefaults@`
+
+export const hasDefaultLabels = (expr: string): boolean => expr.includes('@defaults@')
+
+export function filledDefaults(expr: string, defaults: Readonly<Record<string, string>>): string {
+  const ends = Object.entries(defaults)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, value]) => `, "${name}", ${JSON.stringify(value.split('$').join('$$'))}, "${name}", "")`)
+  return expr.replace('@defaults@', 'label_replace('.repeat(ends.length)).replace('@endDefaults@', () => ends.join(''))
+}
 
 /** The series with all labels of their target. */
 const ofTarget = /\b(kafka_(?:ha|topic|consumergroup)_\w+|up|kafka_ha:(?:fleet|exporter):down)\b(\{?)/g
@@ -61,6 +78,7 @@ function valuesOf(settings: Settings): ReadonlyMap<string, string> {
   return new Map([
     [cluster, labels.join(', ')],
     [target, labels.filter((label) => label !== 'cluster').join(', ')],
+    [replica, replicaLabels.filter((label) => !labels.includes(label)).join(', ')],
     [exporter, ['job', 'namespace', ...ownLabels(settings)].join(', ')],
     [
       '@names@',
@@ -73,7 +91,6 @@ function valuesOf(settings: Settings): ReadonlyMap<string, string> {
     ['@values@', labels.map((label) => `(or $labels.${label} "")`).join(' ')],
     [runbookUrl, settings.runbookUrl],
     [interval, settings.interval],
-    [maxLagSeconds, String(settings.maxLagSeconds)],
     [canaryObjective, String(settings.canaryObjective)],
     ...selecting('selector', selector),
     ...selecting(

@@ -1,6 +1,7 @@
 /** Turns the table of rules into a rule file or a PrometheusRule. */
 import { Document, isScalar, Scalar, visit, type Node } from 'yaml'
-import { filled, runbookUrl, withSelectors } from './placeholders.ts'
+import { filled, filledDefaults, hasDefaultLabels, runbookUrl, withSelectors } from './placeholders.ts'
+import { alertLabelsRule } from './routing.ts'
 import type { Group, Rule } from './rule.ts'
 import type { Settings } from './settings.ts'
 
@@ -92,10 +93,15 @@ function withSettings(entry: Entry, settings: Settings): Entry {
   const { alert, expr, labels, annotations } = entry
   const severity = settings.severities.get(alert ?? '')
   const added = alert === undefined ? {} : { ...(severity !== undefined && { severity }), ...settings.labels }
+  const defaults = {
+    ...(hasDefaultLabels(expr) && settings.labels),
+    ...(alert !== undefined && expr.includes(alertLabelsRule.record) && { severity: severity ?? 'warning' }),
+  }
+  const ofSeries = Object.fromEntries(Object.keys(defaults).map((name) => [name, `{{ $labels.${name} }}`]))
   return {
     ...entry,
-    expr: filled(expr, settings),
-    ...(labels && { labels: { ...fill(labels), ...added } }),
+    expr: filledDefaults(filled(expr, settings), defaults),
+    ...(labels && { labels: { ...fill(labels), ...added, ...ofSeries } }),
     ...(annotations && { annotations: fill(annotations) }),
   }
 }

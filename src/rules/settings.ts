@@ -1,6 +1,5 @@
 /** What a user can set in the generated rules. */
 import { clusterLabels } from '../model/alerts.ts'
-import { maxLagMs } from '../verdicts/faults/consumers.ts'
 
 export interface Matcher {
   readonly label: string
@@ -17,7 +16,6 @@ export interface Settings {
   readonly interval: string
   /** By alert name. `off` leaves the alert out. */
   readonly severities: ReadonlyMap<string, string>
-  readonly maxLagSeconds: number
   readonly canaryObjective: number
 }
 
@@ -28,12 +26,11 @@ export const defaultSettings: Settings = {
   labels: {},
   interval: '5s',
   severities: new Map(),
-  maxLagSeconds: maxLagMs / 1_000,
   canaryObjective: 0.999,
 }
 
 /** The labels that the alerts and their series already use. As a setting, one of them would merge or hide alerts. */
 export const reservedLabels: readonly string[] = [
-  ...['alertname', 'alertstate', 'severity', 'component', 'instance', 'scope', 'agreement', 'trouble'],
+  ...['alertname', 'alertstate', 'severity', 'component', 'instance', 'scope', 'agreement', 'trouble', 'routing_id'],
   ...['broker', 'kind', 'log_dir', 'topic', 'partition', 'address', 'problem', 'source', 'consumergroup'],
 ]

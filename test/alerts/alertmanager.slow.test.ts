@@ -3,7 +3,7 @@ import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { parse } from 'yaml'
 import { alertmanagerConfig } from '../../testbed/monitoring/configuration.ts'
 import { findPrograms } from '../../testbed/monitoring/programs.ts'
@@ -47,7 +47,7 @@ it('critical alerts are repeated every 4 hours, on the nested route too, and war
   const inherits = expect.not.objectContaining({ repeat_interval: expect.anything() as unknown }) as unknown
   expect(route).toMatchObject({
     repeat_interval: '12h',
-    routes: [{ matchers: ['severity="critical"'], repeat_interval: '4h', routes: [inherits] }],
+    routes: [{ matchers: ['severity="critical"'], repeat_interval: '4h', routes: [inherits, inherits] }],
   })
 })
 
@@ -93,6 +93,22 @@ describe.skipIf(maySkip && optionalTools.amtool.isMissing)('amtool', () => {
     ['warning', 'chat'],
   ])('routes %s to %s', (severity, receiver) => {
     expect(amtool('config', 'routes', 'test', `--config.file=${file}`, `severity=${severity}`, 'job=a')).toBe(receiver)
+  })
+
+  it("the manual's route takes a team's alerts, and no others", () => {
+    const manual = readFileSync(new URL('../../docs/alerts.md', import.meta.url), 'utf8')
+    const route = /```yaml\n(- matchers:.*?)```/s.exec(manual)?.[1] ?? ''
+    const directory = mkdtempSync(join(tmpdir(), 'amtool-'))
+    onTestFinished(() => rmSync(directory, { recursive: true }))
+    const own = join(directory, 'alertmanager.yaml')
+    const text = readFileSync(file, 'utf8').replace('routes:\n', `routes:\n${route.replaceAll(/^(?=.)/gm, '    ')}`)
+    writeFileSync(own, `${text}  - name: payments\n`)
+    const receivers = ['team=payments', 'team=search'].flatMap((team) =>
+      ['severity=critical', 'severity=warning'].map((severity) =>
+        amtool('config', 'routes', 'test', `--config.file=${own}`, 'consumergroup=g', team, severity),
+      ),
+    )
+    expect(receivers).toEqual(['payments', 'payments', 'page', 'chat'])
   })
 
   function render(alerts: readonly object[]) {

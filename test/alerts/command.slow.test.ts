@@ -12,7 +12,7 @@ const fileOf = (...flags: readonly string[]) => parse(printedRules(...flags)) as
 const rulesOf = (...flags: readonly string[]) => fileOf(...flags).groups.flatMap(({ rules }) => rules)
 
 describe('the settings', () => {
-  it('change labels, severities, links, the interval and the lag', () => {
+  it('change labels, severities, links and the interval', () => {
     const flags = [
       '--labels=team=streaming',
       '--severity=KafkaBrokerDown=page',
@@ -20,7 +20,6 @@ describe('the settings', () => {
       'KafkaDiskFullSoon=off',
       '--runbook-url=https://wiki.example.com/k',
       '--interval=1m',
-      '--max-lag=10m',
     ]
     const alerts = new Map(rulesOf(...flags).flatMap((rule) => ('alert' in rule ? [[rule.alert, rule]] : [])))
     expect(alerts.get('KafkaBrokerDown')).toMatchObject({
@@ -28,7 +27,6 @@ describe('the settings', () => {
       annotations: { runbook_url: 'https://wiki.example.com/k#kafkabrokerdown' },
     })
     expect(alerts.has('KafkaDiskFullSoon')).toBe(false)
-    expect(alerts.get('KafkaConsumerGroupBehind')?.expr).toContain('> 600\n')
     expect(new Set(fileOf(...flags).groups.map(({ interval }) => interval))).toEqual(new Set(['60s', undefined]))
   })
 
@@ -80,7 +78,6 @@ describe('the settings', () => {
     ['--interval=2m', 'from 5s to 60s'],
     ['--runbook-url=wiki', 'must be an http or https URL'],
     ['--runbook-url=https://me:secret@wiki.example.com', 'must not contain a password'],
-    ['--max-lag=soon', 'at least 1m'],
     ['--format=json', 'must be rules, prometheusrule or alertmanager'],
     ['--name=x', 'needs --format=prometheusrule'],
     ['--selectr=a', 'did you mean selector'],

@@ -1,6 +1,7 @@
 /** Generates the shipped rule files from the table in src/rules. `npm run docs` rewrites them. */
 import { expect, it } from 'vitest'
 import { stringify } from 'yaml'
+import { replicaLabels } from '../../src/model/alerts.ts'
 import { allAlerts, canarySloGroups, mainGroups } from '../../src/rules/groups.ts'
 import { printOptions, templateOf } from '../../src/rules/rule-file.ts'
 import { defaultSettings, reservedLabels } from '../../src/rules/settings.ts'
@@ -15,10 +16,11 @@ it.each([
 })
 
 it("the chart's table of rules is current", async () => {
-  const { runbookUrl, clusterLabels, interval, maxLagSeconds, canaryObjective } = defaultSettings
+  const { runbookUrl, clusterLabels, interval, canaryObjective } = defaultSettings
   const table = {
-    defaults: { runbookUrl, clusterLabels, interval, maxLag: `${maxLagSeconds}s`, canaryObjective },
+    defaults: { runbookUrl, clusterLabels, interval, canaryObjective },
     reservedLabels,
+    replicaLabels,
     alerts: allAlerts.map(({ alert }) => alert),
     groups: { 'kafka-ha': templateOf(mainGroups), 'canary-slo': templateOf(canarySloGroups) },
   }

@@ -55,19 +55,11 @@ const groupInUse = {
 /** The series of each alert's cluster. Unless overridden, the cluster has an exporter `a` that is up and reaches Kafka. */
 const faultSeries: Readonly<Record<string, Readonly<Record<string, Value>>>> = {
   ...Object.fromEntries(decided.map((name) => [name, decision(name)])),
-  KafkaConsumerGroupBehind: {
-    ...groupInUse,
-    'kafka_ha_consumergroup_lag_seconds{consumergroup="g",topic="t",partition="0"}': level(0, 9_000),
-  },
   KafkaRecordsAboutToBeLost: {
     ...groupInUse,
     'kafka_ha_consumergroup_retention_used_ratio{consumergroup="g",topic="t",partition="0"}': level(0, 0.9),
     'kafka_topic_partition_current_offset{topic="t",partition="0"}': always(9_000),
     'kafka_topic_partition_oldest_offset{topic="t",partition="0"}': always(1_000),
-  },
-  KafkaRecordsLost: {
-    ...groupInUse,
-    'kafka_ha_consumergroup_lost_records{consumergroup="g",topic="t",partition="0"}': level(undefined, 50),
   },
   KafkaCommitsBeyondEnd: {
     ...groupInUse,

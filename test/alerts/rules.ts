@@ -54,8 +54,16 @@ export function rulesIn(file: string, name?: string): readonly (Rule | Recording
   return groups.filter((group) => name === undefined || group.name === name).flatMap((group) => group.rules)
 }
 
+/** A rule whose severity can come from `group.limits` has its default in the expression. */
+function withDefaultSeverity(rule: Rule): Rule {
+  const severity = /, "severity", "(\w+)", "severity", ""\)/.exec(rule.expr)?.[1]
+  return severity === undefined ? rule : { ...rule, labels: { ...rule.labels, severity } }
+}
+
 /** The alerting rules, without the recording rules. */
-export const rules = rulesIn(ruleFile).filter((rule) => 'alert' in rule)
+export const rules = rulesIn(ruleFile)
+  .filter((rule) => 'alert' in rule)
+  .map(withDefaultSeverity)
 /** The alerting rules that users install only if they want them. */
 export const optionalRules = rulesIn(canarySloFile).filter((rule) => 'alert' in rule)
 export const recordings = rulesIn(ruleFile).filter((rule) => 'record' in rule)

@@ -249,7 +249,6 @@ describe('what it installs', () => {
       alertLabels: { team: 'streaming', paged: 'yes' },
       severities: { KafkaBrokerDown: 'page', KafkaHaLogsBehind: 'off', KafkaDiskFullSoon: false },
       interval: '1m',
-      maxLag: '30m',
       canaryObjective: 0.9995,
     }
     const flags = [
@@ -259,7 +258,6 @@ describe('what it installs', () => {
       '--labels=team=streaming,paged=yes',
       '--severity=KafkaBrokerDown=page,KafkaHaLogsBehind=off,KafkaDiskFullSoon=off',
       '--interval=1m',
-      '--max-lag=30m',
     ]
     const printed = [printedRules(...flags), printedRules(...flags, '--canary-slo', '--canary-objective=0.9995')]
     const resources = render({ ...everything, monitor: { enabled: false }, rules })
@@ -275,7 +273,6 @@ describe('what it installs', () => {
     [{ clusterLabels: ['broker'] }, 'use the label broker'],
     [{ alertLabels: { job: 'kafka' } }, 'would merge their alerts'],
     [{ interval: '2m' }, 'interval'],
-    [{ maxLag: '5s' }, 'at least 1m'],
   ])('refuses the rule settings %j', (settings, message) => {
     expect(() => render({ config: { kafka }, rules: { enabled: true, ...settings } })).toThrow(message)
   })
@@ -811,4 +808,15 @@ it.each([
       (path) => !/\.\w+$/.test(path),
     ),
   ).toMatchObject({ ok: true })
+})
+
+it('passes group.limits to the exporter', () => {
+  const limits = [{ group: '*-etl', 'max-records': 50_000_000, wait: 0, labels: { team: 'no' } }]
+  const file = render({ config: { kafka, group: { limits } } })
+    .map(({ data }) => data?.['config.yaml'] ?? '')
+    .join('')
+  const entries = [{ groups: ['*-etl'], maxRecords: 50_000_000, waitMs: 0, labels: { team: 'no' } }]
+  expect(loadConfig(['--config.file=c.yml'], {}, () => Buffer.from(file))).toMatchObject({
+    config: { groups: { limits: { entries } } },
+  })
 })

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { dashboards } from '../../dashboards/all.ts'
 import { parseExposition } from '../../testbed/drills/exposition.ts'
-import { canarySloFile, lagExportersFile, ruleFile, rules } from '../alerts/rules.ts'
+import { canarySloFile, lagExportersFile, ruleFile, rulesIn } from '../alerts/rules.ts'
 import { kafka } from '../services/service.ts'
 import { watch } from '../services/watch.ts'
 import { expectParts, pathOfPage, table } from './generated.ts'
@@ -97,8 +97,8 @@ it('fewer series cost only the stated alerts and panels', () => {
   expect(unread.exec([panels, ...ruleTexts].join())?.[0]).toBeUndefined()
   const ofEachCommit = /\bkafka_consumergroup_(?:lag|current_offset)\b/
   expect(ofEachCommit.exec(panels)?.[0]).toBeUndefined()
-  const readers = rules.filter((rule) => ofEachCommit.test(JSON.stringify(rule))).map(({ alert }) => alert)
-  expect(readers).toEqual(['KafkaConsumerGroupBehind', 'KafkaCommitsBeyondEnd'])
+  const readers = rulesIn(ruleFile).filter((rule) => ofEachCommit.test(JSON.stringify(rule)))
+  expect(readers).toMatchObject([{ record: 'kafka_ha:consumergroup_topic:beyond_end' }])
 })
 
 it('docs/series.md has these figures', async () => {

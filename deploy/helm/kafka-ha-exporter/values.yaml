@@ -101,8 +101,6 @@ rules:
   severities: {}
   # How often the rules for outages run, from 5s to 60s.
   interval: 5s
-  # The consumer lag at which KafkaConsumerGroupBehind fires, in s, m or h.
-  maxLag: 2h
   # Also record the series of kafka-lag-exporter and klag-exporter (docs/migration.md).
   lagExporters: false
   # Also alert on the burn rate of the canary's error budget (docs/alerts.md#error-budget). Requires config.canary.topic.

@@ -33,6 +33,13 @@ export interface AlertSubject {
   readonly labels: Subject
 }
 
+/** The subject of such an alert also has the labels and the severity from `group.limits`. */
+export const isAboutGroup = (name: AlertName): boolean => alertRules[name].by?.includes('consumergroup') === true
+
+export function severityOf({ name, labels }: AlertSubject): AlertRule['severity'] {
+  return labels['severity'] === 'critical' ? 'critical' : alertRules[name].severity
+}
+
 /**
  * Whether the fault behind an alert is known to be over, now that it is no longer detected. `startsAt` is in Unix ms.
  * The hour of a data loss runs from there, because an exporter that restarts without a state file has forgotten the loss.

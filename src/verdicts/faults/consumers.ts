@@ -2,13 +2,12 @@
 import type { CoordinatorKind } from '../../model/coordinators.ts'
 import { topicsByName } from '../../model/topology.ts'
 import { transactionTopic, type BlockedPartition } from '../../model/transactions.ts'
-import { isWithinLimits, lagBreaches } from '../groups/breaches.ts'
 import { pendingCoordinators } from '../groups/coordinators.ts'
 import { unusableTopics, type UnusableTopic } from '../groups/internal-topics.ts'
 import { isUnwritable } from '../partitions/health.ts'
 import { hangingTransactions } from '../groups/transactions.ts'
 import type { Situation } from '../situation.ts'
-import { present, presentWith, type Detection, type Subject } from './fault.ts'
+import { presentWith, type Detection, type Subject } from './fault.ts'
 import { areAllPartitionsAvailable } from './outages.ts'
 
 /** Counts partitions of `__transaction_state`, because the exporter does not know which transactional ids use them. */
@@ -83,17 +82,4 @@ export function isNoTransactionHanging(situation: Situation): boolean {
   const watchedMs = at.mono - (history.topologyAt?.first ?? at.mono)
   const areAllRecent = blocked.every(({ since }) => at.mono - since < defaultMaxTimeoutMs)
   return blocked.length === 0 || (watchedMs >= hangingKnownAfterMs && areAllRecent)
-}
-
-/** Two hours, so that an hourly batch consumer never alerts. */
-export const maxLagMs = 7_200_000
-
-export function groupBehind(situation: Situation): readonly Detection[] {
-  return lagBreaches(situation)
-    .filter(({ begins }) => begins)
-    .map(({ id }) => ({ ...present, subject: { consumergroup: id } }))
-}
-
-export function hasGroupCaughtUp(situation: Situation, { consumergroup: id = '' }: Subject): boolean {
-  return areAllPartitionsAvailable(situation) && isWithinLimits(situation, id)
 }

@@ -38,6 +38,10 @@ export interface Detection<Detail = undefined> {
   readonly brokers?: readonly number[]
   /** This fault is harmless for a stop, although its kind blocks stops. */
   readonly allowsStops?: boolean
+  /** false: the fault keeps an alert about its consumer group firing, but starts none. */
+  readonly begins?: boolean
+  /** Replaces the wait of the alert, unless the user has disabled the alert. */
+  readonly waitMs?: number | undefined
   readonly detail: Detail
 }
 
@@ -101,7 +105,7 @@ export interface Firing<Name extends string = string> {
   readonly summary: string
   /** The labels that distinguish alerts of this name. */
   readonly by?: readonly string[]
-  /** The limit on alerts of this name, if clients decide how many subjects there are. */
+  /** The limit on alerts of this name with the same routing, if clients decide how many subjects there are. */
   readonly maxCount?: number
   /** This alert is not sent while one of these alerts is firing. */
   readonly inhibitedBy?: readonly string[]

@@ -14,7 +14,10 @@ type DetailOf<Kind extends FaultKind> = FaultKinds[Kind] extends {
   ? Detail
   : undefined
 
-export interface Fault<Kind extends FaultKind = FaultKind> extends Pick<Detection, 'brokers' | 'allowsStops'> {
+export interface Fault<Kind extends FaultKind = FaultKind> extends Pick<
+  Detection,
+  'brokers' | 'allowsStops' | 'begins' | 'waitMs'
+> {
   readonly kind: Kind
   readonly subject: Subject
   readonly severity: Severity

@@ -13,6 +13,7 @@ import { unreachableLeaders } from '../what-if/pending-failover.ts'
 import * as certificates from './certificates.ts'
 import * as connections from './connections.ts'
 import * as consumers from './consumers.ts'
+import * as breaches from './group-breaches.ts'
 import type { AlertRule, Ending, Firing, IfUnknown, Row, Subject, Watched } from './fault.ts'
 import * as lostRecords from './lost-records.ts'
 import { noAccess } from './no-access.ts'
@@ -686,7 +687,7 @@ export const faultKinds = {
     }),
   },
   group_behind: {
-    detect: consumers.groupBehind,
+    detect: breaches.groupBehind,
     severity: 'warning',
     shows: 'nothing',
     forStop: { harmless: 'lag does not affect a failover' },
@@ -695,7 +696,21 @@ export const faultKinds = {
       by: ['consumergroup'],
       maxCount: 100,
       forMs: 300_000,
-      isOver: consumers.hasGroupCaughtUp,
+      isOver: breaches.hasGroupCaughtUp,
+      ifUnknown: checkedBy('groups'),
+    }),
+  },
+  group_lost_records: {
+    detect: breaches.groupLostRecords,
+    severity: 'warning',
+    shows: 'nothing',
+    forStop: { harmless: 'records that a group has missed do not affect a failover' },
+    alert: warning('KafkaRecordsLost', 'Records were deleted before a consumer group had read them.', {
+      agreement: 'any',
+      by: ['consumergroup'],
+      maxCount: 100,
+      forMs: 75_000,
+      isOver: breaches.hasGroupStoppedLosing,
       ifUnknown: checkedBy('groups'),
     }),
   },

@@ -7,7 +7,6 @@ defaults:
     - cluster
     - kafka_cluster
   interval: 5s
-  maxLag: 7200s
   canaryObjective: 0.999
 reservedLabels:
   - alertname
@@ -18,6 +17,7 @@ reservedLabels:
   - scope
   - agreement
   - trouble
+  - routing_id
   - broker
   - kind
   - log_dir
@@ -27,6 +27,17 @@ reservedLabels:
   - problem
   - source
   - consumergroup
+replicaLabels:
+  - instance
+  - pod
+  - container
+  - endpoint
+  - service
+  - node
+  - prometheus_replica
+  - pod_template_hash
+  - controller_revision_hash
+  - kubernetes_pod_name
 alerts:
   - KafkaCertificateExpired
   - KafkaHaClusterUnreachable
@@ -41,6 +52,8 @@ alerts:
   - KafkaRecordsTruncated
   - KafkaCanaryRecordsLost
   - KafkaLogDirOffline
+  - KafkaConsumerGroupBehind
+  - KafkaRecordsLost
   - KafkaHaBlind
   - KafkaBrokerDown
   - KafkaBrokerUnregistered
@@ -58,9 +71,7 @@ alerts:
   - KafkaCertificateExpiresSoon
   - KafkaHaCannotConnect
   - KafkaHaCanaryNotWorking
-  - KafkaConsumerGroupBehind
   - KafkaRecordsAboutToBeLost
-  - KafkaRecordsLost
   - KafkaCommitsBeyondEnd
   - KafkaPartitionNeverCommitted
   - KafkaDiskFullSoon
@@ -84,20 +95,25 @@ groups:
       rules:
         - record: kafka_ha:alert:state
           expr: |-
-            max by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, source, agreement) (
+            max by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (
               last_over_time(kafka_ha_alert_state{@selector,@agreement="any"}[2m])
             )
             or
-            max by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, source, agreement) (last_over_time(kafka_ha_alert_state{@selector,@alertname=~"KafkaNoBrokerFailureMargin|KafkaQuorumNoFailureMargin|KafkaLogDirOffline|KafkaHaBlind"}[2m]))
-            * (min by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, source, agreement) (last_over_time(kafka_ha_alert_state{@selector,@alertname=~"KafkaNoBrokerFailureMargin|KafkaQuorumNoFailureMargin|KafkaLogDirOffline|KafkaHaBlind"}[2m])) > bool 0)
+            max by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (last_over_time(kafka_ha_alert_state{@selector,@alertname=~"KafkaNoBrokerFailureMargin|KafkaQuorumNoFailureMargin|KafkaLogDirOffline|KafkaHaBlind"}[2m]))
+            * (min by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (last_over_time(kafka_ha_alert_state{@selector,@alertname=~"KafkaNoBrokerFailureMargin|KafkaQuorumNoFailureMargin|KafkaLogDirOffline|KafkaHaBlind"}[2m])) > bool 0)
             or
-            min by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, source, agreement) (kafka_ha_alert_state{@selector,@agreement="all"})
+            min by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (kafka_ha_alert_state{@selector,@agreement="all"})
         - record: kafka_ha:alert:active
           expr: |-
             (
               kafka_ha:alert:state@{clusterSelector}@ == 2
-              unless on (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, source, agreement) (
+              unless on (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (
                 present_over_time(kafka_ha_alert_planned@{selector}@[2m]) unless kafka_ha_alert_state@{selector}@ == 2
+              )
+              or
+              2 + 0 * (
+                time() - kafka_ha:alert:deferred_since@{clusterSelector}@
+                >= min by (@cluster@, alertname, consumergroup, routing_id, agreement) (kafka_ha_alert_deferred_wait_seconds@{selector}@)
               )
               or
               kafka_ha:alert:active{@clusterSelector,@alertname!~"KafkaRecordsTruncated|KafkaCanaryRecordsLost|KafkaUncleanLeaderElection"}
@@ -106,18 +122,28 @@ groups:
                 kafka_ha:alert:active@{clusterSelector}@
                 and on (@cluster@, alertname)
                 min by (@cluster@, alertname) (kafka_ha_alert_all_checked@{selector}@) == 1
-                unless on (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, source, agreement)
+                unless on (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement)
                 present_over_time(kafka_ha_alert_state@{selector}@[5m])
+                unless on (@cluster@, alertname, consumergroup, routing_id, agreement)
+                present_over_time(kafka_ha_alert_deferred_wait_seconds@{selector}@[2m])
               )
             )
             unless on (@cluster@) kafka_ha:cluster:retired@{clusterSelector}@
+        - record: kafka_ha:alert:labels
+          expr: |-
+            topk by (@cluster@, alertname, consumergroup, routing_id) (1,
+              kafka_ha:alert:labels@{clusterSelector}@
+              or on (@cluster@, alertname, consumergroup, routing_id)
+              group without (@replica@) (last_over_time(kafka_ha_alert_labels@{selector}@[2m]))
+            )
+            and on (@cluster@, alertname, consumergroup, routing_id) kafka_ha:alert:active@{clusterSelector}@
         - record: kafka_ha:alert:firing
           expr: |-
-            max by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, source) (
+            max by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id) (
               kafka_ha_alert_text_id@{selector}@
-              and topk by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, source) (1, kafka_ha_alert_text_rank@{selector}@)
+              and topk by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id) (1, kafka_ha_alert_text_rank@{selector}@)
             )
-            and on (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, source) kafka_ha:alert:active@{clusterSelector}@
+            and on (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id) kafka_ha:alert:active@{clusterSelector}@
             or 0 * max without (agreement) (kafka_ha:alert:active@{clusterSelector}@)
         - alert: KafkaCertificateExpired
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaCertificateExpired"})
@@ -283,6 +309,34 @@ groups:
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkalogdiroffline'
+        - alert: KafkaConsumerGroupBehind
+          expr: |-
+            max without (alertname, routing_id) (@defaults@
+              kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaConsumerGroupBehind"}
+              * on (@cluster@, alertname, consumergroup, routing_id) group_right () kafka_ha:alert:labels@{clusterSelector}@
+              or on (@cluster@, alertname, consumergroup, routing_id) kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaConsumerGroupBehind"}
+            @endDefaults@)
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: A consumer group has high lag.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. Check its consumers.{{ end }}'
+            runbook_url: '@runbookUrl@#kafkaconsumergroupbehind'
+        - alert: KafkaRecordsLost
+          expr: |-
+            max without (alertname, routing_id) (@defaults@
+              kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaRecordsLost"}
+              * on (@cluster@, alertname, consumergroup, routing_id) group_right () kafka_ha:alert:labels@{clusterSelector}@
+              or on (@cluster@, alertname, consumergroup, routing_id) kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaRecordsLost"}
+            @endDefaults@)
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: Records were deleted before a consumer group had read them.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Records were deleted before a consumer group had read them. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic''s retention, then find the cause of the lag.{{ end }}'
+            runbook_url: '@runbookUrl@#kafkarecordslost'
         - alert: KafkaHaBlind
           expr: |-
             max by (@cluster@, source) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaHaBlind"})
@@ -494,30 +548,33 @@ groups:
               last_over_time(kafka_ha:consumergroup_last_use:timestamp_seconds@{clusterSelector}@[1h])
             )
             > time() - 3 * 86400
+        - record: kafka_ha:alert:deferred_since
+          expr: |-
+            (
+              kafka_ha:alert:deferred_since@{clusterSelector}@
+              or time() * group by (@cluster@, alertname, consumergroup, routing_id, agreement) (kafka_ha_alert_deferred_wait_seconds@{selector}@)
+            )
+            and on (@cluster@, alertname, consumergroup, routing_id, agreement) (
+              kafka_ha_alert_deferred_wait_seconds{@selector,@reason="too_many"}
+              or kafka_ha_alert_deferred_wait_seconds@{selector}@
+              and on (@cluster@, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds@{clusterSelector}@
+            )
         - record: kafka_ha:consumergroup_topic:given_up
           expr: max by (@cluster@, consumergroup, topic) (max_over_time(kafka_ha_consumergroup_assigned_partitions@{selector}@[10m])) == 0
-        - alert: KafkaConsumerGroupBehind
+        - record: kafka_ha:consumergroup_topic:labels
           expr: |-
-            max by (@cluster@, consumergroup) (
-              last_over_time(kafka_ha_consumergroup_lag_seconds@{selector}@[2m])
-              unless on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:given_up@{clusterSelector}@
+            topk by (@cluster@, consumergroup, topic) (1,
+              kafka_ha:consumergroup_topic:labels@{clusterSelector}@
+              and on (@cluster@, consumergroup, topic, routing_id) present_over_time(kafka_ha_alert_topic_labels@{selector}@[3m])
+              or on (@cluster@, consumergroup, topic)
+              group without (@replica@) (kafka_ha_alert_topic_labels@{selector}@)
+              or on (@cluster@, consumergroup, topic)
+              kafka_ha:consumergroup_topic:labels@{clusterSelector}@
+              and on (@cluster@) present_over_time(kafka_ha:source:blind{@clusterSelector,@source=~"|topology|offsets|groups"}[3m])
             )
-            > @maxLagSeconds@
-            and on (@cluster@, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds@{clusterSelector}@
-            or
-            -1 * group by (@cluster@, consumergroup) (ALERTS{@clusterSelector,@alertname="KafkaConsumerGroupBehind",alertstate="firing"})
-            and on (@cluster@) present_over_time(kafka_ha:source:blind{@clusterSelector,@source=~"|topology|offsets|groups"}[3m])
-          for: 5m
-          labels:
-            severity: warning
-            component: kafka
-          annotations:
-            summary: A consumer group has high lag.
-            description: '{{ if lt $value 0.0 }}{{ printf "%.80q" $labels.consumergroup }} of {{ or @names@ }} had high consumer lag. Its current state is unknown.{{ else -}} {{ $at := printf "@matchers@" @values@ -}} The oldest record that {{ printf "%.80q" $labels.consumergroup }} of {{ or @names@ }} has not consumed is {{ $value | humanizeDuration }} old {{- range printf "topk(1, max by (topic, partition) (kafka_ha_consumergroup_lag_seconds{consumergroup=%q,%s} unless on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:given_up))" $labels.consumergroup $at | query }}, in {{ .Labels.topic }}-{{ .Labels.partition }} {{- range printf "max(kafka_consumergroup_current_offset{consumergroup=%q,topic=%q,partition=%q,%s}) - max(kafka_consumergroup_current_offset{consumergroup=%q,topic=%q,partition=%q,%s} offset 10m) >= 0" $labels.consumergroup .Labels.topic .Labels.partition $at $labels.consumergroup .Labels.topic .Labels.partition $at | query }}. In the last 10 minutes it has consumed {{ printf "%.0f" .Value }} records there: {{ if gt .Value 0.0 }}if the lag does not fall, add consumers or speed them up{{ else }}check whether its consumers are running, or are stuck on a record{{ end }}{{ end }}{{ end }}. {{- end }}'
-            runbook_url: '@runbookUrl@#kafkaconsumergroupbehind'
-        - alert: KafkaRecordsAboutToBeLost
+        - record: kafka_ha:consumergroup_topic:retention_used
           expr: |-
-            max by (@cluster@, consumergroup) (
+            max by (@cluster@, consumergroup, topic) (
               last_over_time(kafka_ha_consumergroup_retention_used_ratio@{selector}@[2m]) > 0.8
               unless last_over_time(kafka_ha_consumergroup_lag_seconds@{selector}@[2m]) < 7200
               unless on (@cluster@, instance, consumergroup) max by (@cluster@, instance, consumergroup) (last_over_time(kafka_ha_consumergroup_lag_seconds@{selector}@[2m])) < 7200
@@ -529,8 +586,18 @@ groups:
               )
             )
             and on (@cluster@, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds@{clusterSelector}@
-            or
-            -1 * group by (@cluster@, consumergroup) (ALERTS{@clusterSelector,@alertname="KafkaRecordsAboutToBeLost",alertstate="firing"})
+        - alert: KafkaRecordsAboutToBeLost
+          expr: |-
+            max without (routing_id, topic) (@defaults@
+              (
+                kafka_ha:consumergroup_topic:retention_used@{clusterSelector}@
+                * on (@cluster@, consumergroup, topic) group_right () kafka_ha:consumergroup_topic:labels@{clusterSelector}@
+                or on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:retention_used@{clusterSelector}@
+              )
+              unless on (@cluster@, consumergroup, topic) present_over_time(kafka_ha_alert_topic_ignored@{selector}@[2m])
+            @endDefaults@)
+            or on (@cluster@, consumergroup)
+            -1 * group without (alertname, alertstate, severity, component) (ALERTS{@clusterSelector,@alertname="KafkaRecordsAboutToBeLost",alertstate="firing"})
             and on (@cluster@) present_over_time(kafka_ha:source:blind{@clusterSelector,@source=~"|topology|offsets|groups"}[3m])
           for: 5m
           labels:
@@ -538,49 +605,27 @@ groups:
             component: kafka
           annotations:
             summary: Retention is about to delete records that a consumer group has not read.
-            description: '{{ if lt $value 0.0 }}{{ printf "%.80q" $labels.consumergroup }} of {{ or @names@ }} was about to lose records to retention. Its current state is unknown.{{ else -}} {{ $at := printf "@matchers@" @values@ -}} {{ printf "%.80q" $labels.consumergroup }} of {{ or @names@ }} has not read {{ $value | humanizePercentage }} of the retained records {{- range printf "topk(1, max by (topic) (kafka_ha_consumergroup_retention_used_ratio{consumergroup=%q,%s} unless on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:given_up))" $labels.consumergroup $at | query }} of topic {{ .Labels.topic }}{{ end }}. The oldest records are deleted first. If the disks have room, raise retention.ms or retention.bytes until the group has caught up. {{- end }}'
+            description: '{{ if lt $value 0.0 }}{{ printf "%.80q" $labels.consumergroup }} of {{ or @names@ }} was about to lose records to retention. Its current state is unknown.{{ else -}} {{ $at := printf "@matchers@" @values@ -}} {{ printf "%.80q" $labels.consumergroup }} of {{ or @names@ }} has not read {{ $value | humanizePercentage }} of the retained records {{- range printf "topk(1, max by (topic) (kafka_ha_consumergroup_retention_used_ratio{consumergroup=%q,%s} unless on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:given_up unless on (@cluster@, consumergroup, topic) present_over_time(kafka_ha_alert_topic_ignored[2m])))" $labels.consumergroup $at | query }} of topic {{ .Labels.topic }}{{ end }}. The oldest records are deleted first. If the disks have room, raise retention.ms or retention.bytes until the group has caught up. {{- end }}'
             runbook_url: '@runbookUrl@#kafkarecordsabouttobelost'
-        - alert: KafkaRecordsLost
-          expr: |-
-            sum by (@cluster@, consumergroup) (
-              max by (@cluster@, consumergroup, topic, partition) (kafka_ha_consumergroup_lost_records@{selector}@)
-              > 1
-              unless
-              max by (@cluster@, consumergroup, topic, partition) (kafka_ha_consumergroup_lost_records@{selector}@)
-              <=
-              max by (@cluster@, consumergroup, topic, partition) (
-                max_over_time(kafka_ha_consumergroup_lost_records@{selector}@[1h] offset 1d)
-              )
-              unless
-              max by (@cluster@, consumergroup, topic, partition) (
-                kafka_ha_consumergroup_lost_records@{selector}@
-                and on (@cluster@, instance, topic, partition) (kafka_topic_partition_current_offset@{selector}@ == kafka_topic_partition_oldest_offset@{selector}@)
-                and on (@cluster@, instance, consumergroup, topic) kafka_ha_consumergroup_assigned_partitions@{selector}@ > 0
-              )
-              unless on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:given_up@{clusterSelector}@
-            )
-            and on (@cluster@, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds@{clusterSelector}@
-            or
-            -1 * group by (@cluster@, consumergroup) (ALERTS{@clusterSelector,@alertname="KafkaRecordsLost",alertstate="firing"})
-            and on (@cluster@) present_over_time(kafka_ha:source:blind{@clusterSelector,@source=~"|topology|offsets|groups"}[3m])
-          for: 75s
-          keep_firing_for: 2m
-          labels:
-            severity: warning
-            component: kafka
-          annotations:
-            summary: Records were deleted before a consumer group had read them.
-            description: '{{ if lt $value 0.0 }}{{ printf "%.80q" $labels.consumergroup }} of {{ or @names@ }} has lost records to retention. Its current state is unknown.{{ else -}} {{ $at := printf "@matchers@" @values@ -}} {{ printf "%.80q" $labels.consumergroup }} of {{ or @names@ }} can no longer read {{ printf "%.0f" $value }} records that were deleted {{- range printf "topk(1, sum by (topic) (max by (topic, partition) (kafka_ha_consumergroup_lost_records{consumergroup=%q,%s} unless on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:given_up)))" $labels.consumergroup $at | query }}, most of them in topic {{ .Labels.topic }}{{ end }}. If the disks have room, raise the topic''s retention before more records are lost, then find the cause of the lag. {{- end }}'
-            runbook_url: '@runbookUrl@#kafkarecordslost'
-        - alert: KafkaCommitsBeyondEnd
+        - record: kafka_ha:consumergroup_topic:beyond_end
           expr: |-
             count by (@cluster@, consumergroup, topic) (
               max by (@cluster@, consumergroup, topic, partition) (last_over_time(kafka_consumergroup_lag@{selector}@[2m])) < 0
             )
             and on (@cluster@, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds@{clusterSelector}@
             unless on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:given_up@{clusterSelector}@
-            or
-            -1 * group by (@cluster@, consumergroup, topic) (ALERTS{@clusterSelector,@alertname="KafkaCommitsBeyondEnd",alertstate="firing"})
+        - alert: KafkaCommitsBeyondEnd
+          expr: |-
+            max without (routing_id) (@defaults@
+              (
+                kafka_ha:consumergroup_topic:beyond_end@{clusterSelector}@
+                * on (@cluster@, consumergroup, topic) group_right () kafka_ha:consumergroup_topic:labels@{clusterSelector}@
+                or on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:beyond_end@{clusterSelector}@
+              )
+              unless on (@cluster@, consumergroup, topic) present_over_time(kafka_ha_alert_topic_ignored@{selector}@[2m])
+            @endDefaults@)
+            or on (@cluster@, consumergroup, topic)
+            -1 * group without (alertname, alertstate, severity, component) (ALERTS{@clusterSelector,@alertname="KafkaCommitsBeyondEnd",alertstate="firing"})
             and on (@cluster@) present_over_time(kafka_ha:source:blind{@clusterSelector,@source=~"|topology|offsets|groups"}[3m])
           for: 3m
           labels:
@@ -590,7 +635,7 @@ groups:
             summary: A committed offset is beyond the log end. Records were lost.
             description: '{{ if lt $value 0.0 }}{{ printf "%.80q" $labels.consumergroup }} of {{ or @names@ }} had committed offsets beyond the end of topic {{ $labels.topic }}. Its current state is unknown.{{ else -}} {{ $value }} partition{{ if gt $value 1.0 }}s{{ end }} of topic {{ $labels.topic }} in {{ or @names@ }} end{{ if eq $value 1.0 }}s{{ end }} before the offset that {{ printf "%.80q" $labels.consumergroup }} has committed: a disk was replaced, or an unclean election truncated the log. New records may go unread until the group''s offsets are reset. Stop its consumers, then reset the offsets as the runbook describes. {{- end }}'
             runbook_url: '@runbookUrl@#kafkacommitsbeyondend'
-        - alert: KafkaPartitionNeverCommitted
+        - record: kafka_ha:consumergroup_topic:never_committed
           expr: |-
             count by (@cluster@, consumergroup, topic) (
               max by (@cluster@, consumergroup, topic, partition) (
@@ -603,11 +648,21 @@ groups:
               )
             )
             and on (@cluster@, consumergroup, topic) kafka_consumergroup_current_offset_sum@{selector}@
-            or
-            -1 * group by (@cluster@, consumergroup, topic) (ALERTS{@clusterSelector,@alertname="KafkaPartitionNeverCommitted",alertstate="firing"})
+        - alert: KafkaPartitionNeverCommitted
+          expr: |-
+            max without (routing_id) (@defaults@
+              (
+                kafka_ha:consumergroup_topic:never_committed@{clusterSelector}@
+                * on (@cluster@, consumergroup, topic) group_right () kafka_ha:consumergroup_topic:labels@{clusterSelector}@
+                or on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:never_committed@{clusterSelector}@
+              )
+              unless on (@cluster@, consumergroup, topic) present_over_time(kafka_ha_alert_topic_ignored@{selector}@[2m])
+            @endDefaults@)
+            or on (@cluster@, consumergroup, topic)
+            -1 * group without (alertname, alertstate, severity, component) (ALERTS{@clusterSelector,@alertname="KafkaPartitionNeverCommitted",alertstate="firing"})
             and on (@cluster@) present_over_time(kafka_ha:source:blind{@clusterSelector,@source=~"|topology|offsets|groups"}[3m])
-            or
-            -1 * group by (@cluster@, consumergroup, topic) (ALERTS{@clusterSelector,@alertname="KafkaPartitionNeverCommitted",alertstate="firing"})
+            or on (@cluster@, consumergroup, topic)
+            -1 * group without (alertname, alertstate, severity, component) (ALERTS{@clusterSelector,@alertname="KafkaPartitionNeverCommitted",alertstate="firing"})
             and on (@cluster@, consumergroup, topic) (
               kafka_ha_consumergroup_uncommitted_records@{selector}@ > 0 unless kafka_ha_consumergroup_uncommitted_records@{selector}@ offset 1h
             )

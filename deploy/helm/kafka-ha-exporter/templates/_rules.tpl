@@ -33,6 +33,17 @@ Each setting has a default here too, because `helm upgrade --reuse-values` does 
       {{- $_ := merge $rule.labels $alertLabels }}
     {{- end }}
     {{- if ne (dig "labels" "severity" "" $rule) "off" }}{{ $rules = append $rules $rule }}{{ end }}
+    {{- if contains "@defaults@" $rule.expr }}
+      {{- /* The labels and the severity from group.limits have precedence. */}}
+      {{- $names := keys $alertLabels }}
+      {{- if contains "kafka_ha:alert:labels" $rule.expr }}{{ $names = append $names "severity" }}{{ end }}
+      {{- $ends := "" }}
+      {{- range sortAlpha $names }}
+        {{- $ends = printf `%s, %q, %s, %q, "")` $ends . (get $rule.labels . | replace "$" "$$" | toRawJson) . }}
+        {{- $_ := set $rule.labels . (printf "{{ $labels.%s }}" .) }}
+      {{- end }}
+      {{- $_ := set $rule "expr" ($rule.expr | replace "@defaults@" (repeat (len $names) "label_replace(") | replace "@endDefaults@" $ends) }}
+    {{- end }}
   {{- end }}
   {{- if $rules }}{{ $groups = append $groups (set $group "rules" $rules) }}{{ end }}
 {{- end }}
@@ -60,9 +71,8 @@ Each setting has a default here too, because `helm upgrade --reuse-values` does 
   {{- $values = append $values (printf `(or $labels.%s "")` .) }}
 {{- end }}
 
-{{- $lag := .settings.maxLag | default .table.defaults.maxLag }}
-{{- $lagSeconds := mul (regexFind "^[0-9]+" $lag | atoi) (get (dict "s" 1 "m" 60 "h" 3600) (regexFind "[smh]$" $lag)) }}
-{{- if lt $lagSeconds 60 }}{{ fail "rules.maxLag: must be at least 1m" }}{{ end }}
+{{- $replica := .table.replicaLabels }}
+{{- range $labels }}{{ $replica = without $replica . }}{{ end }}
 {{- $interval := .settings.interval | default .table.defaults.interval }}
 {{- $runbooks := .settings.runbooks | default .table.defaults.runbookUrl }}
 {{- if contains "{{" $runbooks }}{{ fail "rules.runbooks: must not be a template" }}{{ end }}
@@ -70,13 +80,13 @@ Each setting has a default here too, because `helm upgrade --reuse-values` does 
 {{- $result := dict
   "@cluster@" (join ", " $labels)
   "@target@" (without $labels "cluster" | join ", ")
+  "@replica@" (join ", " $replica)
   "@exporter@" (concat (list "job" "namespace") $own | join ", ")
   "@names@" (join " " $names)
   "@matchers@" (join "," $matchers)
   "@values@" (join " " $values)
   "@runbookUrl@" $runbooks
   "@interval@" (eq $interval "1m" | ternary "60s" $interval)
-  "@maxLagSeconds@" (toString $lagSeconds)
   "@canaryObjective@" (.settings.canaryObjective | default .table.defaults.canaryObjective | toString)
 }}
 

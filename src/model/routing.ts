@@ -1,0 +1,26 @@
+/** What an entry of `group.limits` adds to the labels of an alert, so that it reaches the group's owners. */
+import { createHash } from 'node:crypto'
+import type { GroupLimit } from './group-limits.ts'
+
+type Labels = Readonly<Record<string, string>>
+
+/** `warning` is left out, because an entry that states the default must not cause a second alert. */
+export function routingOf({ labels, severity }: GroupLimit): Labels {
+  return severity === 'critical' ? { ...labels, severity } : labels
+}
+
+/** The part of an alert's subject that came from `routingOf`. */
+export function routingIn({ consumergroup, ...rest }: Labels): Labels {
+  return consumergroup === undefined ? {} : rest
+}
+
+export function isSameRouting(a: Labels, b: Labels): boolean {
+  const names = Object.keys(a)
+  return names.length === Object.keys(b).length && names.every((name) => a[name] === b[name])
+}
+
+/** Stands for the labels in PromQL, which cannot match on names that it does not know. Empty for no labels. */
+export function routingIdOf(routing: Labels): string {
+  const pairs = Object.entries(routing).map((pair) => pair.join('='))
+  return pairs.length === 0 ? '' : createHash('sha256').update(pairs.sort().join('\n')).digest('hex').slice(0, 12)
+}

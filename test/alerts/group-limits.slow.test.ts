@@ -1,0 +1,211 @@
+/** How `group.limits` shapes the direct alerts, and the series for Prometheus' rules. */
+import { expect, it } from 'vitest'
+import { AlertsForRules } from '../../src/alerts/for-rules.ts'
+import { loadConfig } from '../../src/config/load.ts'
+import { alertFamilies } from '../../src/metrics/alerts.ts'
+import { defaultSettings } from '../../src/rules/settings.ts'
+import { withGroups, type GroupSpec } from '../support/consumer-groups.ts'
+import { clusterId } from '../support/facts.ts'
+import { describeWithPromtool, promtoolTest } from '../support/promtool.ts'
+import { startedAt } from '../support/state.ts'
+import { ruleFile } from './rules.ts'
+import { find, receiver, serve, textsOf, watched } from './watched.ts'
+
+interface Sent {
+  readonly labels: Readonly<Record<string, string>>
+  readonly annotations: { readonly description: string }
+}
+
+async function exporter(limits: string, ...more: string[]) {
+  const { url, received } = await receiver()
+  const flags = [`--alert.webhook=${url}`, ...more]
+  const { store, sender, reconfigure } = watched(flags)
+  const forRules = new AlertsForRules('salt')
+  const reload = (entries: string): void => {
+    const loaded = loadConfig([...flags, '--kafka.labels=kafka_cluster=pay', `--group.limits=[${entries}]`], {})
+    if (!loaded.ok) throw new Error(loaded.message)
+    store.store.reconfigure({
+      bootstrapServers: store.state.bootstrapServers,
+      brokerRetentionMs: loaded.config.kafka.brokerRetentionMs,
+      groupLimits: loaded.config.groups.limits,
+    })
+    reconfigure(loaded.config)
+  }
+  reload(limits)
+  return {
+    reload,
+    sender,
+    pass: async (seconds: number, ...groups: GroupSpec[]): Promise<void> => {
+      for (let second = 0; second < seconds; second += 5) {
+        find(store.tick(5_000), {})
+        withGroups(store, groups)
+        forRules.tick(store.state)
+        await sender.tick(store.state)
+      }
+    },
+    texts: () => textsOf(received),
+    sent: () => (received.at(-1)?.body as { alerts: readonly Sent[] } | undefined)?.alerts ?? [],
+    series: (suffix = '') =>
+      alertFamilies(() => ({ forRules }))
+        .filter(({ name }) => name.startsWith(`kafka_ha_alert_${suffix}`))
+        .flatMap((family) => [...family.rows(store.state)].map((row) => ({ name: family.name, ...row }))),
+  }
+}
+
+const old = { lag: 500, ageMs: 3 * 3_600_000 }
+const behind: GroupSpec = { id: 'pay', offsets: [old] }
+const caughtUp: GroupSpec = { id: 'pay', offsets: [{ lag: 0 }] }
+const unused: GroupSpec = { ...behind, members: 0, state: 'Empty', advancedAt: undefined }
+const urgent = '{group: p*, max-lag: 1m, wait: 0, severity: critical, labels: {team: a}}'
+const labels = {
+  alertname: 'KafkaConsumerGroupBehind',
+  component: 'kafka',
+  consumergroup: 'pay',
+  kafka_cluster: 'pay',
+  severity: 'critical',
+  team: 'a',
+}
+
+it.each([
+  ['--alert.wait=KafkaConsumerGroupBehind=1h', [labels]],
+  ['--alert.wait=KafkaConsumerGroupBehind=never', []],
+])("an entry's labels, severity and wait, with %s", async (flag, expected) => {
+  const { pass, sent } = await exporter(urgent, flag)
+  await pass(5, { id: 'pay', offsets: [{ lag: 5, ageMs: 76_000, unmovedMs: 76_000 }] })
+  expect(sent().map((alert) => alert.labels)).toEqual(expected)
+})
+
+it('the minimum severity applies to each alert', async () => {
+  const { pass, sent } = await exporter(`${urgent}, {wait: 0}`, '--alert.severity=critical')
+  await pass(100, behind, { ...behind, id: 'other' })
+  expect(sent().map((alert) => alert.labels)).toEqual([labels])
+})
+
+it('entries with the same labels share an alert, and each team gets its own text and resolution', async () => {
+  const { pass, sent, sender, series } = await exporter(
+    '{topic: x, wait: 0, labels: {team: a}}, {topic: y, severity: warning, labels: {team: a}}, {topic: z, wait: 0, labels: {team: b}}, {ignore: true}',
+  )
+  const lagIn = (topics: string): GroupSpec => ({
+    id: 'pay',
+    offsets: ['w', 'x', 'y', 'z'].map((topic) => ({ topic, ...(topics.includes(topic) ? old : { lag: 0 }) })),
+  })
+  await pass(400, lagIn('wxyz'))
+  expect(
+    sent().map(({ labels, annotations }) => `${labels['team']} ${/behind in (\w)/.exec(annotations.description)?.[1]}`),
+  ).toEqual(['a x', 'b z'])
+  expect(series('topic_labels').map((row) => /topic="(.)".*team="(.)"/.exec(row.labels)?.slice(1).join(''))).toEqual([
+    'xa',
+    'ya',
+    'zb',
+  ])
+  expect(series('topic_ignored')).toMatchObject([{ labels: 'consumergroup="pay",topic="w"' }])
+  await pass(100, lagIn('wz'))
+  expect(sender.section.write()?.parts).toMatchObject({ alerts: [{ labels: { team: 'b' } }] })
+})
+
+it('a flood crowds out neither a critical alert nor a team, and Prometheus gets the rest', async () => {
+  const { pass, sender, series } = await exporter(
+    '{group: pay, wait: 0, severity: critical}, {group: z, wait: 0, labels: {team: b}}, {wait: 0}',
+  )
+  const flood = Array.from({ length: 150 }, (_, i) => ({ ...behind, id: `g${i}` }))
+  await pass(5, ...flood.slice(50))
+  await pass(5, ...flood, behind, { ...behind, id: 'z' })
+  expect(sender.openAlerts).toBe(102)
+  expect(series('deferred').filter((row) => /"g[1-4]?\d".*too_many/.test(row.labels))).toHaveLength(50)
+})
+
+it('a group that was not seen in use starts no alert, and is left to Prometheus', async () => {
+  const { pass, sent, series } = await exporter('')
+  await pass(400, unused)
+  expect(sent()).toEqual([])
+  expect(series().filter((row) => row.labels.includes('"pay"'))).toMatchObject([
+    { name: 'kafka_ha_alert_deferred_wait_seconds', labels: expect.stringContaining('unused') as string, value: 300 },
+  ])
+})
+
+it.each([
+  ['in use', behind],
+  ['not seen in use', unused],
+])('the alert of a group %s outlasts a restart and new labels, without an all-clear', async (_, group) => {
+  const before = await exporter(urgent)
+  await before.pass(5, behind)
+  const { pass, sender, reload, sent, texts } = await exporter(urgent)
+  sender.section.read(JSON.parse(JSON.stringify(before.sender.section.write()?.parts)) as never, 0)
+  await pass(100, group)
+  expect(sent()).toMatchObject([
+    { labels, annotations: { description: expect.stringContaining('behind in orders') as string } },
+  ])
+  reload('{labels: {team: b}}')
+  await pass(900, group)
+  expect(sent()).toMatchObject([{ labels: { team: 'b', severity: 'warning' } }])
+  expect(sender.openAlerts).toBe(1)
+  expect(texts().join()).not.toMatch(/resolved/i)
+  await pass(100, caughtUp)
+  expect(sent()).toMatchObject([{ status: 'resolved' }, { status: 'resolved' }])
+})
+
+it('new labels resolve nothing while the lag is unknown', async () => {
+  const { pass, reload, sender } = await exporter(urgent)
+  await pass(5, behind)
+  reload('')
+  await pass(400, { id: 'pay', offsets: [{ lag: Number.NaN }] })
+  expect(sender.openAlerts).toBe(1)
+})
+
+it.each([
+  ["with an entry's labels is resolved", 'a', 0, true],
+  ['with other labels is left to the exporter that sends it', 'b', 0, false],
+  ['with other labels is resolved once it is abandoned', 'b', 600_000, true],
+])('an alert in Alertmanager %s', async (_, team, ageMs, isResolved) => {
+  const posted: Sent[] = []
+  const time = new Date(startedAt.wall - ageMs).toISOString()
+  const own = { ...labels, team }
+  const url = await serve(({ method, body }) => {
+    if (method === 'POST') posted.push(...(body as Sent[]))
+    return {
+      body: [{ labels: own, annotations: { cluster_id: clusterId }, startsAt: time, updatedAt: time, endsAt: time }],
+    }
+  })
+  await (await exporter(urgent, `--alertmanager.url=${url}`)).pass(100, caughtUp)
+  expect(posted.map((alert) => alert.labels)).toEqual(isResolved ? [own] : [])
+})
+
+it('lost records alert after 75 s', async () => {
+  const { pass, sent } = await exporter('{severity: critical, labels: {team: a}}')
+  const losing = { id: 'pay', offsets: [{ lag: 900, lost: 400 }] }
+  await pass(75, losing)
+  expect(sent()).toEqual([])
+  await pass(5, losing)
+  expect(sent()).toMatchObject([
+    {
+      labels: { ...labels, alertname: 'KafkaRecordsLost' },
+      annotations: { description: expect.stringContaining('400 records') as string },
+    },
+  ])
+})
+
+describeWithPromtool('promtool', () => {
+  it("the first evaluation gives the direct alert's labels and text", async () => {
+    const { pass, sent, series } = await exporter(urgent)
+    await pass(5, behind)
+    const { alertname, ...expected } = labels
+    const annotations = {
+      summary: 'A consumer group has high lag.',
+      description: `pay: ${sent()[0]?.annotations.description}`,
+      runbook_url: `${defaultSettings.runbookUrl}#kafkaconsumergroupbehind`,
+    }
+    const test = {
+      interval: '15s',
+      input_series: ['a', 'b'].flatMap((instance) =>
+        series().map((row) => ({
+          series: `${row.name}{kafka_cluster="pay",instance="${instance}",${row.labels}}`,
+          values: String(row.value),
+        })),
+      ),
+      alert_rule_test: [
+        { eval_time: '0s', alertname, exp_alerts: [{ exp_labels: expected, exp_annotations: annotations }] },
+      ],
+    }
+    expect(promtoolTest({ rule_files: [ruleFile], tests: [test] }).text).toContain('SUCCESS')
+  })
+})
