@@ -7,6 +7,7 @@ import { startCluster } from '../testbed/cluster.ts'
 import { exitWithNpm } from '../testbed/parent.ts'
 import { freePorts } from '../testbed/ports.ts'
 import { PermanentFailure, waitUntil } from '../testbed/wait.ts'
+import { compareBuilds } from './groups/against.ts'
 import { commit, coordinators } from './groups/commit.ts'
 import { compareGrowth } from './groups/growth.ts'
 import { MeasuredExporter } from './peers/cluster.ts'
@@ -27,7 +28,12 @@ memory, compared with kafka_exporter and klag-exporter. Takes about five minutes
 
   npm run bench:groups -- --fake [--groups N]
 
-The cost of one poll of N groups, and of ten times as many, on a fake cluster.`
+The cost of one poll of N groups, and of ten times as many, on a fake cluster.
+
+  npm run bench:groups -- --against DIR [--groups N] [--partitions N] [--entries N] [--rounds N]
+
+This build with --entries in group.limits (default 200), beside the built checkout in DIR without any: ratios of CPU, memory,
+requests and series. Each build has a fake cluster whose groups have members and keep committing. Takes 65 s, and 30 s a round.`
 
 const topic = 'bench-groups'
 const everyMs = 30_000
@@ -102,6 +108,8 @@ async function main(): Promise<void> {
       groups: { type: 'string', default: '2000' },
       partitions: { type: 'string', default: '50' },
       rounds: { type: 'string', default: '4' },
+      against: { type: 'string' },
+      entries: { type: 'string', default: '200' },
       fake: { type: 'boolean' },
       help: { type: 'boolean' },
     },
@@ -114,6 +122,11 @@ async function main(): Promise<void> {
   if (!groups || !partitions || !rounds) throw new Error('--groups, --partitions and --rounds are numbers above 0')
   if (values.fake === true) {
     await compareGrowth(groups)
+    return
+  }
+  if (values.against !== undefined) {
+    if (!/^\d+$/.test(values.entries)) throw new Error('--entries is a whole number')
+    await compareBuilds(values.against, { groups, partitions, entries: Number(values.entries) }, rounds * everyMs)
     return
   }
   const ids = Array.from({ length: groups }, (_, i) => `group-${i}`)

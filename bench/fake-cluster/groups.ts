@@ -13,6 +13,10 @@ export interface FakeGroups {
 
 const lag = 100
 
+export function groupName(number: number): string {
+  return `team-${number % 17}.group-${String(number).padStart(6, '0')}`
+}
+
 /** One broker's responses about the groups that it coordinates. */
 export class GroupReplies {
   readonly #groups: number
@@ -29,7 +33,7 @@ export class GroupReplies {
     const numbers = Array.from({ length: this.#groups }, (_, i) => firstGroup + i).filter(this.#coordinates)
     return listGroupsBody(
       version,
-      numbers.map((i) => ({ id: `team-${i % 17}.group-${String(i).padStart(6, '0')}` })),
+      numbers.map((i) => ({ id: groupName(i) })),
     )
   }
 
