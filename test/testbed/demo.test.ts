@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { parseCommandLine } from '../../testbed/demo/command-line.ts'
 import { parseCommand, parseScript } from '../../testbed/demo/commands.ts'
+import { diagnosisChanges } from '../../testbed/demo/diagnoses.ts'
 import { changesBetween, isSameVerdict, readSample } from '../../testbed/demo/watched.ts'
 
 afterEach(() => vi.unstubAllEnvs())
@@ -14,6 +15,8 @@ describe('parseCommand', () => {
     ['freeze kafka3', { kind: 'fault', fault: 'freeze', brokers: [3], text: 'freeze kafka3' }],
     ['block kafka3 kafka1', { kind: 'fault', fault: 'block', brokers: [3, 1], text: 'block kafka3 kafka1' }],
     ['failover-test kill kafka2', { kind: 'failover-test', act: 'kill', broker: 2, text: 'failover-test kill kafka2' }],
+    ['break checkout', { kind: 'break', group: 'checkout', text: 'break checkout' }],
+    ['repair reports', { kind: 'repair', group: 'reports', text: 'repair reports' }],
     ['status', { kind: 'status' }],
     ['quit', { kind: 'quit' }],
     [' ', undefined],
@@ -24,6 +27,8 @@ describe('parseCommand', () => {
   test.each([
     ['failover-test kafka2', 'name kill, stop or pause'],
     ['failover-test kill zk1', 'name one broker'],
+    ['break', 'name one of the groups checkout, shipping, reports'],
+    ['repair kafka1', 'name one of the groups'],
     ['kil kafka1', 'did you mean kill?'],
     ['kill kafak1', 'did you mean kafka1?'],
     ['kill kafka4', 'no unit kafka4'],
@@ -135,6 +140,17 @@ describe('changesBetween', () => {
   test('is empty for equal samples', () => {
     expect(changesBetween(AFTER, AFTER)).toEqual([])
   })
+})
+
+test('a group is printed when its diagnosis changes or it crosses its limit, and not for a new figure', () => {
+  const group = (diagnosis: string, text: string, isOverLimit = false) =>
+    new Map([['a', { id: 'a', diagnosis, label: diagnosis, text, isOverLimit }]])
+  const stuck = group('stuck', 'For 20 s.')
+  expect(diagnosisChanges(group('keeping_up', ''), stuck)).toEqual(['group a: stuck. For 20 s.'])
+  expect(diagnosisChanges(stuck, group('stuck', 'For 25 s.'))).toEqual([])
+  expect(diagnosisChanges(stuck, group('stuck', 'For 35 s.', true))).toEqual([
+    'group a: stuck, over its limit. For 35 s.',
+  ])
 })
 
 test('a verdict is not printed again when only its countdown has changed', () => {

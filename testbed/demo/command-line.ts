@@ -7,7 +7,8 @@ import { rolesOf } from '../units.ts'
 import { parseScript, type Command } from './commands.ts'
 import { HELP as COMMANDS } from './session.ts'
 
-export const HELP = `Starts a real cluster on 127.0.0.1 (3 Kafka brokers, and 3 ZooKeeper servers or KRaft controllers) and the exporter.
+export const HELP = `Starts a real cluster on 127.0.0.1 (3 Kafka brokers, and 3 ZooKeeper servers or KRaft controllers), a producer,
+three consumer groups and the exporter.
 You break the cluster with the commands below, and the demo prints every change on /metrics.
 Without a terminal, it runs the commands on its input and exits. If none arrives within 5 s, it runs the tour.
 

@@ -2,6 +2,7 @@
 import { nearest } from '../../src/config/nearest.ts'
 import type { Role, Unit } from '../types.ts'
 import { membersOf, rolesOf } from '../units.ts'
+import { GROUP_NAMES, type Group } from './groups.ts'
 
 export const ACTS = ['kill', 'stop', 'start', 'pause', 'resume'] as const
 export type Act = (typeof ACTS)[number]
@@ -27,6 +28,7 @@ export type Command =
   | { readonly kind: 'failover-test'; readonly act: TestedAct; readonly broker: number; readonly text: string }
   | { readonly kind: 'fault'; readonly fault: Fault; readonly brokers: readonly number[]; readonly text: string }
   | { readonly kind: 'act'; readonly act: Act; readonly units: readonly Unit[]; readonly text: string }
+  | { readonly kind: 'break' | 'repair'; readonly group: Group; readonly text: string }
   | { readonly kind: 'wait'; readonly seconds: number; readonly text: string }
   | { readonly kind: 'tour'; readonly text: string }
   | { readonly kind: 'status' | 'help' | 'quit' }
@@ -36,6 +38,8 @@ const WORDS: readonly string[] = [
   ...ACTS,
   ...Object.keys(FAULTS),
   'failover-test',
+  'break',
+  'repair',
   'tour',
   'wait',
   'status',
@@ -67,6 +71,7 @@ export function parseCommand(line: string, roles: readonly Role[] = USUAL_ROLES)
       `${text}: the demo cannot cut the network. Use "npm run drill", or try: pause ${argument ?? 'node1'}`,
     )
   }
+  if (word === 'break' || word === 'repair') return { kind: word, group: groupOf(text, argument), text }
   if (word === 'wait') return { kind: 'wait', seconds: secondsOf(text, argument), text }
   if (word !== 'tour' && word !== 'status' && word !== 'help' && word !== 'quit') {
     throw new Error(`${text}: unknown command ${word}; ${didYouMean(word, WORDS)}`)
@@ -106,6 +111,12 @@ function unitOf(text: string, unit: string, roles: readonly Role[]): Unit {
     throw new Error(`${text}: no unit ${unit}; ${didYouMean(unit, units)}`)
   }
   return unit as Unit
+}
+
+function groupOf(text: string, name: string | undefined): Group {
+  const group = GROUP_NAMES.find((known) => known === name)
+  if (group === undefined) throw new Error(`${text}: name one of the groups ${GROUP_NAMES.join(', ')}`)
+  return group
 }
 
 function secondsOf(text: string, argument: string | undefined): number {

@@ -16,9 +16,12 @@ export async function failoverTest(act: TestedAct, broker: number, session: Sess
   const faultAndUndo = async (): Promise<void> => {
     await cluster.act(act, unit)
     const hasFailedOver = (): boolean => (watch.sample?.get('kafka_brokers') ?? NODES) < NODES
-    await waitUntil(`Kafka to remove broker ${broker}`, hasFailedOver, FAILOVER_DEADLINE_MS)
-    await sleep(AWAY_MS, undefined, { signal })
-    await cluster.act(UNDO[act], unit)
+    try {
+      await waitUntil(`Kafka to remove broker ${broker}`, hasFailedOver, FAILOVER_DEADLINE_MS)
+      await sleep(AWAY_MS, undefined, { signal })
+    } finally {
+      if (!signal.aborted) await cluster.act(UNDO[act], unit)
+    }
   }
   const start = (): (() => CommandState) => {
     let state: CommandState = { kind: 'running', pid: undefined }
@@ -32,7 +35,7 @@ export async function failoverTest(act: TestedAct, broker: number, session: Sess
     )
     return () => state
   }
-  // The demo's internal topics have one replica, as in the reference test.
+  // The user may have created a topic with one replica.
   const flags = [String(broker), '--accept=single-replica', `--url=${new URL(exporter.url).origin}`]
   say(`On your own cluster: kafka-ha-exporter failover-test ${broker} -- COMMAND`)
   const print = (text: string): void => say(text.trimEnd())

@@ -2,8 +2,14 @@
 import type { Monitoring } from '../monitoring/monitoring.ts'
 import type { Cluster, Server } from '../types.ts'
 import type { Exporter } from './exporter.ts'
+import { GROUP_NAMES, ORDERS_TOPIC } from './groups.ts'
 
-export function introduction(cluster: Cluster, exporter: Exporter, monitoring?: Monitoring): string {
+export function introduction(
+  cluster: Cluster,
+  exporter: Exporter,
+  configFile: string,
+  monitoring?: Monitoring,
+): string {
   const { kafka, mode, bootstrap } = cluster
   const address = ({ host, port }: Server): string => `${host}:${port}`
   const coordinators =
@@ -15,14 +21,17 @@ Kafka ${kafka} on ${bootstrap.join(',')}
 ${coordinators}
 Metrics   ${exporter.url}
 Logs      ${cluster.directory}/*/logs, deleted on exit (for node dist/main.js analyze)
-Topic     test-topic: 3 partitions, 2 replicas each, latest offsets 1, 6, 3
+Topics    test-topic: 3 partitions, 2 replicas each, latest offsets 1, 6, 3
+          ${ORDERS_TOPIC}: 3 partitions, 3 replicas each, with a producer
+Groups    ${GROUP_NAMES.join(', ')}; their teams and limits are in ${configFile}
 ${monitoring === undefined ? '' : introductionOf(monitoring)}
 Open the status page at ${new URL('/', exporter.url).href} and type here:
-  tour           crash two brokers and bring them back, in about a minute
-  kill kafka1    crash one broker, and see the metrics change (undo: start kafka1)
-  status         print the status page
-  help           list more faults
-  quit           stop everything (or Ctrl-C)
+  tour             crash two brokers, block a consumer, and repair both, in about three minutes
+  kill kafka1      crash one broker, and see the metrics change (undo: start kafka1)
+  break checkout   block one partition of a group (undo: repair checkout)
+  status           print the status page
+  help             list more faults
+  quit             stop everything (or Ctrl-C)
 `
 }
 

@@ -2,8 +2,10 @@
  * `npm run demo`: starts a real cluster and the exporter, lets the user break the cluster, and prints what the exporter
  * reports.
  */
-import { existsSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { stringify } from 'yaml'
 import { startCluster } from '../cluster.ts'
 import { getDistribution } from '../distribution.ts'
 import { reexecInObserver } from '../observer.ts'
@@ -13,16 +15,26 @@ import { createTestTopic } from '../test-topic.ts'
 import { startMonitoring, type Monitoring } from '../monitoring/monitoring.ts'
 import { findPrograms, missingPrograms } from '../monitoring/programs.ts'
 import { AlertWatch } from './alert-watch.ts'
+import { startApplications } from './applications.ts'
 import { HELP, parseCommandLine, type DemoOptions } from './command-line.ts'
 import type { Command } from './commands.ts'
 import { messageOf, openConversation, type Conversation } from './conversation.ts'
 import { startExporter, type Exporter } from './exporter.ts'
+import { EXPORTER_SETTINGS } from './groups.ts'
 import { introduction } from './introduction.ts'
 import { perform, type Session } from './session.ts'
 import { Watch } from './watch.ts'
 
 const BUILT = fileURLToPath(new URL('../../dist/main.js', import.meta.url))
 const CANARY_FLAGS = ['--canary.topic=canary', '--canary.create-topic']
+/** Every topic that Kafka creates for a client survives the loss of a broker. The testbed's default is one replica. */
+const BROKER_CONFIG = {
+  'default.replication.factor': '2',
+  'offsets.topic.replication.factor': '3',
+  'offsets.topic.num.partitions': '3',
+  'transaction.state.log.replication.factor': '3',
+  'transaction.state.log.num.partitions': '3',
+}
 
 async function main(): Promise<number> {
   let options: DemoOptions | undefined
@@ -44,20 +56,29 @@ async function main(): Promise<number> {
   await getDistribution(options.cluster.kafka)
   console.log(`Starting ${serversOf(options.cluster)}, Kafka ${options.cluster.kafka} ...`)
   if (options.webhook !== undefined) console.log('The alerts of this demo will be sent to your webhook.')
-  const cluster = await startCluster({ ...options.cluster, interBrokerListener: true, quickStart: true })
+  const cluster = await startCluster({
+    ...options.cluster,
+    brokerConfig: BROKER_CONFIG,
+    interBrokerListener: true,
+    quickStart: true,
+  })
   try {
-    console.log('Starting the exporter ...')
+    console.log('Starting a producer, its consumers and the exporter ...')
     await createTestTopic(cluster)
+    const applications = await startApplications(cluster)
+    // Without the applications, the groups that the entries name would be reported as missing.
+    const settings = applications.failure() === undefined ? EXPORTER_SETTINGS : {}
+    writeFileSync(configFileOf(cluster), stringify(settings))
     const exporter = await startExporter(
       cluster,
       options.exporter,
-      options.withCanary ? CANARY_FLAGS : [],
+      [`--config.file=${configFileOf(cluster)}`, ...(options.withCanary ? CANARY_FLAGS : [])],
       options.webhook,
     )
     try {
       const monitoring = options.withMonitoring ? await monitor(cluster, exporter) : undefined
       try {
-        return await demonstrate(options, cluster, exporter, monitoring)
+        return await demonstrate(options, { cluster, applications, exporter }, monitoring)
       } finally {
         await monitoring?.stop()
       }
@@ -68,6 +89,10 @@ async function main(): Promise<number> {
     await cluster.destroy()
     console.log('The cluster has been stopped, and its files deleted.')
   }
+}
+
+function configFileOf({ directory }: Cluster): string {
+  return join(directory, 'exporter.yaml')
 }
 
 function serversOf({ mode, controllers }: DemoOptions['cluster']): string {
@@ -85,8 +110,7 @@ async function monitor(cluster: Cluster, exporter: Exporter): Promise<Monitoring
 
 async function demonstrate(
   { script }: DemoOptions,
-  cluster: Cluster,
-  exporter: Exporter,
+  { cluster, applications, exporter }: Pick<Session, 'cluster' | 'applications' | 'exporter'>,
   monitoring: Monitoring | undefined,
 ): Promise<number> {
   const conversation =
@@ -99,9 +123,12 @@ async function demonstrate(
     watch.start()
     await watch.settle()
     watch.printsSeries = true
-    console.log(introduction(cluster, exporter, monitoring))
+    watch.printsGroups = true
+    console.log(introduction(cluster, exporter, configFileOf(cluster), monitoring))
+    const failure = applications.failure()
+    if (failure !== undefined) say(failure)
     alerts?.start()
-    const session: Session = { cluster, exporter, watch, say, signal: over.signal }
+    const session: Session = { cluster, applications, exporter, watch, say, signal: over.signal }
     const work = script === undefined ? converse(conversation, session) : follow(script, session)
     const died = exporter.exited.then((reason) => new Error(`the exporter exited: ${reason}`))
     const end = await Promise.race([work, died])

@@ -1,6 +1,7 @@
 /** Executes the demo's commands. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster, Unit } from '../types.ts'
+import type { Applications } from './applications.ts'
 import type { Command, Fault } from './commands.ts'
 import type { Exporter } from './exporter.ts'
 import { failoverTest } from './failover-test.ts'
@@ -11,13 +12,18 @@ import { readStatus, type Watch } from './watch.ts'
 export const HELP = `  kill kafka1      crash it (kill -9)              start kafka1     start it again
   stop kafka2      shut it down (SIGTERM)          pause kafka3     suspend it (SIGSTOP)
   resume kafka3    continue it (SIGCONT)           wait 20          wait for 20 s
-  tour             crash two brokers, and bring them back
+  tour             crash two brokers, block a consumer, and repair both
   status           show the servers and the exporter's status
   help             show this text                  quit             stop everything and exit
 
   failover-test kill kafka2   crash it (or stop, pause), bring it back, and measure the failover. Use --canary.
 
-Faults that leave a broker alive. They show only while something writes, so start the demo with --canary:
+Faults of consumer groups, each undone by repair, as in: repair checkout
+  break checkout        a bad record blocks one partition
+  break shipping        its only consumer exits
+  break reports         it reads more slowly than the producer writes
+
+Faults that leave a broker alive. They show best with --canary, which writes through every broker:
   slow kafka3           delay it by up to 400 ms                 undo: unslow
   misadvertise kafka3   restart it with a wrong address          undo: readvertise
   freeze kafka3         hang its disk (--freezable-disks)        undo: thaw
@@ -31,6 +37,7 @@ To check whether a broker may stop, run this in another terminal, with the URL o
 
 export interface Session {
   readonly cluster: Cluster
+  readonly applications: Applications
   readonly exporter: Exporter
   readonly watch: Watch
   readonly say: (line: string) => void
@@ -51,6 +58,12 @@ export async function perform(command: Command, session: Session): Promise<boole
     case 'fault':
       watch.restartClock()
       await inject(command.fault, command.brokers, cluster)
+      say(`${watch.elapsed()} ${command.text}: done`)
+      return true
+    case 'break':
+    case 'repair':
+      watch.restartClock()
+      session.applications.act(command.kind, command.group)
       say(`${watch.elapsed()} ${command.text}: done`)
       return true
     case 'failover-test':

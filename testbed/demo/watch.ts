@@ -1,7 +1,8 @@
-/** Polls /metrics and the status four times a second, and prints each change with the time since the last command. */
+/** Polls /metrics, the status and the groups four times a second, and prints each change with the time since the last command. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Status } from '../../src/status/status-json.ts'
 import { verdictLine } from '../../src/status/text.ts'
+import { diagnosisChanges, readDiagnoses, type Diagnoses } from './diagnoses.ts'
 import { changesBetween, isSameVerdict, readSample, type Sample } from './watched.ts'
 
 const EVERY_MS = 250
@@ -9,11 +10,13 @@ const SCRAPE_DEADLINE_MS = 2_000
 const MAX_SETTLE_S = 15
 
 export class Watch {
-  /** If false, only verdicts are printed. */
+  /** If both are false, only verdicts are printed. */
   printsSeries = false
+  printsGroups = false
   readonly #url: string
   readonly #print: (line: string) => void
   #sample: Sample | undefined
+  #groups: Diagnoses = new Map()
   #verdict = ''
   #level: Status['level'] = 'unknown'
   #since = performance.now()
@@ -28,6 +31,10 @@ export class Watch {
 
   get sample(): Sample | undefined {
     return this.#sample
+  }
+
+  get groups(): Diagnoses {
+    return this.#groups
   }
 
   get level(): Status['level'] {
@@ -66,9 +73,13 @@ export class Watch {
   async #poll(): Promise<void> {
     const began = performance.now()
     try {
-      const [sample, status] = await Promise.all([scrape(this.#url), readStatus(this.#url)])
+      const [sample, status, groups] = await Promise.all([
+        scrape(this.#url),
+        readStatus(this.#url),
+        readDiagnoses(this.#url, SCRAPE_DEADLINE_MS),
+      ])
       this.#level = status.level
-      this.#printChanges(sample, verdictLine(status))
+      this.#printChanges(sample, groups, verdictLine(status))
     } catch (error) {
       if (!this.#isSilent && !this.#isOver)
         this.#print(`${this.elapsed()} /metrics: ${error instanceof Error ? error.message : String(error)}`)
@@ -78,11 +89,13 @@ export class Watch {
     this.#timer = setTimeout(() => void this.#poll(), Math.max(0, began + EVERY_MS - performance.now()))
   }
 
-  #printChanges(sample: Sample, verdict: string): void {
+  #printChanges(sample: Sample, groups: Diagnoses, verdict: string): void {
     if (this.#isOver) return
     this.#isSilent = false
     const changes = this.#sample === undefined || !this.printsSeries ? [] : changesBetween(this.#sample, sample)
+    if (this.printsGroups) changes.push(...diagnosisChanges(this.#groups, groups))
     this.#sample = sample
+    this.#groups = groups
     for (const change of changes) this.#print(`${this.elapsed()} ${change}`)
     if (!isSameVerdict(this.#verdict, verdict)) this.#print(`${this.elapsed()} ${verdict}`)
     this.#verdict = verdict

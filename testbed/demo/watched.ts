@@ -1,5 +1,6 @@
 /** Selects the series that the demo prints, and compares two samples of them. */
 import { parseExposition, type Series } from '../drills/exposition.ts'
+import { ORDERS_TOPIC } from './groups.ts'
 
 /** Values by series, with keys such as `kafka_ha_broker_up{broker="1"}`. */
 export type Sample = ReadonlyMap<string, number>
@@ -64,9 +65,10 @@ function isNoState(key: string, before: number | undefined, after: number | unde
   return STATES.includes(key.split('{')[0] ?? '') && (before ?? 0) === 0 && (after ?? 0) === 0
 }
 
-/** Internal topics have dozens of partitions and would drown the rest. */
+/** The partitions of the internal topics and of the demo's producer would drown the rest. */
 function isWatched({ family, labels }: Series): boolean {
-  return WATCHED_FAMILIES.includes(family) && labels['topic']?.startsWith('__') !== true
+  const { topic = '' } = labels
+  return WATCHED_FAMILIES.includes(family) && !topic.startsWith('__') && topic !== ORDERS_TOPIC
 }
 
 function textOf({ name, labels }: Series): string {
