@@ -2,7 +2,7 @@
 import * as dashboard from '@grafana/grafana-foundation-sdk/dashboard'
 import { DataqueryBuilder } from '@grafana/grafana-foundation-sdk/prometheus'
 import { datasource, type AnyPanel } from './panels.ts'
-import { firing } from './queries.ts'
+import { firing, select } from './queries.ts'
 
 export interface Page {
   /** Also the file name. Users have the uid in their links, so it must not change. */
@@ -12,6 +12,8 @@ export interface Page {
   readonly rows: readonly Row[]
   /** The page has no variables that select a cluster, so a link from another dashboard cannot narrow it. */
   readonly showsAllClusters?: true
+  /** Variables after those that select a cluster. */
+  readonly variables?: readonly dashboard.QueryVariableBuilder[]
 }
 
 /** Panels in reading order. A row without a title has no header. */
@@ -23,7 +25,7 @@ export interface Row {
 const columns = 24
 const builds = 'kafka_ha_exporter_build_info'
 
-export function page({ uid, title, description, rows, showsAllClusters }: Page): dashboard.Dashboard {
+export function page({ uid, title, description, rows, showsAllClusters, variables = [] }: Page): dashboard.Dashboard {
   const built = new dashboard.DashboardBuilder(title)
     .uid(uid)
     .id(null)
@@ -36,6 +38,7 @@ export function page({ uid, title, description, rows, showsAllClusters }: Page):
     .variables([
       new dashboard.DatasourceVariableBuilder('datasource').label('Data source').type('prometheus'),
       ...(showsAllClusters ? [] : clusterVariables()),
+      ...variables,
     ])
     .annotations(showsAllClusters ? [] : [alertAnnotations()])
   place(built, rows)
@@ -87,12 +90,19 @@ function chosen(name: string, label: string, query: string): dashboard.QueryVari
 
 /** A variable for an optional label. Its "All" also matches series without the label. */
 function optionalVariable(name: string, label: string, matchers: string): dashboard.QueryVariableBuilder {
+  return withAll(chosen(name, label, `label_values(${builds}{${matchers}}, ${name})`))
+}
+
+/** A variable for a label that the entries of `group.limits` give to groups. */
+export function groupLabelVariable(name: string, label: string): dashboard.QueryVariableBuilder {
+  return withAll(
+    chosen(name, label, `label_values(${select('kafka_ha_consumergroup_label', `name="${name}"`)}, value)`),
+  )
+}
+
+function withAll(variable: dashboard.QueryVariableBuilder): dashboard.QueryVariableBuilder {
   const all = { selected: true, text: ['All'], value: ['$__all'] }
-  return chosen(name, label, `label_values(${builds}{${matchers}}, ${name})`)
-    .multi(true)
-    .includeAll(true)
-    .allValue('.*')
-    .current(all)
+  return variable.multi(true).includeAll(true).allValue('.*').current(all)
 }
 
 /**

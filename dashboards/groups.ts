@@ -1,35 +1,55 @@
-/** The dashboard for consumer groups: lag, stalled groups, lost records and open transactions. */
+/** The dashboard for consumer groups: diagnoses, lag, stalled groups, lost records and open transactions. */
 import type { Dashboard } from '@grafana/grafana-foundation-sdk/dashboard'
-import { page } from './frame.ts'
+import { groupLabelVariable, page } from './frame.ts'
 import { duration, graph, list, noneIsGood, redFromOne, verdict, type AnyPanel, type Texts } from './panels.ts'
-import { faults, minOf, maxOf, over, select, sinceThen } from './queries.ts'
+import { faults, fromBestExporters, minOf, maxOf, over, select, sinceThen } from './queries.ts'
+import { ofTeam, onePerGroup, teams } from './teams.ts'
 
 const third = { width: 8, height: 8 }
-const age = maxOf('kafka_ha_consumergroup_lag_seconds', 'consumergroup')
+const byGroup = (family: string): string => ofTeam(maxOf(family, 'consumergroup'))
+const age = byGroup('kafka_ha_consumergroup_lag_seconds')
+const unread = ofTeam(over('sum', ['consumergroup'], maxOf('kafka_consumergroup_lag_sum', 'consumergroup', 'topic')))
+const skipped = `${byGroup('kafka_ha_consumergroup_skipped_records_total')} > 0`
+const diagnosis = ofTeam(
+  onePerGroup(
+    over('max', ['consumergroup', 'diagnosis', 'cause'], fromBestExporters('kafka_ha_consumergroup_diagnosis')),
+  ),
+)
 
 export function groups(): Dashboard {
   return page({
     uid: 'kafka-ha-groups',
     title: 'Kafka: consumer groups',
-    description: 'Consumer lag, stalled groups, lost records and open transactions.',
+    description: 'The diagnosis of each consumer group, its lag and limit, lost records and open transactions.',
+    variables: [groupLabelVariable('team', 'Team')],
     rows: [
-      { title: 'Which groups are stalled or lagging?', panels: [...verdicts(), all()] },
+      { title: 'Which groups have a problem, and why?', panels: [...verdicts(), diagnoses(), all()] },
       { title: 'Since when?', panels: behind() },
-      { title: 'Do groups lose records to retention?', panels: [losses()] },
+      { title: 'Do groups lose records to retention?', panels: [losses(), skips()] },
       { title: 'Do transactions block consumers?', panels: [heldBack()] },
     ],
   })
 }
 
 function verdicts(): readonly AnyPanel[] {
-  const small = { width: 8, height: 4 }
+  const small = { width: 6, height: 4 }
   return [
     verdict(
       {
         ...small,
-        title: 'Stalled groups',
+        title: 'Groups over their limit',
         description:
-          'Groups that can neither commit nor rebalance, because their partition of __consumer_offsets accepts no writes. A consumer that hangs for its own reasons is not counted; the table below shows it as reading nothing.',
+          'Groups whose lag is known to exceed their limit in time or in records (group.max-lag, group.limits).',
+        queries: [[faults(over('sum', [], byGroup('kafka_ha_consumergroup_over_limit'))), '']],
+      },
+      { colours: noneIsGood },
+    ),
+    verdict(
+      {
+        ...small,
+        title: 'Stalled groups, all teams',
+        description:
+          'Groups that can neither commit nor rebalance, because their partition of __consumer_offsets accepts no writes. A consumer that hangs for its own reasons is not counted; the table below has its diagnosis.',
         queries: [[faults(minOf('kafka_ha_stalled_consumergroups')), '']],
       },
       { colours: noneIsGood },
@@ -48,11 +68,50 @@ function verdicts(): readonly AnyPanel[] {
         ...small,
         title: 'Groups without members',
         description: 'Groups with committed offsets but no members. This may be intended.',
-        queries: [[over('sum', [], `${maxOf('kafka_consumergroup_members', 'consumergroup')} == bool 0`), '']],
+        queries: [[over('sum', [], `${byGroup('kafka_consumergroup_members')} == bool 0`), '']],
       },
       {},
     ),
   ]
+}
+
+const levels: Texts = {
+  '0': ['idle', 'text'],
+  '1': ['ok', 'green'],
+  '2': ['unknown', 'text'],
+  '3': ['warning', 'orange'],
+  '4': ['CRITICAL', 'red'],
+}
+
+function diagnoses(): AnyPanel {
+  return list({
+    width: 24,
+    height: 10,
+    title: 'Diagnoses, the worst first',
+    description:
+      "The exporter's page /groups has the evidence and the next step. Cause: whether Kafka, the consuming application or a producer needs attention. Lag: age of the oldest unconsumed record. Limit: the strictest one among the group's topics. Skipped: all records that the exporter has seen the group skip.",
+    emptyText: 'No group is known',
+    labels: {
+      consumergroup: { title: 'Group' },
+      diagnosis: {
+        title: 'Diagnosis',
+        width: 145,
+        texts: { waiting_for_kafka: ['waiting for Kafka', 'text'], _: [' ', 'text'] },
+      },
+      cause: { title: 'Cause', width: 95, texts: { kafka: ['Kafka', 'text'] } },
+    },
+    values: [
+      [diagnosis, { title: 'Level', width: 90, texts: levels }],
+      [age, { title: 'Lag', width: 115, unit: duration }],
+      [
+        ofTeam(minOf('kafka_ha_consumergroup_lag_limit_seconds', 'consumergroup')),
+        { title: 'Limit', width: 100, unit: duration },
+      ],
+      [skipped, { title: 'Skipped', width: 80, colours: redFromOne }],
+      [teams, { title: 'Team', label: 'value', width: 110 }],
+    ],
+    sort: ['-Level', '-Lag'],
+  })
 }
 
 const groupStates: Texts = {
@@ -66,35 +125,34 @@ const groupStates: Texts = {
 
 function all(): AnyPanel {
   const stalledSince = select('kafka_ha_consumergroup_stalled_since_timestamp_seconds')
-  const unread = over('sum', ['consumergroup'], maxOf('kafka_consumergroup_lag_sum', 'consumergroup', 'topic'))
   const committed = `deriv(${select('kafka_consumergroup_current_offset_sum')}[$__rate_interval])`
   const reads = over('sum', ['consumergroup'], over('max', ['consumergroup', 'topic'], committed))
   return list({
     width: 24,
     height: 9,
-    title: 'Consumer groups, stalled first, then by lag',
+    title: 'Records and members, stalled groups first',
     description:
-      'A stalled group recovers by itself when its coordinator is back; until then its lag is unknown. Lag in time: age of the oldest unconsumed record in the worst partition. Records per second: the commit rate, shown while the group has lag.',
+      'A stalled group recovers by itself when its coordinator is back; until then its lag is unknown. Records per second: the commit rate, shown while the group has lag.',
     emptyText: 'No group is known',
     labels: { consumergroup: { title: 'Group' } },
     values: [
       [
-        over('max', ['consumergroup'], sinceThen(stalledSince)),
-        { title: 'Stalled for', width: 150, unit: duration, colours: [['red', 0]] },
+        ofTeam(over('max', ['consumergroup'], sinceThen(stalledSince))),
+        { title: 'Stalled for', width: 120, unit: duration, colours: [['red', 0]] },
       ],
-      [`sort_desc(${age})`, { title: 'Lag in time', width: 110, unit: duration }],
       [unread, { title: 'Lag in records', width: 130 }],
+      [ofTeam(minOf('kafka_ha_consumergroup_lag_limit_records', 'consumergroup')), { title: 'Limit', width: 90 }],
       [
         `clamp_min(${reads}, 0) and ${unread} > 0`,
-        { title: 'Records per second', width: 150, decimals: 1, texts: { '0': ['nothing', 'orange'] } },
+        { title: 'Records per second', width: 160, decimals: 1, texts: { '0': ['nothing', 'orange'] } },
       ],
       [
-        `${maxOf('kafka_ha_consumergroup_state', 'consumergroup', 'state')} == 1`,
+        `${ofTeam(maxOf('kafka_ha_consumergroup_state', 'consumergroup', 'state'))} == 1`,
         { title: 'State', label: 'state', width: 110, texts: groupStates },
       ],
-      [maxOf('kafka_consumergroup_members', 'consumergroup'), { title: 'Members', width: 90 }],
+      [byGroup('kafka_consumergroup_members'), { title: 'Members', width: 90 }],
     ],
-    sort: ['-Stalled for', '-Lag in time'],
+    sort: ['-Stalled for', '-Lag in records'],
   })
 }
 
@@ -102,7 +160,7 @@ function behind(): readonly AnyPanel[] {
   return [
     graph({
       ...third,
-      title: 'Stalled groups',
+      title: 'Stalled groups, all teams',
       description: 'Groups that can neither commit nor rebalance. Their lag is unknown meanwhile.',
       queries: [[minOf('kafka_ha_stalled_consumergroups'), 'stalled']],
     }),
@@ -121,12 +179,7 @@ function behind(): readonly AnyPanel[] {
       title: 'Consumer lag in records',
       description: 'The 10 groups with the highest lag. A gap means that the offsets could not be read.',
       emptyText: 'No group is known',
-      queries: [
-        [
-          `topk(10, ${over('sum', ['consumergroup'], maxOf('kafka_consumergroup_lag_sum', 'consumergroup', 'topic'))})`,
-          '{{consumergroup}}',
-        ],
-      ],
+      queries: [[`topk(10, ${unread})`, '{{consumergroup}}']],
     }),
   ]
 }
@@ -150,15 +203,27 @@ function losses(): AnyPanel {
     },
     values: [
       [
-        `${maxOf('kafka_ha_consumergroup_lost_records', ...of)} > 0`,
+        `${ofTeam(maxOf('kafka_ha_consumergroup_lost_records', ...of))} > 0`,
         { title: 'Lost', width: 110, colours: redFromOne },
       ],
       [
-        `${maxOf('kafka_ha_consumergroup_retention_used_ratio', ...of)} > 0.5 and on (job, namespace, cluster, kafka_cluster, topic, partition) (${isDeletedFrom})`,
+        `${ofTeam(maxOf('kafka_ha_consumergroup_retention_used_ratio', ...of))} > 0.5 and on (job, namespace, cluster, kafka_cluster, topic, partition) (${isDeletedFrom})`,
         { title: 'Retention used', width: 130, unit: 'percentunit', decimals: 0 },
       ],
     ],
     sort: ['-Lost', '-Retention used'],
+  })
+}
+
+function skips(): AnyPanel {
+  return graph({
+    width: 24,
+    height: 6,
+    title: 'Skipped records, running total',
+    description:
+      'The 10 groups that have skipped the most records. A line begins or rises when its group skips records.',
+    emptyText: 'No group is known to have skipped records',
+    queries: [[`topk(10, ${skipped})`, '{{consumergroup}}']],
   })
 }
 
@@ -167,7 +232,7 @@ function heldBack(): AnyPanel {
   return list({
     width: 24,
     height: 6,
-    title: 'Partitions blocked by an open transaction',
+    title: 'Partitions blocked by an open transaction, all teams',
     description:
       'Partitions in which read_committed consumers have been blocked for over a minute. Most transactions complete by themselves. A hanging transaction must be aborted: the alert KafkaTransactionHanging has the command.',
     emptyText: 'No transaction has been open for long',

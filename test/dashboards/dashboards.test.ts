@@ -210,7 +210,7 @@ describe.each(files)('%s', (name) => {
   it('defines every variable that it uses, with a valid query', () => {
     const known = file.templating.list.map((variable) => variable.name)
     const selecting = showsAllClusters ? [] : ['job', 'namespace', 'cluster', 'kafka_cluster', 'instance']
-    expect(known).toEqual(['datasource', ...selecting])
+    expect(known).toEqual(['datasource', ...selecting, ...(name === 'kafka-ha-groups.json' ? ['team'] : [])])
     // These labels are optional, so "All" must match an empty value.
     for (const { name, allValue } of file.templating.list.slice(2)) expect([name, allValue]).toEqual([name, '.*'])
     const used = [...read(name).matchAll(/\$\{?([a-z]\w*)/g)].map(([, variable = '']) => variable)

@@ -17,10 +17,10 @@ const asked = (expr: string): string =>
     .replaceAll('$__rate_interval', '1m')
     .replaceAll(/\$[a-z_]+/g, '.*')
 
-function queriesOf(file: string, title?: string): readonly string[] {
+function queriesOf(file: string, title?: string, team = '.*'): readonly string[] {
   const panels = (dashboards().get(file)?.panels ?? []) as readonly Panel[]
   const found = panels.filter((panel) => title === undefined || panel.title === title)
-  const queries = found.flatMap(({ targets = [] }) => targets.map(({ expr }) => asked(expr)))
+  const queries = found.flatMap(({ targets = [] }) => targets.map(({ expr }) => asked(expr.replaceAll('$team', team))))
   if (queries.length === 0) throw new Error(`no panel ${title} in ${file}`)
   return queries
 }
@@ -423,5 +423,57 @@ describeWithPromtool('a fleet', () => {
       byCluster(`count by (kafka_cluster) (${queryOf(title)})`, { shop: 1 }),
     )
     expect(failuresOf(series, tiles)).toBe('')
+  })
+})
+
+describeWithPromtool('the dashboard of groups', () => {
+  const [file, table] = ['kafka-ha-groups.json', 'Diagnoses, the worst first']
+  const one = (family: string, labels: Labels, value = 1): Series => ({
+    series: `kafka_ha_${family}{${written({ instance: 'a', ...labels })}}`,
+    values: `${value}x8`,
+  })
+  const exporter = (instance: string, reachable = 1): readonly Series[] => [
+    one('exporter_build_info', { instance }),
+    one('cluster_reachable', { instance }, reachable),
+  ]
+  const stuck = { consumergroup: 'checkout', diagnosis: 'stuck', cause: 'application' }
+  const fine = (consumergroup: string): Labels => ({ consumergroup, diagnosis: 'keeping_up' })
+  const input = [
+    ...exporter('a'),
+    one('consumergroup_diagnosis', stuck, 4),
+    ...['shipping', 'unowned'].map((group) => one('consumergroup_diagnosis', fine(group))),
+    ...['checkout', 'shipping', 'unowned'].flatMap((consumergroup) =>
+      ['lag_seconds', 'lag_limit_seconds', 'skipped_records_total'].map((family) =>
+        one(`consumergroup_${family}`, { consumergroup }),
+      ),
+    ),
+    one('consumergroup_label', { consumergroup: 'checkout', name: 'team', value: 'payments' }),
+    one('consumergroup_label', { consumergroup: 'shipping', name: 'team', value: 'logistics' }),
+    one('consumergroup_label', { consumergroup: 'unowned', name: 'tier', value: 'payments' }),
+  ]
+
+  it.each([
+    ['.*', ['checkout', 'shipping', 'unowned']],
+    ['payments', ['checkout']],
+    ['(payments|logistics)', ['checkout', 'shipping']],
+    ['dissolved', []],
+  ])('shows for the team %s the groups %j', (team, groups) => {
+    const expr = `group by (consumergroup) (${queriesOf(file, table, team).join(' or ')})`
+    const exp_samples = groups.map((group) => ({ labels: `{consumergroup="${group}"}`, value: 1 }))
+    expect(failuresOf(input, [{ expr, eval_time, exp_samples }])).toBe('')
+  })
+
+  it('has one diagnosis for each group: the worst of the exporters that reach the cluster', () => {
+    const others = [
+      ...exporter('restarted'),
+      one('consumergroup_diagnosis', { instance: 'restarted', ...fine('checkout') }),
+      ...exporter('cut off', 0),
+      one('consumergroup_diagnosis', { instance: 'cut off', consumergroup: 'shipping', diagnosis: 'unknown' }, 2),
+    ]
+    const exp_samples = [stuck, fine('shipping'), fine('unowned')].map((labels) => ({
+      labels: `{${written(labels)}}`,
+      value: labels === stuck ? 4 : 1,
+    }))
+    expect(failuresOf([...input, ...others], [{ expr: queryOf(table, file), eval_time, exp_samples }])).toBe('')
   })
 })
