@@ -26,7 +26,7 @@ Topics    test-topic: 3 partitions, 2 replicas each, latest offsets 1, 6, 3
 Groups    ${GROUP_NAMES.join(', ')}; their teams and limits are in ${configFile}
 ${monitoring === undefined ? '' : introductionOf(monitoring)}
 Open the status page at ${new URL('/', exporter.url).href} and type here:
-  tour             crash two brokers, block a consumer, and repair both, in about three minutes
+  tour             crash two brokers, block a consumer, and repair both, in about two minutes
   kill kafka1      crash one broker, and see the metrics change (undo: start kafka1)
   break checkout   block one partition of a group (undo: repair checkout)
   status           print the status page
