@@ -33,14 +33,22 @@ export function groups(): Dashboard {
 
 function verdicts(): readonly AnyPanel[] {
   const small = { width: 6, height: 4 }
+  const level = over('max', ['consumergroup'], diagnosis)
+  // An abandoned group is over its limit for days, and would keep the tile red.
+  const overLimit = over(
+    'sum',
+    [],
+    `${maxOf('kafka_ha_consumergroup_over_limit', 'consumergroup')} * (${level} > bool 0)`,
+  )
+  const allAreKnown = `${over('sum', [], `${level} == bool 2`)} == 0`
   return [
     verdict(
       {
         ...small,
         title: 'Groups over their limit',
         description:
-          'Groups whose lag is known to exceed their limit in time or in records (group.max-lag, group.limits).',
-        queries: [[faults(over('sum', [], byGroup('kafka_ha_consumergroup_over_limit'))), '']],
+          'Groups whose lag exceeds their limit (group.max-lag, group.limits), or that are expected and missing. Idle groups do not count.',
+        queries: [[faults(overLimit, allAreKnown), '']],
       },
       { colours: noneIsGood },
     ),

@@ -463,6 +463,22 @@ describeWithPromtool('the dashboard of groups', () => {
     expect(failuresOf(input, [{ expr, eval_time, exp_samples }])).toBe('')
   })
 
+  it.each([
+    ['a critical group', 4, 1, [1]],
+    ['no abandoned group', 0, 1, [0]],
+    ['nothing while a diagnosis is unknown', 2, 0, []],
+  ])('counts %s as over the limit', (_, level, overLimit, values) => {
+    const group = { consumergroup: 'a' }
+    const series = [
+      ...exporter('a'),
+      one('consumergroup_diagnosis', group, level),
+      one('consumergroup_over_limit', group, overLimit),
+    ]
+    const expr = `(${queryOf('Groups over their limit', file)}) >= 0`
+    const exp_samples = values.map((value) => ({ labels: '{}', value }))
+    expect(failuresOf(series, [{ expr, eval_time, exp_samples }])).toBe('')
+  })
+
   it('has one diagnosis for each group: the worst of the exporters that reach the cluster', () => {
     const others = [
       ...exporter('restarted'),
