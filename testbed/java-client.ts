@@ -1,6 +1,6 @@
 /** Compiles a program that uses Kafka's Java client. */
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { cacheRoot, getDistribution, loggingOf } from './distribution.ts'
 import { javaCommand } from './java.ts'
@@ -13,22 +13,34 @@ import { runOrThrow } from './run.ts'
 export const CLIENT_VERSION = '3.9.1'
 const COMPILE_DEADLINE_MS = 120_000
 
+interface ClientOptions {
+  readonly version?: string
+  /** Source files that the main class uses. */
+  readonly furtherSources?: readonly string[]
+  /** Jars that the distribution lacks. */
+  readonly furtherJars?: readonly string[]
+}
+
 /**
  * Compiles the source file once, and returns the JVM's arguments. This works without `javac`, because a JRE includes
  * the compiler as a module.
  */
-export async function compileClient(source: string): Promise<string[]> {
-  const distribution = await getDistribution(CLIENT_VERSION)
-  const jars = join(distribution.libs, '*')
-  const hash = createHash('sha256').update(readFileSync(source)).digest('hex').slice(0, 12)
+export async function compileClient(source: string, options: ClientOptions = {}): Promise<string[]> {
+  const { version = CLIENT_VERSION, furtherSources = [], furtherJars = [] } = options
+  const distribution = await getDistribution(version)
+  // The compiler's module does not expand `*` in a class path.
+  const libs = readdirSync(distribution.libs).filter((name) => name.endsWith('.jar'))
+  const jars = [...libs.map((name) => join(distribution.libs, name)), ...furtherJars].join(':')
+  const sources = [source, ...furtherSources]
+  const texts = sources.map((file) => readFileSync(file, 'utf8'))
+  const hash = createHash('sha256').update(version).update(texts.join()).digest('hex').slice(0, 12)
   const classes = join(cacheRoot(), 'night-clients', hash)
   if (!existsSync(classes)) {
     mkdirSync(dirname(classes), { recursive: true })
     const temporary = mkdtempSync(`${classes}-`)
-    const compiler = ['-XX:TieredStopAtLevel=1', '-m', 'jdk.compiler/com.sun.tools.javac.Main']
-    const clients = join(distribution.libs, `kafka-clients-${CLIENT_VERSION}.jar`)
+    const compiler = ['-XX:TieredStopAtLevel=1', '-m', 'jdk.compiler/com.sun.tools.javac.Main', '-proc:none']
     try {
-      await runOrThrow(javaCommand(), [...compiler, '-cp', clients, '-d', temporary, source], COMPILE_DEADLINE_MS)
+      await runOrThrow(javaCommand(), [...compiler, '-cp', jars, '-d', temporary, ...sources], COMPILE_DEADLINE_MS)
       if (!existsSync(classes)) renameSync(temporary, classes)
     } finally {
       rmSync(temporary, { recursive: true, force: true })

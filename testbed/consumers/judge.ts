@@ -1,0 +1,125 @@
+/** Compares what the exporter said about a group with the truth of its case. */
+import { LIMIT_SECONDS, LOST, type Case } from './case.ts'
+import { diagnosisOf, PATHS, teamOf, type Path, type Sample, type TrialRecord } from './record.ts'
+
+/** The exporter reads the groups every 15 s, so it cannot place an event more exactly. */
+const POLL_SECONDS = 15
+/** After its start the exporter needs two polls to see progress. */
+const WARM_UP_SECONDS = 2 * POLL_SECONDS + 5
+const NO_DIAGNOSIS = ['unknown', 'absent']
+
+/** `silent`: something true was not said. `wrong`: something false was. `not played`: the clients missed the case. */
+const FAILURES = ['not played', 'wrong', 'silent'] as const
+export type Finding = readonly [kind: (typeof FAILURES)[number], text: string]
+
+export interface Judgement {
+  readonly result: Finding[0] | 'right'
+  readonly findings: readonly Finding[]
+}
+
+export function judgeCase(played: Case, record: TrialRecord): Judgement {
+  const samples = record.samples[played.group] ?? []
+  const findings = [
+    ...judgeClients(played, samples),
+    ...judgeDiagnoses(played, samples, record),
+    ...judgeEvidence(played, samples, record),
+    ...PATHS.flatMap((path) =>
+      [...judgeAlert(played, samples, path, record)].map(([kind, text]): Finding => [kind, `${path}: ${text}`]),
+    ),
+  ]
+  return { result: FAILURES.find((failure) => findings.some(([kind]) => kind === failure)) ?? 'right', findings }
+}
+
+/** When the case's alert became true. */
+export function dueAtOf({ alert }: Case, samples: readonly Sample[]): number | undefined {
+  if (alert === undefined) return undefined
+  const isDue = ({ truth }: Sample): boolean =>
+    alert.name === LOST ? truth.skipped > 0 : truth.lagSeconds > LIMIT_SECONDS
+  return alert.dueAt ?? samples.find(isDue)?.at
+}
+
+function* judgeClients(played: Case, samples: readonly Sample[]): Generator<Finding> {
+  if (samples.length === 0) yield ['not played', 'no samples']
+  if (played.alert !== undefined && dueAtOf(played, samples) === undefined)
+    yield ['not played', 'the clients gave no reason for the alert']
+}
+
+function* judgeDiagnoses(played: Case, all: readonly Sample[], record: TrialRecord): Generator<Finding> {
+  const { phases = [], healthy = ['keeping_up'] } = played
+  const isWarmingUp = (at: number): boolean =>
+    [0, record.restartedAt ?? 0].some((start) => at >= start && at < start + WARM_UP_SECONDS)
+  const samples = all.filter((sample) => !(isWarmingUp(sample.at) && NO_DIAGNOSIS.includes(diagnosisOf(sample))))
+  const between = (from: number, until = Infinity): Sample[] => samples.filter(({ at }) => at >= from && at < until)
+  // On a busy machine a healthy consumer does fall behind for a while.
+  const whileHealthy = record.isShort ? samples.slice(-1).filter(() => phases.length === 0) : between(0, phases[0]?.[0])
+  yield* judgeDepartures(whileHealthy, healthy)
+  for (const [index, [from, ...expected]] of phases.entries()) {
+    const during = between(from, phases[index + 1]?.[0])
+    const reached = during.findIndex((sample) => expected.includes(diagnosisOf(sample)))
+    if (during.length === 0) yield ['silent', `no diagnosis after ${from} s`]
+    yield* judgeDepartures(during.slice(record.isShort ? -1 : reached), expected)
+  }
+}
+
+function* judgeDepartures(samples: readonly Sample[], expected: readonly string[]): Generator<Finding> {
+  const seen = new Set(expected)
+  for (const sample of samples) {
+    const diagnosis = diagnosisOf(sample)
+    if (seen.has(diagnosis)) continue
+    seen.add(diagnosis)
+    // `behind` names no cause, and is true of any group over its limit.
+    const isVague =
+      NO_DIAGNOSIS.includes(diagnosis) || (diagnosis === 'behind' && sample.truth.lagSeconds > LIMIT_SECONDS)
+    yield [isVague ? 'silent' : 'wrong', `${diagnosis} at ${sample.at} s, instead of ${expected.join(' or ')}`]
+  }
+}
+
+function* judgeEvidence(
+  { group, partition, alert }: Case,
+  samples: readonly Sample[],
+  { isShort }: TrialRecord,
+): Generator<Finding> {
+  const last = samples.at(-1)
+  if (last?.answer === undefined) return
+  const { answer, truth } = last
+  const counted = answer.skippedRecords ?? 0
+  const text = `counts ${counted} skipped records of ${truth.skipped}`
+  // The count is inferred from polls, so a factor of two passes.
+  if (counted > 2 * truth.skipped) yield ['wrong', text]
+  if (alert?.name === LOST && counted < (isShort ? 1 : truth.skipped / 2)) yield ['silent', text]
+  if (partition === undefined) return
+  const { committed } = truth.offsets[`${group}-in-${partition}`] ?? {}
+  const named = answer.partition
+  if (!named) yield ['silent', 'names no partition']
+  else if (named.partition !== partition || named.offset !== committed || !JSON.stringify(named).includes(`${group}-a`))
+    yield ['wrong', `names ${JSON.stringify(named)}, instead of partition ${partition} at ${committed} with ${group}-a`]
+}
+
+function* judgeAlert(
+  played: Case,
+  samples: readonly Sample[],
+  path: Path,
+  { isShort }: TrialRecord,
+): Generator<Finding> {
+  const { group, alert, mayAlert, phases } = played
+  const fired = samples.flatMap((sample) =>
+    sample[path].map(({ alertname, team }) => ({ alertname, team, at: sample.at })),
+  )
+  const unfounded = fired.find(({ alertname }) => alertname !== alert?.name && alertname !== mayAlert)
+  if (unfounded !== undefined) yield ['wrong', `false ${unfounded.alertname} at ${unfounded.at} s`]
+  if (alert === undefined) return
+  const { name, within = Infinity, resolvesAfter = Infinity } = alert
+  const firing = fired.filter(({ alertname }) => alertname === name)
+  const firedAt = firing[0]?.at
+  if (firedAt === undefined) return yield ['silent', `no ${name}`]
+  if (firing.some(({ team }) => team !== teamOf(group))) yield ['wrong', "lacks the entry's label"]
+  const dueAt = dueAtOf(played, samples) ?? 0
+  const delay = firedAt - (phases?.[0]?.[0] ?? 0)
+  if (!isShort && firedAt < dueAt - POLL_SECONDS) yield ['wrong', `fired at ${firedAt} s, and was true from ${dueAt} s`]
+  if (!isShort && delay > within) yield ['silent', `fired after ${delay} s, not within ${within} s`]
+  const times = new Set(firing.map(({ at }) => at))
+  const resolved = samples.find(({ at }) => at > firedAt && at < resolvesAfter && !times.has(at))
+  if (resolved !== undefined) yield ['wrong', `resolved at ${resolved.at} s, without a recovery`]
+  const endAt = samples.at(-1)?.at ?? 0
+  if (endAt > resolvesAfter && times.has(endAt)) yield ['wrong', 'still fires after the recovery']
+}

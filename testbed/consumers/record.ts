@@ -1,0 +1,41 @@
+/** What a trial observed. Times are seconds since the exporter first listed the groups. */
+import { z } from 'zod'
+import type { GroupTruth } from './truth.ts'
+
+export const groupAnswer = z.object({
+  id: z.string(),
+  diagnosis: z.string(),
+  level: z.string(),
+  text: z.string(),
+  skippedRecords: z.number().nullish(),
+  partition: z
+    .object({ topic: z.string(), partition: z.number(), offset: z.number().nullish(), member: z.unknown().optional() })
+    .nullish(),
+})
+
+export const PATHS = ['webhook', 'prometheus'] as const
+export type Path = (typeof PATHS)[number]
+export type Labels = Readonly<Record<string, string>>
+
+/** What the exporter says about one group, with the labels of the alerts that fire on each path. */
+export interface Statement extends Readonly<Record<Path, readonly Labels[]>> {
+  readonly answer: z.infer<typeof groupAnswer> | undefined
+}
+
+export interface Sample extends Statement {
+  readonly at: number
+  readonly truth: GroupTruth
+}
+
+export interface TrialRecord {
+  /** A short trial asserts no delays. */
+  readonly isShort: boolean
+  readonly restartedAt?: number | undefined
+  /** By group. */
+  readonly samples: Readonly<Record<string, readonly Sample[]>>
+}
+
+export const diagnosisOf = ({ answer }: Sample): string => answer?.diagnosis ?? 'absent'
+
+/** Each case has its own value of the label `team`. */
+export const teamOf = (group: string): string => `team-${group}`
