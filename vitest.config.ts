@@ -71,6 +71,14 @@ export default defineConfig({
       },
       {
         test: {
+          name: 'consumers',
+          include: ['test/integration/consumers.test.ts'],
+          sequence: { groupOrder: 10 },
+          ...onClusters,
+        },
+      },
+      {
+        test: {
           name: 'drills',
           include: ['test/integration/drills.test.ts'],
           sequence: { groupOrder: 4 },
@@ -92,7 +100,7 @@ export default defineConfig({
         test: {
           name: 'integration',
           include: ['test/integration/*.test.ts'],
-          exclude: ['test/integration/{gate,drills,night}.test.ts'],
+          exclude: ['test/integration/{gate,drills,night,consumers}.test.ts'],
           sequence: { groupOrder: 7 },
           ...onClusters,
         },
