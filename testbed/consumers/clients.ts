@@ -56,7 +56,10 @@ export class Clients {
 
   async perform({ group, client }: Case, act: Act): Promise<void> {
     if (act.do === 'kill broker 2') return this.#cluster.act('kill', 'kafka2')
-    if (client === 'librdkafka' && act.do === 'start') return this.#startKcat(group)
+    if (client === 'librdkafka' && act.do === 'start') {
+      this.#startKcat(group)
+      return
+    }
     if (client === 'librdkafka' && act.do === 'stop') {
       const kcat = this.#kcats.get(group)
       kcat?.kill('SIGTERM')

@@ -91,7 +91,7 @@ function* judgeEvidence(
   const { committed } = truth.offsets[`${group}-in-${partition}`] ?? {}
   const named = answer.partition
   if (!named) yield ['silent', 'names no partition']
-  else if (named.partition !== partition || named.offset !== committed || !JSON.stringify(named).includes(`${group}-a`))
+  else if (named.partition !== partition || named.offset !== committed || !named.member?.includes(`${group}-a`))
     yield ['wrong', `names ${JSON.stringify(named)}, instead of partition ${partition} at ${committed} with ${group}-a`]
 }
 
@@ -111,7 +111,10 @@ function* judgeAlert(
   const { name, within = Infinity, resolvesAfter = Infinity } = alert
   const firing = fired.filter(({ alertname }) => alertname === name)
   const firedAt = firing[0]?.at
-  if (firedAt === undefined) return yield ['silent', `no ${name}`]
+  if (firedAt === undefined) {
+    yield ['silent', `no ${name}`]
+    return
+  }
   if (firing.some(({ team }) => team !== teamOf(group))) yield ['wrong', "lacks the entry's label"]
   const dueAt = dueAtOf(played, samples) ?? 0
   const delay = firedAt - (phases?.[0]?.[0] ?? 0)

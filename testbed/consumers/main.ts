@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { messageOf } from '../nights/oracle/waiting.ts'
 import { CASES, SHORT_CASES } from './cases/index.ts'
 import { judgeCase } from './judge.ts'
 import { playTrial } from './play.ts'
@@ -67,6 +66,6 @@ async function main(): Promise<number> {
 try {
   process.exit(await main())
 } catch (error) {
-  console.error(`consumers: ${messageOf(error)}`)
+  console.error(`consumers: ${error instanceof Error ? error.message : String(error)}`)
   process.exit(2)
 }

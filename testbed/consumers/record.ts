@@ -7,10 +7,10 @@ export const groupAnswer = z.object({
   diagnosis: z.string(),
   level: z.string(),
   text: z.string(),
-  skippedRecords: z.number().nullish(),
+  skippedRecords: z.number().optional(),
   partition: z
-    .object({ topic: z.string(), partition: z.number(), offset: z.number().nullish(), member: z.unknown().optional() })
-    .nullish(),
+    .object({ topic: z.string(), partition: z.number(), offset: z.number().optional(), member: z.string().optional() })
+    .optional(),
 })
 
 export const PATHS = ['webhook', 'prometheus'] as const

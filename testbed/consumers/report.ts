@@ -35,7 +35,7 @@ function rowOf(played: Case, record: TrialRecord): string[] {
   })
   const alerts = samples.flatMap((sample) => PATHS.flatMap((path) => sample[path].map(({ alertname }) => alertname)))
   const last = samples.at(-1)
-  const skipped = (count: number | null | undefined): string => (alert?.name === LOST ? ` (${count ?? 0} records)` : '')
+  const skipped = (count: number | undefined): string => (alert?.name === LOST ? ` (${count ?? 0} records)` : '')
   return [
     group,
     client,

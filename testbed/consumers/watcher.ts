@@ -16,7 +16,7 @@ import { LIMIT_SECONDS, type Case } from './case.ts'
 import { groupAnswer, teamOf, type Labels, type Statement } from './record.ts'
 
 const DEADLINE_MS = 60_000
-const groupList = z.object({ groups: z.array(groupAnswer) })
+const groupList = z.object({ groups: z.array(groupAnswer).default([]) })
 
 export interface WatcherOptions {
   readonly cases: readonly Case[]
