@@ -43,7 +43,7 @@ describe('the judge', () => {
   const stuck: Case = { ...healthy, phases: [[0, 'stuck']], partition: 1, alert: { name: BEHIND, within: 90 } }
   const recovers: Case = { ...stuck, alert: { name: BEHIND, resolvesAfter: 100 } }
   const loses: Case = { ...stuck, alert: { name: LOST } }
-  const DIAGNOSES: Record<string, string> = { k: 'keeping_up', s: 'stuck', u: 'unknown' }
+  const DIAGNOSES: Record<string, string> = { k: 'keeping_up', s: 'stuck', t: 'too_slow', u: 'unknown' }
 
   /** A letter is the diagnosis at each 20 s. With a capital, the alert fires. */
   function resultOf(
@@ -75,6 +75,7 @@ describe('the judge', () => {
     ['a fault that is found in time', 'right', stuck, 'kkssSSS', {}],
     ['a diagnosis that never comes', 'wrong', stuck, 'kkkkKKK', {}],
     ['a diagnosis that flaps', 'wrong', stuck, 'kkssSKS', {}],
+    ['another cause at first', 'wrong', stuck, 'kktsSSS', {}],
     ['an early alert', 'wrong', stuck, 'kkSSSSS', {}],
     ['a late alert', 'silent', stuck, 'kksssSS', {}],
     ['an alert on one path only', 'silent', stuck, 'kkssSSS', { isRuled: false }],

@@ -57,7 +57,11 @@ function* judgeDiagnoses(played: Case, all: readonly Sample[], record: TrialReco
     const during = between(from, phases[index + 1]?.[0])
     const reached = during.findIndex((sample) => expected.includes(diagnosisOf(sample)))
     if (during.length === 0) yield ['silent', `no diagnosis after ${from} s`]
-    yield* judgeDepartures(during.slice(record.isShort ? -1 : reached), expected)
+    // Until it has the evidence, the exporter may keep its last diagnosis or name no cause, but not another cause.
+    const [, ...previous] = phases[index - 1] ?? [0, ...healthy]
+    const excused = [...previous, ...NO_DIAGNOSIS, 'behind', 'no_consumers']
+    const early = during.slice(0, reached).filter((sample) => !excused.includes(diagnosisOf(sample)))
+    yield* judgeDepartures(record.isShort ? during.slice(-1) : [...early, ...during.slice(reached)], expected)
   }
 }
 

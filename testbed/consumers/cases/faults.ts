@@ -22,6 +22,17 @@ export const FAULTS: readonly Case[] = [
     partition: 1,
     alert: { name: BEHIND, within: 90 },
   }),
+  // The exporter polls faster for a minute after its start. These faults come later, at three points of its 15 s cycle.
+  ...[62, 67, 72].map((at): Case => ({
+    group: `blocked-at-${at}`,
+    client: 'classic',
+    truth: 'a record blocks one partition in calm times',
+    setUp: [...TWO_PARTITIONS, START],
+    steps: [[at, { do: 'change', blockedPartition: 1 }]],
+    phases: [[at, 'stuck']],
+    partition: 1,
+    alert: { name: BEHIND, within: 90 },
+  })),
   {
     group: 'unblocked',
     client: 'classic',
@@ -80,6 +91,7 @@ export const FAULTS: readonly Case[] = [
     isShort: reset === 'earliest',
     setUp: [...SHORT_RETENTION, { do: 'start', config: { 'auto.offset.reset': reset } }],
     steps: [[10, { do: 'change', perSecond: 3 }]],
+    healthy: ['keeping_up', 'too_slow'],
     phases: [[10, 'records_skipped']],
     alert: { name: LOST },
   })),
@@ -87,6 +99,8 @@ export const FAULTS: readonly Case[] = [
     group: 'added-partitions',
     client: 'classic',
     truth: 'assign() misses two added partitions',
+    // It has no members, so only a second poll can show it at work.
+    healthy: ['keeping_up', 'no_consumers'],
     setUp: [...busyTopic(), { do: 'start', assign: [0] }],
     steps: [
       [20, { do: 'add partitions', from: 1, to: 3 }],

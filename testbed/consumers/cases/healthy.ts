@@ -76,6 +76,8 @@ export const HEALTHY: readonly Case[] = [
   ...withClients(['classic', 'consumer'], {
     group: 'deployment',
     truth: 'its members are replaced in turn',
+    // Unknown while a rebalance is in progress.
+    healthy: ['keeping_up', 'unknown'],
     setUp: [...busyTopic({ partitions: 2 }), { do: 'start', member: '0' }, { do: 'start', member: '1' }],
     steps: [0, 1, 2, 3].flatMap((old): Step[] => [
       [40 + old * 14, { do: 'start', member: `${old + 2}` }],
