@@ -88,13 +88,27 @@ export const FAULTS: readonly Case[] = [
     group: `overtaken-${reset}`,
     client: 'classic',
     truth: 'retention overtakes a running consumer',
-    isShort: reset === 'earliest',
     setUp: [...SHORT_RETENTION, { do: 'start', config: { 'auto.offset.reset': reset } }],
     steps: [[10, { do: 'change', perSecond: 3 }]],
     healthy: ['keeping_up', 'too_slow'],
     phases: [[10, 'records_skipped']],
     alert: { name: LOST },
   })),
+  {
+    group: 'overtaken-paused',
+    client: 'classic',
+    truth: 'retention overtakes a consumer that hangs for 50 s',
+    isShort: true,
+    setUp: [...busyTopic({ config: { 'retention.ms': '10000', 'segment.ms': '5000' } }), START],
+    steps: [
+      [5, { do: 'change', hangs: true }],
+      [55, { do: 'change', hangs: false }],
+    ],
+    // The records are lost at their deletion, which the consumer notices only later.
+    phases: [[5, 'records_skipped']],
+    alert: { name: LOST, dueAt: 20 },
+    mayAlert: BEHIND,
+  },
   {
     group: 'added-partitions',
     client: 'classic',
