@@ -114,6 +114,8 @@ export interface Commits {
    * anyway are not counted. NaN if `start` is unknown.
    */
   readonly lost: Float64Array
+  /** The rows whose next record is at the last stable offset. Known only where the exporter may fetch. */
+  readonly atOpenTransaction?: ReadonlySet<number>
   /** Since when the committed offset has stayed the same although there were records to read, in `mono` ms. */
   readonly unmovedSince?: Float64Array
   /** For how long the offset had been unmoved when it last advanced, and by how much it did. 0: it was not seen to. */

@@ -51,7 +51,7 @@ export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): Diag
       return said(stallText(diagnosis.stall), forCluster)
     case 'records_skipped':
       return said(
-        `Kafka deleted unread records of ${topicText(diagnosis.topic)}, so the group ${diagnosis.isInferred ? 'probably misses about' : 'misses at least'} ${records(diagnosis.records)}.`,
+        `Kafka deleted unread records of ${topicText(diagnosis.topic)}, so the group ${diagnosis.isInferred ? 'probably ' : ''}misses ${records(diagnosis.records)} or more.`,
         "If the disks have room, raise the topic's retention until the group has caught up. The consumers log each reset of their position.",
       )
     case 'offsets_expired':

@@ -9,7 +9,7 @@ import { watch } from '../services/watch.ts'
 import { expectParts, pathOfPage, table } from './generated.ts'
 
 /** The series of each unit. Those of a broker and of the cluster vary with Kafka's version and mode. */
-const byDefault = { partition: 7, topic: 5, commit: 4, subscription: 3, group: 2, broker: 54, cluster: 360 }
+const byDefault = { partition: 7, topic: 5, commit: 4, subscription: 3, group: 6, broker: 54, cluster: 360 }
 type Counts = typeof byDefault
 const perLogDir = 4
 const canaryPerBroker = 32
@@ -17,7 +17,7 @@ const unreadPerPartition = 5
 
 const settings: Readonly<Record<string, Partial<Counts>>> = {
   '--group.granularity=topic': { commit: 0, subscription: 5 },
-  '--group.granularity=group': { commit: 0, group: 4 },
+  '--group.granularity=group': { commit: 0, group: 8 },
   '--no-source.groups': { commit: 0, subscription: 0, group: 0 },
   '--topic.exclude=.': { partition: 0, topic: 0, commit: 0, subscription: 0 },
 }
@@ -63,7 +63,7 @@ it('each unit has the stated series', async () => {
     topic: count('topic') / ofMock.topic,
     commit: count('consumergroup,topic,partition') / ofMock.commit,
     subscription: count('consumergroup,topic'),
-    group: count('consumergroup') + count('consumergroup,state'),
+    group: count('consumergroup') + count('consumergroup,state') + count('consumergroup,diagnosis,cause'),
   })
   const brokers = kafka.brokers.length
   expect(count('broker,log_dir')).toBe(brokers * perLogDir)

@@ -31,6 +31,12 @@ export const contract: readonly string[] = `
   kafka_ha_alert_topic_labels gauge consumergroup topic routing_id
   kafka_ha_alert_topic_ignored gauge consumergroup topic
   kafka_ha_consumergroup_state gauge consumergroup state
+  kafka_ha_consumergroup_diagnosis gauge consumergroup diagnosis cause
+  kafka_ha_consumergroup_over_limit gauge consumergroup
+  kafka_ha_consumergroup_lag_limit_seconds gauge consumergroup
+  kafka_ha_consumergroup_lag_limit_records gauge consumergroup
+  kafka_ha_consumergroup_skipped_records_total counter consumergroup
+  kafka_ha_consumergroup_label gauge consumergroup name value
   kafka_ha_consumergroup_lag_seconds gauge consumergroup topic partition
   kafka_ha_consumergroup_lost_records gauge consumergroup topic partition
   kafka_ha_consumergroup_uncommitted_records gauge consumergroup topic partition

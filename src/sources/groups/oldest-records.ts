@@ -53,6 +53,8 @@ interface PositionInfo {
   readonly writtenAt?: number
   /** The record's transaction is still open, and may yet be aborted. */
   readonly isOpen?: boolean
+  /** A consumer with read_committed stops exactly here. */
+  readonly isLastStable?: boolean
   /**
    * The number of polls in which Fetch did not return the batch. The batch may be too large to share a response with
    * other partitions, or be in remote storage.
@@ -78,6 +80,7 @@ interface PartitionInfo {
   readonly positions: Map<number, PositionInfo>
 }
 
+type Columns = Pick<Commits, 'writtenAt' | 'lost'> & { readonly atOpenTransaction: Set<number> }
 type CommittedOffsets = Omit<Commits, 'writtenAt' | 'lost'>
 
 export class OldestRecords {
@@ -118,7 +121,7 @@ export class OldestRecords {
     partitions: Partitions,
     offsets: Observed<Offsets> | undefined,
     brokers: readonly AnsweringBroker[],
-  ): Promise<Pick<Commits, 'writtenAt' | 'lost'>> {
+  ): Promise<Columns> {
     this.#remapRows(partitions.layout)
     this.#pool.retainOnly(brokers.map(({ address }) => address))
     const { counters, clock, pace } = this.#setup
@@ -134,7 +137,11 @@ export class OldestRecords {
     const last = this.#last?.layout === commits.layout ? this.#last : undefined
     this.#last = commits
     const rows = commits.committed.length
-    const columns = { writtenAt: new Float64Array(rows).fill(Number.NaN), lost: new Float64Array(rows) }
+    const columns = {
+      writtenAt: new Float64Array(rows).fill(Number.NaN),
+      lost: new Float64Array(rows),
+      atOpenTransaction: new Set<number>(),
+    }
     // Each poll can fetch only a limited amount. Start at a different committed offset each time, so that the same
     // groups are not always left out.
     const first = rows === 0 ? 0 : (this.#polls++ * 7_919) % rows
@@ -203,7 +210,7 @@ export class OldestRecords {
    * fetched.
    */
   #fillRow(
-    { writtenAt, lost }: Pick<Commits, 'writtenAt' | 'lost'>,
+    { writtenAt, lost, atOpenTransaction }: Columns,
     { layout, committed, start: starts, end, lag }: CommittedOffsets,
     i: number,
     mono: number,
@@ -221,6 +228,8 @@ export class OldestRecords {
     const from = start > next ? start : position
     const oldest = usePosition(partition, from, mono)
     const offset = oldest?.next ?? from
+    if (oldest?.isLastStable === true) atOpenTransaction.add(i)
+    else if (atOpenTransaction.size > 0) atOpenTransaction.delete(i)
     if (offset >= (end[i] ?? 0)) {
       // Only transaction markers and aborted records are left. See `Commits.writtenAt`.
       writtenAt[i] = Infinity
@@ -346,7 +355,8 @@ export class OldestRecords {
     }
     const offset = Math.max(query.offset, next ?? 0)
     if (batch !== undefined) {
-      save({ next: offset, writtenAt: writtenAt(batch, offset, times.spanOf(offset), now), isOpen })
+      const isLastStable = isOpen && lastStableOffset === offset
+      save({ next: offset, writtenAt: writtenAt(batch, offset, times.spanOf(offset), now), isOpen, isLastStable })
     } else if (next !== undefined) {
       save({ next: offset })
       return [{ row, from, offset }]

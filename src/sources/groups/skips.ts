@@ -20,7 +20,7 @@ interface Jump extends Pick<Skip, 'group' | 'topic' | 'partition'> {
   readonly usualStep: number
 }
 
-/** Retention does not overtake a consumer that is less behind. */
+/** Retention does not overtake a consumer that is less behind, unless retention.ms itself is shorter. */
 const minAgeMs = 35_000
 /** A little longer than the poll interval. */
 const minPauseMs = 20_000
@@ -43,8 +43,11 @@ export class Skips {
     if (last === undefined) return []
     const skips: Skip[] = []
     const jumps = [...this.#pending]
+    let youngestMs = minAgeMs
+    for (const { retentionMs } of configs?.topics.values() ?? [])
+      youngestMs = Math.min(youngestMs, youngestAt(retentionMs))
     for (let row = 0; row < commits.committed.length; row++) {
-      const found = moveAt(last, earlierRows?.[row] ?? row, commits, row, mono)
+      const found = moveAt(last, earlierRows?.[row] ?? row, commits, row, { mono, youngestMs })
       if (found === undefined) continue
       if ('excess' in found) jumps.push(found)
       else skips.push(found)
@@ -53,7 +56,8 @@ export class Skips {
     for (const jump of jumps) {
       const { group, topic, partition, from, excess, isToEnd, at } = jump
       // A consumer may itself delete what it has read. Retention spares such young records.
-      if (jump.ageMs + minPauseMs < (configs?.topics.get(topic)?.retentionMs ?? 0)) continue
+      const { retentionMs = 0 } = configs?.topics.get(topic) ?? {}
+      if (jump.ageMs < Math.max(youngestAt(retentionMs), retentionMs - minPauseMs)) continue
       const deleted = logStartOf(offsets, jump) - from
       const records = isToEnd ? excess : Math.min(deleted, excess)
       // As the consumer's pace, a skip would hide the next one.
@@ -66,12 +70,21 @@ export class Skips {
   }
 }
 
+/** Ages are estimates, so leave a margin. */
+const youngestAt = (retentionMs = 0): number => (retentionMs > 0 ? Math.min(minAgeMs, 0.8 * retentionMs) : minAgeMs)
+
 function logStartOf({ layout, earliest }: Pick<Offsets, 'layout' | 'earliest'>, jump: Jump): number {
   const topic = topicsByName(layout).get(jump.topic)
   return (topic && earliest[findRow(layout, topic, jump.partition)]) ?? Number.NaN
 }
 
-function moveAt(last: Commits, earlier: number, commits: Commits, row: number, mono: number): Skip | Jump | undefined {
+function moveAt(
+  last: Commits,
+  earlier: number,
+  commits: Commits,
+  row: number,
+  { mono, youngestMs }: { readonly mono: number; readonly youngestMs: number },
+): Skip | Jump | undefined {
   const from = last.committed[earlier] ?? Number.NaN
   const to = commits.committed[row] ?? Number.NaN
   if (!(to > from)) return undefined
@@ -80,7 +93,7 @@ function moveAt(last: Commits, earlier: number, commits: Commits, row: number, m
   const wasOvertaken = lost > 1
   const pauseMs = commits.lastPauseMs?.[row] ?? 0
   const ageMs = wasOvertaken ? Infinity : mono - (last.writtenAt[earlier] ?? mono)
-  if (!(ageMs >= minAgeMs)) return undefined
+  if (!(ageMs >= youngestMs)) return undefined
 
   const usualPauseMs = last.lastPauseMs?.[earlier] ?? 0
   const wasRunning = usualPauseMs > 0 && pauseMs <= Math.max(minPauseMs, 1.5 * usualPauseMs)

@@ -106,6 +106,8 @@ export interface Activity {
 const pauseTolerance = 1.5
 /** The default of max.poll.interval.ms. While other partitions advance, no batch or backlog excuses a longer pause. */
 const maxBatchMs = 300_000
+/** With the default of auto.commit.interval.ms. */
+const twoCommitsMs = 10_000
 
 export function activityOf(group: Group, use: GroupUse, nowMs: number): Activity {
   const { advancedAt = -Infinity, resumedAt = -Infinity, usedAt = -Infinity, lastIdleMs } = use
@@ -115,7 +117,7 @@ export function activityOf(group: Group, use: GroupUse, nowMs: number): Activity
     idleMs,
     rebalancingMs: lastAt - since,
     // Consumers that use assign() commit without being members.
-    hasNoConsumers: group.members === 0 && (use.hadMembers ? nowMs - advancedAt : idleMs) >= pausedMs,
+    hasNoConsumers: group.members === 0 && (use.hadMembers ? nowMs - advancedAt >= twoCommitsMs : idleMs >= pausedMs),
     isBetweenRuns: usedAt - resumedAt < lastIdleMs / 3 && nowMs - usedAt <= pauseTolerance * lastIdleMs,
     trend: lagTrendOf(use.marks),
   }
@@ -173,7 +175,8 @@ export class PartitionJudge {
     if (this.#isAtOpenTransaction(row, topic.totals.topic)) return 'open_transaction'
     const unmovedMs = this.unmovedAt(row)
     const usualMs = pauseTolerance * (this.#facts.commits.lastPauseMs?.[row] ?? 0)
-    if (unmovedMs < pausedMs) return this.#byTrend(usualMs > 0)
+    // If the pause explains most of the lag, the partition may just have got stuck.
+    if (unmovedMs < pausedMs) return this.#byTrend(usualMs > 0 && unmovedMs < this.ageAt(row) / 3)
     const isLeftBehind = this.#isLeftBehind(row)
     if (unmovedMs <= Math.min(usualMs, isLeftBehind ? maxBatchMs : Infinity)) {
       // A slow consumer also commits rarely, but each of its commits leaves old records unread.
@@ -184,7 +187,7 @@ export class PartitionJudge {
   }
 
   #whyUnmoved(row: number, { totals, isOverLimit }: JudgedTopic): PartitionKind {
-    const { hasNoConsumers, idleMs } = this.#activity
+    const { hasNoConsumers, idleMs, rebalancingMs } = this.#activity
     const { assignment } = this.#group
     // The first pause of a job that commits at checkpoints looks the same.
     if (hasNoConsumers) return isOverLimit || this.#use.advancedAt === undefined ? 'consumers_gone' : 'not_committing'
@@ -194,6 +197,7 @@ export class PartitionJudge {
     const { commits } = this.#facts
     if (!this.#isLeftBehind(row)) {
       if (idleMs < pausedMs) return 'behind'
+      if (rebalancingMs >= pausedMs / 2) return 'rebalancing'
       const isOnlyOne = totals.readable === commits.lag[row] && this.#topics.length === 1
       return isOnlyOne && (commits.lastPauseMs?.[row] ?? 0) > 0 ? 'stuck' : 'not_committing'
     }
@@ -233,6 +237,7 @@ export class PartitionJudge {
   /** The commit can be before the marker of the previous transaction. */
   #isAtOpenTransaction(row: number, topic: string): boolean {
     const { blocked, commits } = this.#facts
+    if (commits.atOpenTransaction?.has(row) === true) return true
     const offset = commits.committed[row] ?? Number.NaN
     return blocked.some(
       (open) =>

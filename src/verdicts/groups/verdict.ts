@@ -252,7 +252,9 @@ function otherwise(
   if (totals.undated > 0) return unknown('age')
   if (totals.known === 0) return unknown('no_offsets')
   if (totals.uncommitted > 0) return unknown('uncommitted', totals.uncommitted)
-  if (lag !== undefined && isRebalancing(lag.group)) return unknown('rebalance')
+  // Between the rounds of an endless rebalance the group is Stable. Only a commit shows that it works.
+  const awaitsCommit = (activity?.rebalancingMs ?? 0) > 0 && totals.readable > 0 && lag?.group.members !== 0
+  if (awaitsCommit || (lag !== undefined && isRebalancing(lag.group))) return unknown('rebalance')
   const hasNoSignOfLife = lag?.group.members === 0 && lag.group.advancedAt === undefined
   return { kind: activity?.hasNoConsumers === true || hasNoSignOfLife ? 'no_consumers' : 'keeping_up' }
 }

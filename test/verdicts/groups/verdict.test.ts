@@ -150,7 +150,13 @@ const stories: readonly (readonly [string, string, () => Story])[] = [
         .run(15),
   ],
   ['a topic loses its members', 'unread_partitions, silent', () => dropAudit(twoTopics(named))],
-  ['the same a day later', 'keeping_up, silent', () => dropAudit(twoTopics(named)).run(day, day)],
+  [
+    'a partition has just stopped, under a short limit',
+    'behind, alerts',
+    () => running({ maxLagMs: 20_000 }).run(120).set({ reads: 0 }, 1).run(30),
+  ],
+  ['the last member has just left', 'no_consumers, silent', () => running().stop().run(15)],
+  ['a topic lost its members a day ago', 'keeping_up, silent', () => dropAudit(twoTopics(named)).run(day, day)],
   [
     'the same during a rebalance',
     'unread_partitions, silent',
