@@ -22,7 +22,8 @@ export const FAULTS: readonly Case[] = [
     partition: 1,
     alert: { name: BEHIND, within: 90 },
   }),
-  // The exporter polls faster for a minute after its start. These faults come later, at three points of its 15 s cycle.
+  // The exporter polls faster for a minute after another case has changed a topic. These groups pass their limit
+  // later, at three points of the calm cycle of 15 s.
   ...[62, 67, 72].map((at): Case => ({
     group: `blocked-at-${at}`,
     client: 'classic',
