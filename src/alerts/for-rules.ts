@@ -52,7 +52,8 @@ export class AlertsForRules {
   #decided: State | undefined
   #deferrals: readonly Deferral[] | undefined
   #texts: ReadonlyMap<string, { readonly text: RuleText; readonly gist: string; readonly at: number }> = new Map()
-  #worded: State | undefined
+  /** Weak, because an old state holds the offsets of all groups. */
+  #worded: WeakRef<State> | undefined
 
   /** `salt` must differ between exporters and between clusters. */
   constructor(salt: string, waits: () => ReadonlyMap<string, number> = () => new Map()) {
@@ -86,14 +87,14 @@ export class AlertsForRules {
   texts(state: State): readonly RuleText[] {
     const decisions = this.decisions(state)
     const decided = this.#decided ?? state
-    if (decided !== this.#worded) {
+    if (decided !== this.#worded?.deref()) {
       const firing = decisions.known.filter(({ state }) => state === 'firing')
       const byKey = { any: keyed(decisions.alerts.any), all: keyed(decisions.alerts.all) }
       const alerts = firing.flatMap((decision) => byKey[decision.agreement].get(alertKeyOf(decision)) ?? [])
       // If two faults fire one alert, a fault that still holds has the better text.
       alerts.sort((a, b) => Number(a.holds === true) - Number(b.holds === true))
       this.#texts = new Map(alerts.map((alert) => [alertKeyOf(alert), this.#word(alert, decided)]))
-      this.#worded = decided
+      this.#worded = new WeakRef(decided)
     }
     return [...this.#texts.values()].map(({ text }) => text)
   }

@@ -35,9 +35,10 @@ export interface Family {
 }
 
 export function labelText(labels: Readonly<Record<string, string | number>>): string {
-  return Object.entries(labels)
-    .map(([name, value]) => `${name}="${escapeLabel(String(value))}"`)
-    .join(',')
+  let text = ''
+  for (const name of Object.keys(labels))
+    text += `${text === '' ? '' : ','}${name}="${escapeLabel(String(labels[name]))}"`
+  return text
 }
 
 export function series(labels: Readonly<Record<string, string | number>>, value: number): Row {
@@ -50,6 +51,7 @@ export const maxLabelBytes = 200
 export const fitsLabel = (value: string): boolean => Buffer.byteLength(value) <= maxLabelBytes
 
 function escapeLabel(value: string): string {
+  if (!/[\\\n"]/.test(value)) return value
   return value.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('"', '\\"')
 }
 

@@ -216,6 +216,8 @@ export class Runner<Fact> {
     }
     shared?.settle(outcome?.fact !== undefined)
     if (outcome === undefined) await polling
+    // Its view would keep old facts in memory until the next poll.
+    this.#current = undefined
     this.#isPolling = false
     this.#scheduleNext(this.#nextPollAt())
   }

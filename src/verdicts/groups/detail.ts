@@ -44,7 +44,14 @@ export function groupDetailOf(situation: Situation, id: string): GroupDetail | u
   const consumed = verdict.topics.flatMap(({ totals, isAbandoned }) => (isAbandoned ? [] : [totals]))
   const judge = new PartitionJudge(poll, verdict.group, verdict.use, verdict.activity, consumed)
   const shown = verdict.topics.filter(({ isAbandoned, diagnosis }) => !isAbandoned || diagnosis !== undefined)
-  const all = shown.flatMap((topic) => partitionsOf(topic, judge))
+  const hasLoss = ({ row, topic, partition, diagnosis }: Judged): boolean =>
+    rankOf[diagnosis] > rankOf.records_skipped &&
+    verdict.losses.some((loss) => loss.topic === topic) &&
+    ((commits.lost[row] ?? 0) > 1 ||
+      verdict.use.skipped.some((run) => run.topic === topic && run.partition === partition))
+  const all = shown
+    .flatMap((topic) => partitionsOf(topic, judge))
+    .map((each): Judged => (hasLoss(each) ? { ...each, diagnosis: 'records_skipped' } : each))
   const lagAt = (row: number): number => (commits.lag[row] ?? 0) || 0
   all.sort((a, b) => rankOf[a.diagnosis] - rankOf[b.diagnosis] || lagAt(b.row) - lagAt(a.row))
   const ifKnown = (value = Number.NaN): number | undefined => (Number.isNaN(value) ? undefined : value)

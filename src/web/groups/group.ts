@@ -49,7 +49,7 @@ ${advice !== '' && markup`<p><strong>To do:</strong> ${advice}</p>`}${commands}
 ${facts && markup`<p class="quiet">${facts.join(', ')}</p>`}</section>
 <section class="card"><h2>Lag in the last ${historyText}</h2><div class="charts">
 ${scaledChart('Age of the oldest unread record', inSeconds.samples, durationText, limit && limit.maxLagMs / 1_000)}
-${scaledChart(markup`Unread records: ${trendText(inRecords.trend)}`, inRecords.samples, numberText, limit?.maxRecords)}</div></section>
+${scaledChart(markup`Unread records${inRecords.trend && [': ', trendText(inRecords.trend)]}`, inRecords.samples, numberText, limit?.maxRecords)}</div></section>
 ${detail && detail.topics.length > 0 && detailTables(detail)}`
 }
 

@@ -132,7 +132,13 @@ function limitTable(entries: ReadonlyMap<GroupLimit, number>, root: string): Htm
     { title: 'Entry', cell: ({ entry }) => entry },
     { title: 'Groups', cell: ({ groups }) => names(groups) },
     { title: 'Topics', cell: ({ topics }) => names(topics) },
-    { title: 'Limit', cell: (entry) => [limitText(entry), entry.severity && `, ${entry.severity}`] },
+    {
+      title: 'Limit',
+      cell: (entry) => [
+        markup`<span class="whole">${limitText(entry)}</span>`,
+        entry.severity && `, ${entry.severity}`,
+      ],
+    },
     { title: 'Labels', cell: (entry) => labelLinks([entry], root) },
     { title: 'Applies to', cell: (entry) => (entries.get(entry) ? count(entries.get(entry) ?? 0, 'group') : unused) },
   ]

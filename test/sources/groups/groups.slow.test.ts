@@ -222,11 +222,13 @@ describe('the age of the oldest unconsumed record', () => {
       40: { secondsAgo: 600, isOpen: true },
       50: { secondsAgo: 300 },
     }
-    const { ages } = await laggingGroups(batches)
+    const { ages, setup } = await laggingGroups(batches)
     for (let poll = 0; poll < 3; poll++) expect(await ages()).toEqual([600, 300])
+    expect((await setup.poll())?.commits.atOpenTransaction).toEqual(new Set([0]))
     batches[40] = {}
     batches[41] = { secondsAgo: 60 }
     expect(await ages()).toEqual([60, 300])
+    expect((await setup.poll())?.commits.atOpenTransaction).toEqual(new Set())
   })
 
   it('is fetched again after a truncation, because the offset may hold another record', async () => {

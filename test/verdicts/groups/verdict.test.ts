@@ -9,6 +9,7 @@ import { lagBreaches } from '../../../src/verdicts/groups/breaches.ts'
 import { groupsView } from '../../../src/web/groups/view.ts'
 import { wordingOf } from '../../support/wording.ts'
 import { partition, Story } from './story.ts'
+import { groupDetailOf } from '../../../src/verdicts/groups/detail.ts'
 
 const [hour, day] = [3_600, 86_400]
 const minute = { maxLagMs: 60_000 }
@@ -309,6 +310,7 @@ describe('skipped records', () => {
     const story = play().run(60)
     expect(story.loss).toMatchObject({ records, isInferred: true })
     expect(story.verdict?.use.skippedTotal).toBe(records)
+    expect(groupDetailOf(story.state, story.id)?.partitions[0]?.diagnosis).toBe('records_skipped')
   })
 
   it('are counted for stopped consumers, and reported for an hour, also after a restart', () => {
