@@ -27,6 +27,8 @@ const created = (...entries: Entries) => new Story(...entries).with({ exists: fa
 const twoTopics = (...entries: Entries) =>
   new Story(...entries).with({ partitions: [partition('audit'), partition()], ...assigned('audit', 'orders') }).run(60)
 const dropAudit = (story: Story) => story.with(assigned('orders')).set({ reads: 0 }, 0).run(90)
+const droppedEarlier = () =>
+  new Story().with({ partitions: [partition('audit', 5), partition()], ...assigned('orders') }).set({ reads: 0 }, 0)
 const batchJob = () => created().run(60).stop().run(hour, 600).resume().run(60).stop()
 const expired = () =>
   running()
@@ -49,6 +51,17 @@ const stories: readonly (readonly [string, string, () => Story])[] = [
     () => running().with(twoMembers).set({ reads: 0.2 }, 0).set({ reads: 0 }, 1).run(300),
   ],
   ['every partition stops', 'not_committing, alerts', () => running(minute).set({ reads: 0 }).run(75)],
+  [
+    'members have not read since the exporter started',
+    'not_committing, alerts',
+    () => new Story().set({ reads: 0 }).run(3 * hour, 600),
+  ],
+  [
+    'a slow job without members',
+    'too_slow, alerts',
+    () => new Story().with(noMembers).set({ committed: 2_000, reads: 0.2 }).run(300),
+  ],
+  ['a topic was dropped before the exporter started', 'keeping_up, silent', () => droppedEarlier().run(hour, 600)],
   ['the consumers exit', 'consumers_gone, alerts', () => running(minute).stop().run(75)],
   [
     'a rebalance does not end',
@@ -262,6 +275,15 @@ describe('the verdict on a group', () => {
     expect(play().outcome).toBe(outcome)
   })
 
+  it('an hourly job that commits at the end of each run never alerts', () => {
+    const story = new Story()
+    for (let run = 0; run < 6; run++) {
+      expect(story.stop().run(3_000, 600).outcome).toMatch(/silent$/)
+      expect(story.with({ group: {} }).run(585).outcome).toMatch(/silent$/)
+      expect(story.resume().run(15).outcome).toBe('keeping_up, silent')
+    }
+  })
+
   it('wording', async () => {
     const texts = stories.map(([name, , play]) => {
       const { state, verdict } = play()
@@ -321,7 +343,25 @@ describe('skipped records', () => {
     expect(story.run(hour, 600).loss).toBeUndefined()
   })
 
+  it('ahead of the offsets are reported for a day after their number last grew', () => {
+    const story = running().set({ reads: 0 }).run(300).set({ start: 10_200 }).run(15)
+    expect(story.run(23 * hour, hour).loss).toMatchObject({ records: 280 })
+    expect(story.run(2 * hour, hour).loss).toBeUndefined()
+    expect(story.set({ start: 10_300 }).run(15).loss).toMatchObject({ records: 480 })
+  })
+
+  it('are not reported for an empty log with assigned members, whose records may have been aborted', () => {
+    const story = new Story().with(assigned('orders')).set({ committed: 5, reads: 0 })
+    // Each poll adds 15 records.
+    for (let poll = 0; poll < 10; poll++) expect(story.set({ start: 10_015, end: 10_000 }).run(15).loss).toBeUndefined()
+    expect(story.set({ reads: Infinity }).run(60).loss).toBeUndefined()
+  })
+
   it.each([
+    ['only a transaction marker is deleted', () => running().set({ reads: 0, start: 10_061 })],
+    ['the consumer then passes that marker', () => running().set({ reads: 0, start: 10_061 }).run(120).resume()],
+    ['the topic was dropped', () => droppedEarlier().set({ start: 95 }, 0)],
+    ['the log was trimmed during a poll', () => running().set({ reads: 0.8, start: 10_075 }).run(15).resume()],
     ['the consumer reads the deleted records from its buffer', () => slow().set({ start: 10_128 })],
     ['the consumer speeds up', () => slow().set({ reads: 50 }).run(60).set({ start: 10_300 })],
     [
