@@ -41,6 +41,11 @@ export function isCritical({ labels }: OutgoingAlert): boolean {
   return labels['severity'] === 'critical'
 }
 
+/** `group.limits` can make a consumer group's alert critical too, but that must not hide an outage. */
+export function isCriticalForCluster(alert: OutgoingAlert): boolean {
+  return isCritical(alert) && alert.labels['consumergroup'] === undefined
+}
+
 function linesOf(content: Content, budget: number): readonly string[] {
   const { page } = content
   const [open, resolved] = [worstFirst(withoutImplied(content.open)), worstFirst(content.resolved)]
@@ -103,7 +108,7 @@ function problemText({ open: firing, page, repeatedAt, isRelapse }: Content, bud
   const open = firing.filter(({ isPlanned }) => !isPlanned)
   if (open.length === 0) return truncate(page.summary, maxPart)
   // An outage whose own alert is still waiting must not hide behind a warning.
-  const isUnderstated = !open.some((alert) => isCritical(alert) && alert.holds === true) || page.isUnreachable
+  const isUnderstated = !open.some((alert) => isCriticalForCluster(alert) && alert.holds === true) || page.isUnreachable
   const texts = [...(isUnderstated ? page.outage : []), ...open.flatMap(({ words }) => words().texts)]
   const all = distinct(texts)
   const shown = within(all, budget)
@@ -170,6 +175,7 @@ function newestIncident(alerts: readonly OutgoingAlert[]): string | undefined {
 
 /** Sorts critical alerts before warnings, and within a severity, confirmed conditions before unknown ones. */
 function worstFirst(alerts: readonly OutgoingAlert[]): readonly OutgoingAlert[] {
-  const rank = (alert: OutgoingAlert): number => 2 * Number(isCritical(alert)) + Number(alert.holds === true)
+  const rank = (alert: OutgoingAlert): number =>
+    4 * Number(isCritical(alert)) + 2 * Number(alert.holds === true) + Number(isCriticalForCluster(alert))
   return alerts.toSorted((a, b) => rank(b) - rank(a))
 }

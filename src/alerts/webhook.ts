@@ -1,7 +1,7 @@
 /** Decides when a webhook gets a message. message-text.ts has what the message says. */
 import { labelsKey } from '../incidents/alert-conditions.ts'
 import type { Instant } from '../model/instant.ts'
-import { isCritical, messageText } from './message-text.ts'
+import { isCritical, isCriticalForCluster, messageText } from './message-text.ts'
 import type { Notifier } from './receiver.ts'
 import { Relapses } from './relapses.ts'
 import { isSlack, jsonMessage, slackMessage, slackText } from './webhook-formats.ts'
@@ -142,7 +142,8 @@ class SentMessages {
 
 /** The first alert of an incident, an urgent alert, and the first critical alert are sent without delay. */
 function worsensIncident(alert: OutgoingAlert, ongoing: readonly OutgoingAlert[]): boolean {
-  return ongoing.length === 0 || alert.rule.isUrgent === true || (isCritical(alert) && !ongoing.some(isCritical))
+  const isFirstCritical = [isCritical, isCriticalForCluster].some((is) => is(alert) && !ongoing.some(is))
+  return ongoing.length === 0 || alert.rule.isUrgent === true || isFirstCritical
 }
 
 function isAllClearPremature(

@@ -22,7 +22,11 @@ export interface AlertCondition extends AlertSubject, Partial<Pick<Fault, 'since
   readonly isPartlyUnknown?: boolean
   /** The wait of each fault that holds, if one of them has its own. */
   readonly waitsMs?: readonly (number | undefined)[]
+  /** An alert of this name has fired for the same consumer group, possibly with the labels from before a reload. */
+  readonly hasGroupFired?: boolean
 }
+
+export type OpenAlert = AlertSubject & Pick<AlertCondition, 'hasGroupFired'>
 
 type Faults = readonly Fault<AlertingKind>[]
 
@@ -37,21 +41,24 @@ export function conditionsOf(
   situation: Watched,
   maintenance: Stop,
   kinds = alertingKinds,
-  open: readonly AlertSubject[] = [],
+  open: readonly OpenAlert[] = [],
 ): readonly AlertCondition[] {
   const faults = faultsOf(situation, kinds, maintenance).filter(({ severity }) => severity !== 'note')
   return [...groupBy(faults, ({ kind }) => faultKinds[kind].alert.name)].flatMap(([name, ofAlert]) => {
     const ofName = open.filter((alert) => alert.name === name)
-    // By group and not by subject, because a reload may have changed the other labels.
-    const openGroups = new Set(ofName.map(({ labels }) => labels['consumergroup']))
+    // A pending alert is not enough: a short look at a topic's old records has one, too.
+    const firedGroups = new Set(
+      ofName.filter((alert) => alert.hasGroupFired).map(({ labels }) => labels['consumergroup']),
+    )
     const alerting = ofAlert.filter(
-      ({ begins, subject }) => begins !== false || openGroups.has(subject['consumergroup']),
+      ({ begins, subject }) => begins !== false || firedGroups.has(subject['consumergroup']),
     )
     const conditions = [...groupBy(alerting, ({ subject }) => labelsKey(subject)).values()].map((parts) => {
       const labels = parts[0]?.subject ?? {}
       return {
         name,
         labels,
+        ...(firedGroups.has(labels['consumergroup']) && { hasGroupFired: true }),
         ...(alertRules[name].unless?.(situation, labels) === true ? { holds: false } : merged(parts)),
       }
     })

@@ -16,7 +16,7 @@ import {
 import type { Agreement, Subject, Watched } from '../verdicts/faults/fault.ts'
 import { faultKinds } from '../verdicts/faults/kinds.ts'
 import { conditionsOf, type AlertCondition } from './alert-conditions.ts'
-import { alertKeyOf, alertsAfter, isFiring, isOpen, type Alert } from './alerts.ts'
+import { alertKeyOf, alertsAfter, isFiring, openAlerts, type Alert } from './alerts.ts'
 
 /** In the order of their values in `kafka_ha_alert_state`. */
 export const alertStates = ['inactive', 'pending', 'firing'] as const
@@ -50,7 +50,7 @@ export function nextDecisions(before: Decisions, situation: Watched, waits: Read
   const unchecked = new Set<AlertName>()
   const decide = (agreement: Agreement): readonly Alert[] => {
     const kinds = alertingKinds.filter((kind) => faultKinds[kind].alert.agreement === agreement)
-    const conditions = conditionsOf(situation, maintenance, kinds, before.alerts[agreement].filter(isOpen))
+    const conditions = conditionsOf(situation, maintenance, kinds, openAlerts(before.alerts[agreement]))
     const alerts = alertsAfter(before.alerts[agreement], conditions, situation, situation.at, { waits, causes: [] })
     for (const rule of kinds.map((kind) => faultKinds[kind].alert)) {
       for (const candidate of candidatesOf(rule, conditions, alerts, situation)) {

@@ -14,6 +14,12 @@ export interface Deferral extends AlertSubject {
   readonly waitMs: number
 }
 
+/**
+ * A new exporter also holds back an alert until the group's first assignment shows which topics it has dropped. That
+ * takes up to three polls, and Prometheus sees the result a scrape later.
+ */
+const minUnusedWaitMs = 90_000
+
 const kinds = alertingKinds.filter((kind) => isAboutGroup(faultKinds[kind].alert.name))
 
 export function deferralsOf(
@@ -27,9 +33,11 @@ export function deferralsOf(
     const { name, agreement, forMs } = faultKinds[fault.kind].alert
     const alert = { name, labels: fault.subject }
     const key = alertKeyOf(alert)
-    const waitMs = customWaitOf({ name, waitsMs: [fault.waitMs] }, waits) ?? forMs
+    const isUnused = fault.begins === false
+    const ownWaitMs = customWaitOf({ name, waitsMs: [fault.waitMs] }, waits) ?? forMs
+    const waitMs = Math.max(ownWaitMs, isUnused ? minUnusedWaitMs : 0)
     if (!decided.has(key) && waitMs < (deferrals.get(key)?.waitMs ?? Infinity))
-      deferrals.set(key, { ...alert, agreement, reason: fault.begins === false ? 'unused' : 'too_many', waitMs })
+      deferrals.set(key, { ...alert, agreement, reason: isUnused ? 'unused' : 'too_many', waitMs })
   }
   return [...deferrals.values()]
 }

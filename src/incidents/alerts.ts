@@ -5,6 +5,7 @@
  */
 import type { AlertEvent } from '../model/incident.ts'
 import type { Instant } from '../model/instant.ts'
+import { routingIn } from '../model/routing.ts'
 import { nameText, truncate } from '../model/text.ts'
 import type { Stop } from '../model/turns.ts'
 import {
@@ -20,9 +21,9 @@ import {
 } from '../verdicts/faults/alerts.ts'
 import type { Watched } from '../verdicts/faults/fault.ts'
 import { serversInMaintenance } from '../verdicts/turn-phases.ts'
-import { conditionsOf, customWaitOf, labelsKey, type AlertCondition } from './alert-conditions.ts'
+import { conditionsOf, customWaitOf, labelsKey, type AlertCondition, type OpenAlert } from './alert-conditions.ts'
 
-export interface Alert extends AlertSubject {
+export interface Alert extends AlertSubject, Pick<AlertCondition, 'hasGroupFired'> {
   /** Whether the alert's condition holds now. undefined if that is not known. */
   readonly holds: boolean | undefined
   /** When `holds` took its current value, in monotonic ms. */
@@ -81,7 +82,7 @@ export function nextAlerts(
   maintenance: Stop = serversInMaintenance(situation.turns),
   minSeverity: AlertRule['severity'] = 'warning',
 ): readonly Alert[] {
-  const conditions = conditionsOf(situation, maintenance, alertingKinds, before.filter(isOpen))
+  const conditions = conditionsOf(situation, maintenance, alertingKinds, openAlerts(before))
   // A pending alert suppresses its consequences too. Otherwise they would fire first if the user has configured a
   // longer wait for the cause.
   const causes = [
@@ -91,8 +92,12 @@ export function nextAlerts(
   return alertsAfter(before, conditions, situation, now, { waits, causes, minSeverity })
 }
 
-/** Pending or firing. */
-export const isOpen = (alert: Alert): boolean => alert.holds === true || isFiring(alert)
+/** The alerts that are pending or firing. */
+export function openAlerts(alerts: readonly Alert[]): readonly OpenAlert[] {
+  return alerts
+    .filter((alert) => alert.holds === true || isFiring(alert))
+    .map((alert) => (isAboutGroup(alert.name) && isFiring(alert) ? { ...alert, hasGroupFired: true } : alert))
+}
 
 interface Restraints {
   readonly waits: ReadonlyMap<string, number>
@@ -162,12 +167,12 @@ function whileHolding(
   customWaitMs: number | undefined,
   isMuted: boolean,
 ): Alert {
-  const { name, labels, isPlanned = false } = condition
+  const { name, labels, isPlanned = false, hasGroupFired = false } = condition
   // Time spent in maintenance does not count toward the wait before an alert fires. If maintenance used up a margin,
   // the wait starts when the maintenance ends.
   const isContinued = past?.holds === true && past.isPlanned !== true
   const since = condition.since ?? (isContinued ? past.since : now.mono)
-  const alert = { name, labels, holds: true, since, isPlanned }
+  const alert = { name, labels, holds: true, since, isPlanned, ...(hasGroupFired && { hasGroupFired }) }
   // Never let `startsAt` be in the future, which could happen after the clock is set back. Alertmanager rejects an
   // alert that ends before it starts.
   if (past?.startsAt !== undefined && isFiring(past)) return { ...alert, startsAt: Math.min(past.startsAt, now.wall) }
@@ -244,7 +249,11 @@ const labelTexts: Readonly<Record<string, (value: string) => string>> = {
 
 /** An alert's labels as words, such as `broker 2`. */
 export function labelWords(labels: AlertSubject['labels']): readonly string[] {
-  return Object.entries(labels).map(([label, value]) => (labelTexts[label] ?? String)(truncate(value, 60)))
+  const routing = routingIn(labels)
+  return Object.entries(labels).map(([label, value]) => {
+    const text = truncate(value, 60)
+    return Object.hasOwn(routing, label) ? `${label}=${text}` : (labelTexts[label] ?? String)(text)
+  })
 }
 
 /** The alert's last change, for an incident's record. undefined if it has not fired. */

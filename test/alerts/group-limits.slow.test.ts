@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest'
 import { AlertsForRules } from '../../src/alerts/for-rules.ts'
 import { loadConfig } from '../../src/config/load.ts'
+import { labelWords } from '../../src/incidents/alerts.ts'
 import { alertFamilies } from '../../src/metrics/alerts.ts'
 import { defaultSettings } from '../../src/rules/settings.ts'
 import { withGroups, type GroupSpec } from '../support/consumer-groups.ts'
@@ -9,7 +10,7 @@ import { clusterId } from '../support/facts.ts'
 import { describeWithPromtool, promtoolTest } from '../support/promtool.ts'
 import { startedAt } from '../support/state.ts'
 import { ruleFile } from './rules.ts'
-import { find, receiver, serve, textsOf, watched } from './watched.ts'
+import { find, receiver, serve, textsOf, watched, type Found } from './watched.ts'
 
 interface Sent {
   readonly labels: Readonly<Record<string, string>>
@@ -32,12 +33,14 @@ async function exporter(limits: string, ...more: string[]) {
     reconfigure(loaded.config)
   }
   reload(limits)
+  let cluster: Found = {}
   return {
+    setCluster: (found: Found) => (cluster = found),
     reload,
     sender,
     pass: async (seconds: number, ...groups: GroupSpec[]): Promise<void> => {
       for (let second = 0; second < seconds; second += 5) {
-        find(store.tick(5_000), {})
+        find(store.tick(5_000), cluster)
         withGroups(store, groups)
         forRules.tick(store.state)
         await sender.tick(store.state)
@@ -121,6 +124,40 @@ it('a group that was not seen in use starts no alert, and is left to Prometheus'
   expect(series().filter((row) => row.labels.includes('"pay"'))).toMatchObject([
     { name: 'kafka_ha_alert_deferred_wait_seconds', labels: expect.stringContaining('unused') as string, value: 300 },
   ])
+})
+
+it('Prometheus waits for the first assignment, which shows the topics that a group has dropped', async () => {
+  const { pass, series } = await exporter(urgent)
+  await pass(5, { ...behind, state: 'PreparingRebalance', observedSince: startedAt.mono })
+  expect(series('deferred')).toMatchObject([{ value: 90 }])
+})
+
+it("a group's critical alert neither delays nor hides an outage of Kafka", async () => {
+  const { pass, setCluster, sent, texts } = await exporter(urgent, '--alert.wait=KafkaPartitionsUnderMinIsr=30s')
+  setCluster({ topics: { orders: [{ leader: 1, replicas: [1, 2, 3], isr: [1] }] }, minIsr: { orders: 2 } })
+  await pass(20, caughtUp)
+  await pass(25, behind)
+  expect(sent().map(({ labels }) => labels['alertname'])).toContain('KafkaPartitionsUnderMinIsr')
+  expect(texts()).toHaveLength(2)
+  for (const text of texts()) expect(text).toMatch(/^pay: CRITICAL: Writes with acks=all/)
+})
+
+it("an incident names an entry's labels, whatever they are called", () => {
+  expect(labelWords({ consumergroup: 'pay', team: 'a', valueOf: 'b' })).toEqual([
+    'consumer group pay',
+    'team=a',
+    'valueOf=b',
+  ])
+})
+
+it('a short look at old records is pending while it runs, and never fires', async () => {
+  const { pass, sent, series } = await exporter('')
+  const states = () => series('state').filter((row) => row.labels.includes('"pay"'))
+  await pass(5)
+  await pass(60, behind)
+  expect(states()).toMatchObject([{ value: 1 }])
+  await pass(400, unused)
+  expect([...sent(), ...states()]).toEqual([])
 })
 
 it.each([
