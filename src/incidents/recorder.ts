@@ -14,6 +14,7 @@ import { describeIncident, kindOf } from './describe.ts'
 import { Draft, isDataAtRisk, type SavedDraft } from './draft.ts'
 import { isDown } from './episodes.ts'
 import { dataLossBetween } from './events.ts'
+import { alertNames, isAboutGroup } from '../verdicts/faults/alerts.ts'
 import { chronicMs, maxBackdatingMs, maxJudgementGapMs } from '../verdicts/ledger/ledger.ts'
 import { lengthOf, maxItems, newId, type IncidentRecord, type Period } from './record.ts'
 import { awaitsNextRestart, continuesRollingRestart, joined } from './rolling-restart.ts'
@@ -414,6 +415,8 @@ export class IncidentRecorder {
   }
 }
 
+const groupAlerts: ReadonlySet<string> = new Set(alertNames.filter(isAboutGroup))
+
 /** Returns the same list if the event changes nothing, or if the alert did not begin during the incident. */
 function withAlert(
   alerts: readonly AlertEvent[],
@@ -435,7 +438,9 @@ function withAlert(
     event.state === 'firing'
       ? until === undefined || startsAt <= until + relapseMs
       : find('firing', startsAt) !== undefined
-  return belongs && alerts.length < maxItems.alerts ? [...alerts, event] : alerts
+  // An outage can put hundreds of groups over their limits. They must leave room for Kafka's alerts, and for resolutions.
+  const room = event.state === 'firing' && groupAlerts.has(event.name) ? maxItems.alerts / 4 : maxItems.alerts
+  return belongs && alerts.length < room ? [...alerts, event] : alerts
 }
 
 const isExpired = ({ until = Infinity }: IncidentRecord, now: number): boolean => now - until > retentionMs

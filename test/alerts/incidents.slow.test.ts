@@ -94,3 +94,15 @@ it('an alert that no receiver accepted is recorded as not delivered', async () =
   const { url } = await receiver(() => 503)
   expect((await play(`--alert.webhook=${url}`))?.alerts).toMatchObject(events(false))
 })
+
+it("the alerts of many consumer groups leave room in an incident for Kafka's own", () => {
+  const store = new TestStore()
+  const incidents = new IncidentLog(store.store)
+  for (let second = 0; second < 40; second++) find(store.tick(1_000), { dead: second >= 20 ? [2] : [] })
+  const firing = { holds: true, since: store.now.mono, startsAt: store.now.wall }
+  for (let i = 0; i < 300; i++)
+    incidents.noteAlert({ ...firing, name: 'KafkaConsumerGroupBehind', labels: { consumergroup: `g${i}` } }, true)
+  incidents.noteAlert({ ...firing, name: 'KafkaBrokerDown', labels: { broker: '2' } }, true)
+  const names = incidents.recorder.incidents()[0]?.alerts.map(({ name }) => name)
+  expect(new Set(names)).toEqual(new Set(['KafkaConsumerGroupBehind', 'KafkaBrokerDown']))
+})
