@@ -15,6 +15,7 @@ import { findingsOf, headlineOf } from '../status/findings.ts'
 import { serversInMaintenance } from '../verdicts/turn-phases.ts'
 import { affectedText } from './affected.ts'
 import { alertTextOf, isFixedByNextSteps, ownCautionOf, savesLostRecords, sharedTextOf, titleOf } from './alert-text.ts'
+import { routingIdOf, routingIn } from '../model/routing.ts'
 
 export interface AlertTexts {
   readonly annotations: {
@@ -52,6 +53,8 @@ export interface OutgoingAlert {
   readonly rule: Pick<AlertRule, 'forMs' | 'isUrgent' | 'isAboutDataLoss'>
   readonly isPlanned: boolean
   readonly isInherited: boolean
+  /** Identifies the labels that `group.limits` gives the alert. */
+  readonly routingId?: string
   /** The id of the incident to which the alert links. */
   readonly incident?: () => string | undefined
   /** Computed only when a message needs the texts, because that scans every partition. */
@@ -186,6 +189,7 @@ export function outgoingAlerts(
       name: chatSafe(`${titleOf(alert)}${remark}`),
       since,
       rule: alertRules[name],
+      routingId: routingIdOf(routingIn(alert.labels)),
       isPlanned,
       isInherited,
       incident: () => context.incidentOf?.(alert),

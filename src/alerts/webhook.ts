@@ -140,10 +140,11 @@ class SentMessages {
   }
 }
 
-/** The first alert of an incident, an urgent alert, and the first critical alert are sent without delay. */
+/** The first alert of an incident or of a team, an urgent alert, and the first critical alert are sent without delay. */
 function worsensIncident(alert: OutgoingAlert, ongoing: readonly OutgoingAlert[]): boolean {
   const isFirstCritical = [isCritical, isCriticalForCluster].some((is) => is(alert) && !ongoing.some(is))
-  return ongoing.length === 0 || alert.rule.isUrgent === true || isFirstCritical
+  const isFirstOfOwner = ongoing.every(({ routingId }) => routingId !== alert.routingId)
+  return isFirstOfOwner || alert.rule.isUrgent === true || isFirstCritical
 }
 
 function isAllClearPremature(

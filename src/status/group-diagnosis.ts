@@ -86,8 +86,12 @@ function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): Diagnosis
   const isUnmoved = unmovedMs >= pausedMs
   const oldest = isUnmoved ? unmoved : `The oldest unread record is in ${name}.`
   const rates = trend && `The group reads ${rateText(trend.consumed)}, and producers write ${rateText(trend.produced)}.`
+  const offByOne =
+    verdict.totals.readable <= partitions
+      ? ' A lag of one record can also mean that it commits the last offset instead of the next.'
+      : ''
   const check = (): string =>
-    `Check whether ${consumerText(memberOf(diagnosis, verdict))} hangs, or fails on a record at or after that offset.`
+    `Check whether ${consumerText(memberOf(diagnosis, verdict))} hangs, or fails on a record at or after that offset.${offByOne}`
   switch (kind) {
     case 'waiting_for_kafka':
       return said(

@@ -142,6 +142,24 @@ it("a group's critical alert neither delays nor hides an outage of Kafka", async
   for (const text of texts()) expect(text).toMatch(/^pay: CRITICAL: Writes with acks=all/)
 })
 
+it("a team's first alert does not wait for the gap after another team's", async () => {
+  const { pass, texts } = await exporter('{group: pay, wait: 0s, labels: {team: a}}, {wait: 0s, labels: {team: b}}')
+  await pass(10, behind)
+  await pass(10, behind, { ...behind, id: 'search' })
+  await pass(10, behind, { ...behind, id: 'search' }, { ...behind, id: 'shop' })
+  expect(texts()).toHaveLength(2)
+})
+
+it("a group's alert ends although a partition of another topic is offline", async () => {
+  const { pass, setCluster, series } = await exporter(urgent)
+  const states = () => series('state').filter((row) => row.labels.includes('"pay"') && row.value > 0)
+  await pass(10, behind)
+  expect(states()).toHaveLength(1)
+  setCluster({ topics: { orders: [{ leader: 1, replicas: [1] }], other: [{ leader: -1, replicas: [3] }] } })
+  await pass(200, caughtUp)
+  expect(states()).toEqual([])
+})
+
 it("an incident names an entry's labels, whatever they are called", () => {
   expect(labelWords({ consumergroup: 'pay', team: 'a', valueOf: 'b' })).toEqual([
     'consumer group pay',

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { stoppableBrokers } from '../../src/may-stop/may-stop.ts'
 import type { Configs } from '../../src/model/configs.ts'
-import type { Groups } from '../../src/model/groups.ts'
+import { groupsOf } from '../support/consumer-groups.ts'
 import type { KraftQuorum } from '../../src/model/kraft.ts'
 import type { EnsembleServer } from '../../src/model/zookeeper.ts'
 import { runsServer } from '../../src/may-stop/server-names.ts'
@@ -146,7 +146,7 @@ describe('the answer for brokers', () => {
 
   it('says how many groups could not commit', () => {
     const store = cluster({ __consumer_offsets: [everywhere(1, [1, 2])] })
-    store.receives('groups', { knownIds: ['a', 'b', 'c'] } as unknown as Groups).tick(10)
+    store.receives('groups', groupsOf([], 0, { knownIds: ['a', 'b', 'c'] })).tick(10)
     expect(ask(store, 'broker=2')).toMatchInlineSnapshot(
       `"no: Not yet: __consumer_offsets-0 would reject writes, and 3 consumer groups could not commit. Broker 3 is not in sync yet."`,
     )

@@ -12,6 +12,8 @@ interface Jump extends Pick<Skip, 'group' | 'topic' | 'partition'> {
   /** The records beyond those that the consumer reads at its pace. */
   readonly excess: number
   readonly isToEnd: boolean
+  /** False for a consumer that has just started. Only the topic's retention then suggests a skip. */
+  readonly hasPace: boolean
   readonly at: number
   /** The age of the record at `from`. Infinity if its deletion was seen. */
   readonly ageMs: number
@@ -58,6 +60,7 @@ export class Skips {
       // A consumer may itself delete what it has read. Retention spares such young records.
       const { retentionMs = 0 } = configs?.topics.get(topic) ?? {}
       if (jump.ageMs < Math.max(youngestAt(retentionMs), retentionMs - minPauseMs)) continue
+      if (!jump.hasPace && !(retentionMs > 0)) continue
       const deleted = logStartOf(offsets, jump) - from
       const records = isToEnd ? excess : Math.min(deleted, excess)
       // As the consumer's pace, a skip would hide the next one.
@@ -92,8 +95,10 @@ function moveAt(
   const lost = last.lost[earlier] ?? 0
   const wasOvertaken = lost > 1
   const pauseMs = commits.lastPauseMs?.[row] ?? 0
-  const ageMs = wasOvertaken ? Infinity : mono - (last.writtenAt[earlier] ?? mono)
-  if (!(ageMs >= youngestMs)) return undefined
+  const unreadMs = mono - (last.writtenAt[earlier] ?? mono)
+  // A consumer that deletes what it has read seems overtaken for a moment, because commits are polled first.
+  if (!(unreadMs >= youngestMs) && !(wasOvertaken && pauseMs >= youngestMs)) return undefined
+  const ageMs = wasOvertaken ? Infinity : unreadMs
 
   const usualPauseMs = last.lastPauseMs?.[earlier] ?? 0
   const wasRunning = usualPauseMs > 0 && pauseMs <= Math.max(minPauseMs, 1.5 * usualPauseMs)
@@ -108,9 +113,9 @@ function moveAt(
   const excess = Math.round(to - from - expected)
   if (excess <= Math.max(1, expected * (wasOvertaken ? 0.5 : 1))) return undefined
   // A consumer that has just started may really have read to the end.
-  const isToEnd =
-    usualPauseMs > 0 && pauseMs <= 3 * Math.max(minPauseMs, usualPauseMs) && to >= (last.end[earlier] ?? Infinity)
-  return placed(commits, row, { from, excess, isToEnd, at: mono, ageMs, row, usualStep: expected })
+  const hasPace = usualPauseMs > 0 && pauseMs <= 3 * Math.max(minPauseMs, usualPauseMs)
+  const isToEnd = hasPace && to >= (last.end[earlier] ?? Infinity)
+  return placed(commits, row, { from, excess, isToEnd, hasPace, at: mono, ageMs, row, usualStep: expected })
 }
 
 function placed<Move extends object>(commits: Commits, row: number, move: Move) {

@@ -7,6 +7,7 @@ import { isLossOver, isWithinLimits, lagBreaches, lossBreaches, type Breach } fr
 import type { Situation } from '../situation.ts'
 import type { Detection, Subject } from './fault.ts'
 import { areAllPartitionsAvailable } from './outages.ts'
+import { verdictOnGroup } from '../groups/states.ts'
 
 function detectionOf({ id, limit, begins }: Breach): Detection {
   return {
@@ -45,8 +46,10 @@ export function breachOf(situation: Situation, kind: 'lag' | 'loss', subject: Su
 export function hasGroupCaughtUp(situation: Situation, subject: Subject): boolean {
   const { consumergroup: id = '' } = subject
   const hasBreach = ofGroup(situation, 'lag', subject).length > 0
+  // An outage can hide a group. One whose lag is known must not wait for the partitions of others.
+  const isSeen = (verdictOnGroup(situation, id)?.totals.known ?? 0) > 0
   return (
-    areAllPartitionsAvailable(situation) &&
+    (isSeen || areAllPartitionsAvailable(situation)) &&
     isWithinLimits(situation, id, (limit) => !hasBreach || appliesTo(subject, limit))
   )
 }

@@ -91,8 +91,10 @@ export function exceeds(
   const topics = verdict.topics.filter(({ limit, isAbandoned }) => !isAbandoned && !limit.isIgnored && applies(limit))
   if (topics.some((topic) => topic.isOverLimit)) return true
   // A consumer that returns after its offsets have expired has caught up only once it commits.
-  const isUnknown = ({ totals, use }: TopicVerdict): boolean =>
-    totals.unknown + totals.undated > 0 || (totals.known === 0 && totals.uncommitted > 0 && use?.wasComplete === true)
+  const isUnknown = ({ totals, use, isAgeInDoubt }: TopicVerdict): boolean =>
+    isAgeInDoubt ||
+    totals.unknown + totals.undated > 0 ||
+    (totals.known === 0 && totals.uncommitted > 0 && use?.wasComplete === true)
   return topics.some(isUnknown) ? undefined : false
 }
 

@@ -32,6 +32,8 @@ export interface TopicVerdict {
   readonly ageMs: number
   readonly records: number
   readonly isOverLimit: boolean
+  /** Only the producer's timestamps, which can be wrong, put the topic over its limit so far. */
+  readonly isAgeInDoubt: boolean
   /** Why the topic is behind. */
   readonly diagnosis: Diagnosis | undefined
 }
@@ -74,6 +76,8 @@ export interface GroupFacts {
 }
 
 const dayMs = 86_400_000
+/** Within two polls, a group that keeps up has passed the records that were written before the exporter started. */
+const confirmAgeMs = 25_000
 
 /** `poll` is undefined without current data on groups. */
 export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs: number): GroupVerdict {
@@ -139,8 +143,11 @@ function measureTopics(facts: GroupFacts, nowMs: number): readonly Draft[] {
     const isAbandoned = use?.isDropped === true && !use.wasOverLimit && !expectsTopic(limit, topic)
     const { records = totals.readable, oldestAt = totals.oldestAt } = use?.expiredAt === undefined ? {} : use
     const ageMs = Math.max(0, nowMs - Math.min(oldestAt, uncommittedSince(facts, use, limit)))
-    const isOverLimit = !isAbandoned && !limit.isIgnored && ageMs > limit.maxLagMs
-    return { topic, totals, use, limit, isAbandoned, ageMs, records, isOverLimit, diagnosis: undefined }
+    const isTooOld = !isAbandoned && !limit.isIgnored && ageMs > limit.maxLagMs
+    const isAgeInDoubt =
+      isTooOld && nowMs - (lag?.group.observedSince ?? -Infinity) + (limit.waitMs ?? Infinity) < confirmAgeMs
+    const isOverLimit = isTooOld && !isAgeInDoubt
+    return { topic, totals, use, limit, isAbandoned, ageMs, records, isOverLimit, isAgeInDoubt, diagnosis: undefined }
   }
   const topics = (lag?.topics ?? []).map((totals, i) => measure(totals.topic, totals, groupUse.topics[i]))
   for (const use of groupUse.topics) {

@@ -169,6 +169,16 @@ const stories: readonly (readonly [string, string, () => Story])[] = [
     'behind, alerts',
     () => running({ maxLagMs: 20_000 }).run(120).set({ reads: 0 }, 1).run(30),
   ],
+  [
+    'old timestamps at the first poll',
+    'behind, not known',
+    () => new Story({ ...minute, waitMs: 0 }).set({ committed: 0, reads: 0 }).run(15),
+  ],
+  [
+    'these records stay unread',
+    'behind, alerts',
+    () => new Story({ ...minute, waitMs: 0 }).set({ committed: 0, reads: 0 }).run(45),
+  ],
   ['the last member has just left', 'no_consumers, silent', () => running().stop().run(15)],
   ['a topic lost its members a day ago', 'keeping_up, silent', () => dropAudit(twoTopics(named)).run(day, day)],
   [
@@ -363,6 +373,8 @@ describe('skipped records', () => {
     ['the topic was dropped', () => droppedEarlier().set({ start: 95 }, 0)],
     ['the log was trimmed during a poll', () => running().set({ reads: 0.8, start: 10_075 }).run(15).resume()],
     ['the consumer reads the deleted records from its buffer', () => slow().set({ start: 10_128 })],
+    ['a consumer deletes what it has read', () => running().set({ reads: 0, start: 10_075 }).run(15).resume()],
+    ['a batch job purges after its run', () => running().stop().run(hour, 600).resume().run(15).set({ start: 13_675 })],
     ['the consumer speeds up', () => slow().set({ reads: 50 }).run(60).set({ start: 10_300 })],
     [
       'Kafka Streams purges what it has read',
