@@ -128,7 +128,7 @@ it('a group that was not seen in use starts no alert, and is left to Prometheus'
 
 it('Prometheus waits for the first assignment, which shows the topics that a group has dropped', async () => {
   const { pass, series } = await exporter(urgent)
-  await pass(5, { ...behind, state: 'PreparingRebalance', observedSince: startedAt.mono })
+  await pass(30, { ...behind, state: 'PreparingRebalance', observedSince: startedAt.mono })
   expect(series('deferred')).toMatchObject([{ value: 90 }])
 })
 
