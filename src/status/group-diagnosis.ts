@@ -71,6 +71,9 @@ export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): Diag
     case 'no_consumers':
       return said(
         verdict.totals.lost > 0 ? `Kafka deleted ${records(verdict.totals.lost)} before the group had read them.` : '',
+        verdict.topics.some(({ isOverLimit }) => isOverLimit)
+          ? 'The exporter has not seen this group in regular use, so it starts no alert. If the group should run, name it exactly in group.limits.'
+          : '',
       )
     case 'keeping_up':
       return said('')
@@ -228,7 +231,9 @@ export function breachText({ id, limit, verdict, diagnosis, topics }: Breach): {
   const name = `Consumer group ${nameText(id)}`
   const label = diagnosisLabels[diagnosis.kind]
   const [worst] = topics
-  if (worst === undefined) return { text: `${name}: ${label}. ${evidence}`, advice: step }
+  // A chat message lists the steps of several groups together.
+  const advice = step === '' ? '' : `For ${nameText(id)}: ${step}`
+  if (worst === undefined) return { text: `${name}: ${label}. ${evidence}`, advice }
   const unread = verdict.topics.reduce(
     (sum, each) => sum + (each.limit === limit && !each.isAbandoned ? each.records : 0),
     0,
@@ -238,7 +243,7 @@ export function breachText({ id, limit, verdict, diagnosis, topics }: Breach): {
       ? `${timeText(worst.ageMs)} behind in ${topicText(worst.topic)}`
       : `${thousands(unread)} records behind`
   const why = diagnosis.kind === 'behind' ? '' : `: ${label}`
-  return { text: `${name} is ${lag} (limit: ${limitText(limit)})${why}. ${evidence}`, advice: step }
+  return { text: `${name} is ${lag} (limit: ${limitText(limit)})${why}. ${evidence}`, advice }
 }
 
 export interface GroupCommand {

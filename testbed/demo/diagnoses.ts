@@ -9,7 +9,7 @@ const diagnosis = z.object({
   text: z.string(),
   isOverLimit: z.boolean().nullish(),
 })
-const response = z.object({ groups: z.array(diagnosis) })
+const response = z.object({ groups: z.array(diagnosis).default([]) })
 
 /** By group. */
 export type Diagnoses = ReadonlyMap<string, z.infer<typeof diagnosis>>

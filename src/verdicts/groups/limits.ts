@@ -27,12 +27,13 @@ export function limitFor(limits: GroupLimits, candidates: readonly GroupLimit[],
   return candidates.find((entry) => topicMatcher(entry)(topic)) ?? limits.byDefault
 }
 
-/** Group id -> the entry that names it exactly. */
+/** Group id -> the entry that names it exactly, or else the earlier one that applies in its place. */
 export const expectedGroups = memoize((limits: GroupLimits): ReadonlyMap<string, GroupLimit> => {
   const expected = new Map<string, GroupLimit>()
-  for (const id of limits.entries.flatMap(({ groups }) => groups.filter(isExactName))) {
-    const entry = candidatesFor(limits, id).find(({ groups, isIgnored }) => !isIgnored && groups.includes(id))
-    if (entry !== undefined) expected.set(id, entry)
+  for (const id of limits.entries.flatMap(({ groups, isIgnored }) => (isIgnored ? [] : groups.filter(isExactName)))) {
+    const candidates = candidatesFor(limits, id)
+    const entry = candidates.find(({ groups, isIgnored }) => !isIgnored && groups.includes(id)) ?? candidates.at(-1)
+    if (entry?.isIgnored === false) expected.set(id, entry)
   }
   return expected
 })

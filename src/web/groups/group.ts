@@ -45,7 +45,7 @@ export function oneGroup(verdict: GroupVerdict, deps: Pick<WebDeps, 'state' | 'l
   const detail = groupDetailOf(state, id)
   return markup`<section class="card"><p>${stateLabel(level, label)} ${text} ${cause && causeTexts[cause]}</p>
 ${advice !== '' && markup`<p><strong>To do:</strong> ${advice}</p>`}${commands}
-<p>Limit: ${limitCell(limits, level !== 'idle' && exceeds(verdict) === true)} ${labelLinks(limits, root)}</p>
+<p>Limit: ${limitCell(limits, level !== 'idle' && !verdict.isMissing && exceeds(verdict) === true)} ${labelLinks(limits, root)}</p>
 ${facts && markup`<p class="quiet">${facts.join(', ')}</p>`}</section>
 <section class="card"><h2>Lag in the last ${historyText}</h2><div class="charts">
 ${scaledChart('Age of the oldest unread record', inSeconds.samples, durationText, limit && limit.maxLagMs / 1_000)}

@@ -91,7 +91,10 @@ function groupList(groups: readonly GroupVerdict[], query: URLSearchParams, hist
     { title: 'Group', cell: ({ id }) => groupLink(id, root) },
     { title: 'State', cell: stateCell, isWide: true },
     ...lagColumns,
-    { title: 'Limit', cell: (group) => limitCell(group.limits, group.level !== 'idle' && exceeds(group) === true) },
+    {
+      title: 'Limit',
+      cell: (group) => limitCell(group.limits, group.level !== 'idle' && !group.isMissing && exceeds(group) === true),
+    },
     {
       title: 'Members',
       cell: ({ group, isReported }) => (group === undefined && isReported ? 0 : (group?.members ?? unknownCell)),
@@ -137,6 +140,7 @@ function limitTable(entries: ReadonlyMap<GroupLimit, number>, root: string): Htm
       cell: (entry) => [
         markup`<span class="whole">${limitText(entry)}</span>`,
         entry.severity && `, ${entry.severity}`,
+        entry.waitMs !== undefined && `, wait ${entry.waitMs / 1_000} s`,
       ],
     },
     { title: 'Labels', cell: (entry) => labelLinks([entry], root) },

@@ -179,6 +179,11 @@ const stories: readonly (readonly [string, string, () => Story])[] = [
     'behind, alerts',
     () => new Story({ ...minute, waitMs: 0 }).set({ committed: 0, reads: 0 }).run(45),
   ],
+  [
+    'a pattern precedes the exact name of a dead group',
+    'consumers_gone, alerts',
+    () => new Story({ ...minute, groups: ['bill*'] }, named).stop().run(120),
+  ],
   ['the last member has just left', 'no_consumers, silent', () => running().stop().run(15)],
   ['a topic lost its members a day ago', 'keeping_up, silent', () => dropAudit(twoTopics(named)).run(day, day)],
   [
