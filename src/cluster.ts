@@ -52,6 +52,7 @@ import { incidentSection } from './state/incidents-section.ts'
 import { Store, tickMs, type State } from './state/store.ts'
 import { turnSection } from './state/turns-section.ts'
 import type { WebDeps } from './web/contract.ts'
+import { migrationSection } from './state/migration-section.ts'
 
 /** After an exception, good news about the cluster is withheld for this long. A lasting bug throws again sooner. */
 const distrustMs = 10_000
@@ -164,6 +165,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     dataLossSection(store, clock),
     turnSection(store, clock),
     groupSection(store, clock),
+    migrationSection(store),
     optionalSection(() => alerts?.section),
   ]
   const clusterId = (): string | undefined => {

@@ -64,6 +64,8 @@ import {
 import { accessStep, bySameFailure } from './connection-steps.ts'
 import { firstToStart } from '../verdicts/what-if/start-order.ts'
 import { inAgreementWith, inSafeOrder, withoutMaintenanceStarts } from './step-guards.ts'
+import { migrationStep } from './migration-steps.ts'
+import type { MigrationProblemName } from '../verdicts/migration/problems.ts'
 
 export type ProblemKind = KindWith<{ readonly shows: 'steps' }>
 
@@ -74,6 +76,7 @@ export interface Problem {
   readonly brokers: readonly number[]
   readonly quorum?: QuorumKind
   readonly disk?: DiskProblem
+  readonly migration?: MigrationProblemName
   readonly deferral?: Deferral | undefined
   readonly steps: readonly Step[]
 }
@@ -137,6 +140,8 @@ const planners: { readonly [Kind in ProblemKind]: Planner<Kind> } = {
     ),
     cautions: ofTotalOutage,
   },
+  // Before the outages that it causes, whose usual steps rely on a failover.
+  migration_unsafe: { plan: ofMigration, cautions: none },
   leaderless: {
     plan: together((situation) => [
       ...decide(
@@ -210,6 +215,7 @@ const planners: { readonly [Kind in ProblemKind]: Planner<Kind> } = {
       })),
     cautions: none,
   },
+  migration_stuck: { plan: ofMigration, cautions: none },
   cannot_connect: { plan: perFailure(accessStep), cautions: none },
   maintenance: { plan: together(waitForMaintenance), cautions: none },
 }
@@ -457,6 +463,14 @@ function restoreElections(situation: Situation, stalled: StalledElections): read
   if (isControllerABroker) return [brokerStep('restart', [id], 'not_electing')]
   const targets = [{ id: String(id), name: `controller ${id}` }]
   return [{ action: 'restart', kind: 'controller', targets, needed: 1, reason: 'not_electing' }]
+}
+
+function ofMigration(situation: Situation, faults: Faults<'migration_unsafe' | 'migration_stuck'>): readonly Plan[] {
+  return faults.map(({ brokers, detail }) => ({
+    brokers,
+    migration: detail.name,
+    steps: [migrationStep(detail, situation)],
+  }))
 }
 
 function minIsrRaised({ judgement }: Situation): readonly Step[] {

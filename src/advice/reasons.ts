@@ -15,6 +15,8 @@ import { degradedWords, isrRecoveryWords, remoteStorageText, throttleWords } fro
 import { caution } from './sentences.ts'
 import { failedElectionText } from './start-text.ts'
 import { byNumber, clauseOf, plainAction, repairedBy, targetsText, type Words } from './step-words.ts'
+import { migrationReasons, rollbackLines } from './migration-steps.ts'
+import { lostQuorum } from '../verdicts/quorum/proof.ts'
 
 interface Row {
   /** A dashboard knows only the labels of `kafka_ha_next_step`, so this has to fit every action and any targets. */
@@ -23,6 +25,7 @@ interface Row {
 }
 
 export const reasons: Readonly<Record<Reason, Row>> = {
+  ...migrationReasons,
   awaited: {
     why: 'Offline partitions wait for their last in-sync replica.',
     words: (step, { judgement }) => {
@@ -55,7 +58,12 @@ export const reasons: Readonly<Record<Reason, Row>> = {
         step.action === 'wait'
           ? `check whether ${targetsText(step)} ${byNumber(step, 'answers', 'answer')} again`
           : clauseOf(step),
-      details: step.kind === 'zookeeper' ? failedElectionText(situation) : [],
+      details:
+        step.kind === 'zookeeper'
+          ? failedElectionText(situation)
+          : step.kind === 'controller' && lostQuorum(situation) === 'kraft'
+            ? rollbackLines(situation)
+            : [],
       isFirst: 'if_followed',
       cautions: [],
     }),

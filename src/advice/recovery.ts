@@ -17,6 +17,7 @@ import { isPortClosed, downReasonOf, type Situation } from '../verdicts/situatio
 import { slowStartMs, sessionStateOf } from '../verdicts/brokers/session-state.ts'
 import type { Server } from '../verdicts/quorum/metadata-mode.ts'
 import { surveyOf } from '../verdicts/what-if/start-order.ts'
+import type { MigrationProblemName } from '../verdicts/migration/problems.ts'
 
 /** The values of the label `action` of `kafka_ha_next_step`. */
 export type Action =
@@ -56,6 +57,7 @@ export type Action =
 export type Reason =
   | ExitCause
   | DegradedReason
+  | MigrationProblemName
   /** Leaderless partitions can get a leader only from this broker. */
   | 'awaited'
   /** In a total outage, this broker has the newest records. They can be lost if another broker starts first. */

@@ -81,6 +81,8 @@ const rows: Readonly<Record<AlertName, Row>> = {
     title: (kind) => `no redundancy in the ${kind} quorum`,
     caution: 'Do not restart another voter until the missing one is back.',
   },
+  KafkaMigrationUnsafe: { title: (problem) => `unsafe migration (${problem})`, caution: noRestarts },
+  KafkaMigrationStuck: { title: (problem) => `stuck migration (${problem})` },
   KafkaControllerDisputed: { title: () => 'disputed controller', otherwise: "Check the brokers' controller.log." },
   KafkaLogDirOffline: { title: (broker, path) => `offline log directory ${path} on ${broker}`, caution: askFirst },
   KafkaDiskFullSoon: { title: (broker, path) => `low disk space for ${path} on ${broker}` },
@@ -220,7 +222,8 @@ export function findingsOfAlert(state: State, name: string, labels: Labels): rea
 }
 
 /** undefined if the problem is about another quorum, log directory or broker. */
-function narrowed(problem: Problem, { kind, log_dir: path, broker }: Labels): Problem | undefined {
+function narrowed(problem: Problem, { kind, log_dir: path, broker, problem: name }: Labels): Problem | undefined {
+  if (problem.migration !== undefined && problem.migration !== name) return undefined
   if (kind !== undefined && problem.quorum !== kind) return undefined
   if (path !== undefined && problem.disk?.path !== path) return undefined
   if (broker === undefined) return problem

@@ -38,6 +38,9 @@ export interface CheckResult extends Verdict {
   readonly moreBrokenTopics: number
   readonly margin?: MarginStatus | undefined
   readonly quorums: readonly QuorumStatus[]
+  readonly migration?: Status['migration']
+  /** Present with --migration, on a ZooKeeper cluster. */
+  readonly migrationConditions?: readonly CheckedCondition[]
   /** What would make the next failure worse, worst first. Absent without the cluster's metadata. */
   readonly risks?: readonly CheckedRisk[] | undefined
   /** The fixes of all risks, in a safe order. */
@@ -52,6 +55,13 @@ export interface CheckResult extends Verdict {
   readonly refused: readonly FactName[]
   /** What ACLs hide. More time would not change that. */
   readonly denied: readonly Denied[]
+}
+
+export interface CheckedCondition {
+  readonly name: string
+  readonly state: 'met' | 'advice' | 'unknown' | 'blocked'
+  readonly text: string
+  readonly advice: string
 }
 
 export interface BrokenTopic {

@@ -68,6 +68,7 @@ export function resultOf(observation: Observation, review: RiskReport, options: 
     moreBrokenTopics: status.moreBrokenTopics,
     margin: status.margin,
     quorums: status.quorums,
+    migration: status.migration,
     risks,
     steps: review.steps,
     plan,

@@ -5,6 +5,7 @@ import { adviceSentences, type Finding } from '../status/finding.ts'
 import { partsOfWhy } from '../status/status-json.ts'
 import type { CheckedRisk, CheckResult } from './check-json.ts'
 import { refusedText } from './fact-text.ts'
+import { migrationSentences } from '../status/sections.ts'
 
 export interface Item {
   readonly text: string
@@ -36,6 +37,7 @@ export function allSections(result: CheckResult): readonly Section[] {
   return [
     { title: 'Also', items: others.map(({ text, advice }) => plain(joined(text, advice))) },
     { title: 'Next steps', items: nextSteps.map(({ text, why }) => plain(joined(text, why))), isNumbered: true },
+    ...migrationSections(result),
     ...affectedSections(result, Infinity),
     {
       title: 'Risks',
@@ -50,6 +52,14 @@ export function allSections(result: CheckResult): readonly Section[] {
     { title: 'Good to know', items: notes.map(({ text, advice }) => plain(joined(text, advice))) },
     { title: 'Not known', items: notKnown.map(plain) },
   ].filter(hasItems)
+}
+
+function migrationSections(result: CheckResult): readonly Section[] {
+  const conditions = result.migrationConditions ?? []
+  return [
+    { title: 'Migration to KRaft', items: migrationSentences(result).map(plain) },
+    { title: 'Conditions for the migration', items: conditions.map(({ text, advice }) => plain(joined(text, advice))) },
+  ]
 }
 
 /** Says nothing twice, and in an outage nothing about risks. `width` is the room for the line of a risk. */
@@ -70,6 +80,7 @@ export function briefSections(result: CheckResult, width: number): readonly Sect
   return [
     { title: 'Also', items: others.map(plain) },
     { title: 'Next steps', items: hasNewSteps ? steps.map(textOf).map(plain) : [], isNumbered: true },
+    ...migrationSections(result),
     ...affectedSections(result, maxBriefItems),
     ...(level === 'critical' ? [] : briefReview(result, width)),
     planSection(result),

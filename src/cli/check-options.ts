@@ -18,6 +18,7 @@ worse, and how to fix that. It only reads, and needs no running exporter.
   --fail-on=LEVEL           The least that fails: critical or warning for what is wrong now, high (default), medium or
                             low to include risks, or never. If set to a risk, unreadable configs fail too.
   --write-plan=FILE         Write a reassignment for partitions with too few replicas or racks. Nothing is applied.
+  --migration               Say whether a ZooKeeper cluster is ready to migrate to KRaft. Exits with 0 only if it is.
   --cluster=NAME            Check only this entry of clusters: in the file.
   --assume-quorum           Read topic configs although this host cannot reach ZooKeeper. Without a quorum, each such
                             check blocks one thread of a broker: do not use this in an outage or on a schedule.
@@ -39,6 +40,7 @@ export interface CheckOptions {
   readonly planFile: string | undefined
   readonly cluster: string | undefined
   readonly assumesQuorum: boolean
+  readonly isForMigration: boolean
   readonly isVerbose: boolean
   readonly timeoutMs: number | undefined
   readonly exporterFlags: readonly string[]
@@ -46,7 +48,7 @@ export interface CheckOptions {
 }
 
 const valueFlags = ['--format', '--fail-on', '--write-plan', '--cluster', '--timeout']
-const switches = ['--assume-quorum', '--verbose']
+const switches = ['--assume-quorum', '--verbose', '--migration']
 const [minTimeoutMs, maxTimeoutMs] = [1_000, 3_600_000]
 
 export function parseCheckOptions(argv: readonly string[]): CheckOptions {
@@ -86,6 +88,7 @@ export function parseCheckOptions(argv: readonly string[]): CheckOptions {
     planFile: values.get('--write-plan'),
     cluster: values.get('--cluster'),
     assumesQuorum: values.has('--assume-quorum'),
+    isForMigration: values.has('--migration'),
     isVerbose: values.has('--verbose'),
     timeoutMs,
     exporterFlags,

@@ -22,6 +22,7 @@ import { buildInfo } from './build-info.ts'
 import { checkHelp, parseCheckOptions, type CheckOptions } from './check-options.ts'
 import { jsonText, print } from './output.ts'
 import { columnsOf, ProgressLine, type Output } from './progress.ts'
+import { withReadiness } from '../check/migration.ts'
 
 /** The end of --timeout is kept for the review, the plan and the output. */
 const finishMs = 500
@@ -98,7 +99,8 @@ async function check(
     const { judgement, bootstrapServers } = observation.state
     if (judgement.reachable !== true && bootstrapServers.join() === defaultBootstrapServer)
       warn(`${defaultBootstrapServer} is the default address: name your brokers with --kafka.server=HOST:PORT`)
-    return reviewed(observation, config, options, hasPlan)
+    const result = await reviewed(observation, config, options, hasPlan)
+    return options.isForMigration ? withReadiness(result, observation.state) : result
   }
   if (options.cluster !== undefined) return checkOne(clusterNamed(options.cluster, loaded.clusters))
   if (loaded.clusters === undefined) return checkOne(loaded.config)

@@ -5,6 +5,7 @@
  *     Response v0-v4  error_code [api_key min_version max_version] (v1+) throttle_time_ms
  *       tag 1 (v3+)   finalized_features_epoch
  *       tag 2 (v3+)   [name max_version_level min_version_level]
+ *       tag 3 (v3+)   zk_migration_ready
  */
 import { failed, success, type Result } from '../model/result.ts'
 import { Reader } from '../net/reader.ts'
@@ -84,29 +85,34 @@ function readApis(reader: Reader, flexible: boolean): ApiVersions {
 const maxApis = 5_000
 const maxFeatures = 5_000
 /** Tag numbers of the response's tagged fields. */
-const tags = { finalizedFeaturesEpoch: 1, finalizedFeatures: 2 } as const
+const tags = { finalizedFeaturesEpoch: 1, finalizedFeatures: 2, zkMigrationReady: 3 } as const
 
-/** Feature name -> finalized level, which every broker in the cluster supports. */
-export type FinalizedFeatures = ReadonlyMap<string, number>
+export interface Features {
+  /** Feature name -> finalized level, which every broker in the cluster supports. */
+  readonly finalized: ReadonlyMap<string, number>
+  readonly zkMigrationReady: boolean
+}
 
 /** An ApiVersions request whose response lists features (Kafka 2.7 and newer). Returns undefined for older brokers. */
-export function featuresCall(versions: ApiVersions): Call<FinalizedFeatures> | undefined {
+export function featuresCall(versions: ApiVersions): Call<Features> | undefined {
   const version = commonVersion(versions, 'ApiVersions', flexibleFrom, newestVersion)
   return version === undefined ? undefined : callOf(version, decodeFeatures)
 }
 
-export function decodeFeatures(response: Buffer): Result<FinalizedFeatures> {
+export function decodeFeatures(response: Buffer): Result<Features> {
   return decode(response, (reader) => {
     reader.each(true, 7, maxApis, () => reader.skip(6))
     reader.skip(4) // throttle_time_ms
     const finalized = new Map<string, number>()
     let epoch = -1
+    let zkMigrationReady = false
     const fields = reader.uvarint()
     for (let f = 0; f < fields && reader.ok(); f++) {
       const tag = reader.uvarint()
       const size = reader.uvarint()
       const end = reader.at + size
       if (tag === tags.finalizedFeaturesEpoch) epoch = reader.int64()
+      if (tag === tags.zkMigrationReady) zkMigrationReady = reader.int8() !== 0
       if (tag === tags.finalizedFeatures) {
         reader.each(true, 6, maxFeatures, () => {
           finalized.set(reader.string(true), reader.int16())
@@ -117,7 +123,7 @@ export function decodeFeatures(response: Buffer): Result<FinalizedFeatures> {
       reader.skip(end - reader.at)
     }
     // Finalized features are valid only if finalized_features_epoch is not negative.
-    return epoch < 0 ? new Map<string, number>() : finalized
+    return { finalized: epoch < 0 ? new Map<string, number>() : finalized, zkMigrationReady }
   })
 }
 

@@ -58,6 +58,8 @@ import {
 import { areOthersReplicating } from './replicating.ts'
 import { hasNoOpenFault } from '../verdicts/what-if/open-faults.ts'
 import { lastRunningCopy } from '../verdicts/what-if/running-copies.ts'
+import { keepsMigrationSafe } from '../verdicts/migration/stops.ts'
+import { problemsOfMigration } from '../verdicts/migration/problems.ts'
 
 export interface Premise extends Evidence {
   readonly name: PremiseName
@@ -127,6 +129,7 @@ const premises: readonly (readonly [PremiseName, Check])[] = [
   ['reassignments', forRunningBrokers(hasNoReassignments)],
   ['started', forRunningBrokers(haveAllStarted)],
   ['topics', forBrokers(areTopicsVisible)],
+  ['migration', keepsMigrationSafe],
   ['faults', hasNoOpenFault],
 ]
 
@@ -255,6 +258,7 @@ function mayNeedRestart(situation: Situation): boolean {
   const hasOfflineDisk = judgement.disks.some(({ state }) => state !== 'filling') || hasOfflineReplicas(situation)
   return (
     hasOfflineDisk ||
+    problemsOfMigration(situation).length > 0 ||
     degradedAdvice(situation).length > 0 ||
     judgement.registrations.lost.length > 0 ||
     judgement.stalledElections !== undefined
@@ -302,6 +306,7 @@ const costsOfAnyRestart: readonly Cause[] = [
   'canary_failing',
   'progress_unknown',
   'open_fault',
+  'migration_repair',
   // The steps have checked the quorum. The faulty broker may be the one that fails to forward the exporter's request.
   'controller_silent',
   'controller_unread',

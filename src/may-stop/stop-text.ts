@@ -23,7 +23,8 @@ import { degradedClause, replicaLagSuffix } from '../advice/replication-clauses.
 import { isImpaired, type Doubt } from '../verdicts/brokers/standing.ts'
 import { grantAdvice } from '../model/acl-advice.ts'
 import { mayBeMigrating } from '../verdicts/quorum/controller-response.ts'
-import { decidesFailover } from '../verdicts/quorum/metadata-mode.ts'
+import { isQuorumNeeded } from '../verdicts/migration/phase.ts'
+import { obstacleText, restartCautions } from './migration-text.ts'
 
 export const premiseTexts: Readonly<Record<PremiseName, string>> = {
   servers: 'each broker answers, is known to be down, or may stop either way',
@@ -40,6 +41,7 @@ export const premiseTexts: Readonly<Record<PremiseName, string>> = {
   coordinators: 'no group, transaction or share coordinator is loading',
   reassignments: 'no replica on these brokers is being reassigned',
   started: 'no broker is starting',
+  migration: 'the stop does no harm to the migration to KRaft',
   faults: 'no other fault puts this stop in doubt',
   turn: 'no other turn conflicts with this stop',
 }
@@ -136,6 +138,8 @@ const cutOff = (phrases: Phrases): Sentence => {
     todo: `List every server in ${setting}.`,
   }
 }
+
+const ofMigration = ({ state, objection }: Phrases): Sentence => obstacleText(objection.migration ?? 'loading', state)
 
 const sentences: Readonly<Record<Cause, (phrases: Phrases) => Sentence>> = {
   not_probed: (phrases) => ({
@@ -277,6 +281,11 @@ const sentences: Readonly<Record<Cause, (phrases: Phrases) => Sentence>> = {
   starting: (phrases) => ({ text: `${phrases.brokers} ${phrases.ofBrokers('is', 'are')} still starting` }),
   open_fault: ({ objection: { clause = '', brokers: ids }, brokers: names }) => ({
     text: ids === undefined ? clause : `this stop relies on ${names} (${clause})`,
+  }),
+  migration: ofMigration,
+  migration_unchecked: ofMigration,
+  migration_repair: () => ({
+    text: 'partitions can be unavailable until the last broker in ZooKeeper mode is back in KRaft mode',
   }),
   turn: (phrases) => ({
     text: `a turn (restart lock) is held for ${phrases.objection.brokers?.length ? phrases.brokers : 'another server'}, and the two stops must not overlap`,
@@ -431,7 +440,7 @@ export function canWait({ against }: StopVerdict): boolean {
 }
 
 export function answerText(state: State, verdict: StopVerdict): string {
-  if (verdict.answer === 'yes') return yesText(state, verdict)
+  if (verdict.answer === 'yes') return [yesText(state, verdict), ...restartCautions(state, verdict.stop)].join(' ')
   const { answer, against } = verdict
   const refusal = canWait(verdict) ? 'Not yet' : 'No'
   const opening = `${answer === 'unknown' ? 'Not known' : refusal}: ${listed(state, against)}`
@@ -465,7 +474,7 @@ function yesText(state: State, { stop, accepted, advised }: StopVerdict): string
   const nothingWorse = 'Yes. This stop makes nothing worse.'
   if (ids.length === 0) {
     const kind = stop.zookeepers.size > 0 ? 'zookeeper' : 'kraft'
-    if (!decidesFailover(state, kind)) return 'Yes. No failover needs these servers now.'
+    if (!isQuorumNeeded(state, kind)) return 'Yes. No failover needs these servers now.'
     return quorums.get(kind)?.available === false ? nothingWorse : 'Yes. The other servers keep their majority.'
   }
   const isDegraded = (id: number): boolean => degradedAdvice(state).some(({ broker }) => broker === id)

@@ -26,6 +26,7 @@ import { conditionFamilies } from './conditions.ts'
 import { adviceFamily, nextStepFamily } from './next-steps.ts'
 import { heldBack, transactionFamilies } from './transactions.ts'
 import { omittedMntrValues, zookeeperFamilies } from './zookeeper.ts'
+import { migrationFamilies } from './migration.ts'
 
 export interface CatalogueOptions {
   /** The topic filter. It does not apply to cluster-wide counts or to unhealthy topics. */
@@ -64,6 +65,7 @@ export function catalogue({
     ...impactFamilies(labels),
     truncatedRecords(wantsTopic),
     ...quorumFamilies,
+    ...migrationFamilies,
     ...sessionFamilies,
     ...failoverFamilies,
     ...configFamilies(labels),

@@ -4,6 +4,7 @@
  */
 import type { Address } from './address.ts'
 import type { FailureReason } from './result.ts'
+import type { ControllerMigration } from './migration.ts'
 
 /** A voter or an observer as the leader of the KRaft quorum describes it (DescribeQuorum). */
 export interface QuorumReplica {
@@ -68,6 +69,10 @@ export interface KraftQuorum {
   readonly fenced?: ReadonlySet<number> | undefined
   /** The finalized `metadata.version`, from ApiVersions. Undefined if unknown. */
   readonly metadataVersion?: string | undefined
+  /** Every probed controller, also those that `controllers` leaves out. */
+  readonly migration?: readonly ControllerMigration[] | undefined
+  /** The exporter no longer probes the controllers that it had found for a migration. */
+  readonly hasDroppedControllers?: true
 }
 
 /** The name of the ApiVersions feature whose level is the version of a KRaft cluster. */

@@ -6,6 +6,7 @@ import { addressText, type Address } from './address.ts'
 import { groupBy } from './group-by.ts'
 import { memoize } from './memoize.ts'
 import { isRejection, type Failure } from './result.ts'
+import type { BrokerMigration } from './migration.ts'
 
 /**
  * A broker that is expected to run, because it is registered or has replicas. If it is no longer registered and has no
@@ -45,6 +46,7 @@ export interface BrokerView {
   /** The ids of the registered brokers, in ascending order. */
   readonly brokerIds: readonly number[]
   readonly kraft: boolean
+  readonly migration?: BrokerMigration
   /** The broker offers the APIs of neither mode, so it is a Kafka-compatible service or behind a proxy. */
   readonly hidesMode?: boolean
   /** `brokerIds` may be a different part of the brokers in each response. */
@@ -183,6 +185,8 @@ export function sameView(a: BrokerView, b: BrokerView): boolean {
   return (
     a.clusterId === b.clusterId &&
     a.kraft === b.kraft &&
+    a.migration?.isReady === b.migration?.isReady &&
+    a.migration?.hasKraftController === b.migration?.hasKraftController &&
     (a.kraft || a.controllerId === b.controllerId) &&
     a.mayListSome === b.mayListSome &&
     (a.mayListSome === true ||

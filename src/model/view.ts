@@ -21,7 +21,7 @@ export type View = { readonly [K in FactName]: Observed<Facts[K]> | undefined } 
   /** The brokers that are expected to run. This field never goes stale. */
   readonly knownBrokers: KnownBrokers
   /**
-   * A migration to KRaft has begun: ZooKeeper lists a KRaft controller (`isKraftInZookeeper`). This field never goes
+   * A KRaft controller has taken over from ZooKeeper's (`hasKraftController`). This field never goes
    * stale.
    */
   readonly isMigrating: boolean

@@ -2,6 +2,7 @@
  * Kafka's data in ZooKeeper, as the source `znodes` reads it through a read-only session.
  */
 import type { Membership } from './zookeeper.ts'
+import type { ControllerEpoch, MigrationZnode } from './migration.ts'
 
 /** A field is undefined if its znode has not been read yet, or if an ACL denies reading it. */
 export interface Znodes {
@@ -16,6 +17,8 @@ export interface Znodes {
   readonly brokers: ReadonlyMap<number, Registration> | undefined
   /** `controller.id` is undefined if the cluster has no controller. */
   readonly controller: ControllerNode | undefined
+  readonly controllerEpoch?: ControllerEpoch | undefined
+  readonly migration?: MigrationZnode | undefined
   /** The children of `/brokers/topics`. */
   readonly topics?: ReadonlySet<string> | undefined
   /** Topics that are marked for deletion: the children of `/admin/delete_topics`. */

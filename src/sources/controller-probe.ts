@@ -6,6 +6,7 @@ import { describeClusterCall } from '../kafka/describe-cluster.ts'
 import { describeQuorumCall, readControllerAnswer } from '../kafka/describe-quorum.ts'
 import type { QuorumAnswer } from '../model/kraft.ts'
 import { success, type Result } from '../model/result.ts'
+import { featuresCall, type Features } from '../kafka/api-versions.ts'
 
 /** MISMATCHED_ENDPOINT_TYPE: the listener belongs to a broker, not to a controller. */
 const mismatchedEndpoint = 114
@@ -15,6 +16,7 @@ export interface ControllerView {
   readonly answer: QuorumAnswer
   /** Reported from Kafka 3.7 on. */
   readonly clusterId: string | undefined
+  readonly features?: Features | undefined
 }
 
 function refused(detail: string): Result<ControllerView> {
@@ -42,11 +44,24 @@ export async function probeController(
   const identity = identities.get(connection)
   // Do not send DescribeQuorum to a broker. It would forward the request, and hang while the quorum has no leader.
   if (identity?.errorCode === mismatchedEndpoint) return refused("a broker's listener, not a controller's")
+  const features = await featuresOn(connection, Math.max(1, until - performance.now()))
   const described = await connection.request(call, Math.max(1, until - performance.now()))
   if (!described.ok) return described
   const answer = readControllerAnswer(described.value, call.version)
   const clusterId = identity?.errorCode === 0 ? identity.clusterId : undefined
-  return answer.ok ? success({ answer: answer.value, clusterId }) : answer
+  return answer.ok ? success({ answer: answer.value, clusterId, features }) : answer
+}
+
+const knownFeatures = new WeakMap<Connection, Features>()
+
+/** Read once for each connection. A controller in migration mode is asked again until it knows its metadata.version. */
+async function featuresOn(connection: Connection, deadlineMs: number): Promise<Features | undefined> {
+  const known = knownFeatures.get(connection)
+  if (known !== undefined && (!known.zkMigrationReady || known.finalized.size > 0)) return known
+  const call = featuresCall(connection.versions)
+  const read = call && (await connection.request(call, deadlineMs))
+  if (read?.ok === true) knownFeatures.set(connection, read.value)
+  return knownFeatures.get(connection)
 }
 
 /** Compares only the kind, cluster, leader and epoch, because offsets and times change constantly. */

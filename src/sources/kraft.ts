@@ -4,14 +4,14 @@
  * - The voters that the quorum lists, because the configured controllers may have been replaced.
  * - The brokers, if no controller is configured or none of the controllers is the leader.
  *
- * In ZooKeeper mode only the configured controllers are queried.
+ * In ZooKeeper mode only the controllers are queried. During a migration, the brokers' configs name them.
  */
 import type { ApiVersions } from '../kafka/api.ts'
 import { describeClusterCall } from '../kafka/describe-cluster.ts'
 import { answerOfFailure } from '../kafka/describe-quorum.ts'
 import { featuresCall } from '../kafka/api-versions.ts'
 import { Prober } from '../kafka/prober.ts'
-import { addressText, type Address } from '../model/address.ts'
+import { addressText, parseAddressText, type Address } from '../model/address.ts'
 import {
   metadataVersionFeature,
   metadataVersionName,
@@ -28,6 +28,8 @@ import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
 import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
 import { probeController, sameControllerView, type ControllerView, type Identities } from './controller-probe.ts'
 import { forwardedQuorum, type ForwardedQuorum } from './forwarded-quorum.ts'
+import { listedControllers, MigrationControllers } from './migration/controllers.ts'
+import type { ControllerMigration } from '../model/migration.ts'
 
 /** How often the metadata version is read. It changes only when an operator finalizes an upgrade. */
 const featuresIntervalMs = 60_000
@@ -63,6 +65,9 @@ const maxVoters = 50
  */
 const minVoterChangeIntervalMs = 30_000
 
+/** A controller that the user has not named may have other security settings, and logs each failed connection. */
+const rejectedRetryMs = 30_000
+
 const foreignQuorum = 'it describes a different quorum than the brokers do'
 
 /** The fact in ZooKeeper mode. It is always the same object, so that the store recognizes a repeat. */
@@ -77,6 +82,11 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
   #votersSince = -Infinity
   readonly #probers: Map<string, Prober<ControllerView>>
   readonly #throughBrokers: ForwardedQuorum
+  readonly #found = new MigrationControllers(this.setup)
+  #migration: readonly ControllerMigration[] = []
+  #hasDroppedControllers = false
+  /** When the found controllers that reject the exporter were last tried, in `mono` ms. */
+  #retriedAt = -Infinity
   #metadataVersion: string | undefined
   /** When the metadata version was last read, in `mono` ms. */
   #versionReadAt = -Infinity
@@ -105,19 +115,59 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
   async observe(poll: Poll): Promise<KraftQuorum | undefined> {
     const { view } = poll
     this.#mode = modeOf(view.liveness?.value) ?? this.#mode
+    if (this.#configured.size === 0) this.#probeOnly(this.#found.addresses(view, this.#migration))
     if ((this.#mode === 'zookeeper' || !view.service.hasQuorum) && this.#probers.size === 0) return noQuorum
     this.#pollEnd = new AbortController()
     const until = AbortSignal.any([poll.signal, this.#pollEnd.signal])
-    const [, { broker, fenced }] = await Promise.all([this.#probe(until), this.#queryBrokers(view, until)])
+    const [, { broker, fenced }] = await Promise.all([
+      this.#probe(until),
+      this.#queryBrokers(view, until),
+      this.#lookForMigration(view),
+    ])
     const answers = this.#withoutForeign(this.#answers(view), broker)
     const confirmed = [...answers].flatMap(([text, answer]) => (this.#unconfirmed.has(text) ? [] : [answer]))
     this.#trackVoters([...confirmed, ...(broker ? [broker] : [])])
     const counted = this.#counted
     const controllers = new Map([...answers].filter(([text]) => counted.has(text)))
     this.#hasLeader = [...controllers.values()].some(({ kind }) => kind === 'described')
-    if (controllers.size === 0 && broker === undefined) return undefined
+    this.#migration = this.#migrationViews(view)
+    const hasNobodyToAsk = this.#mode === 'zookeeper' && this.#configured.size === 0
+    if (controllers.size === 0 && broker === undefined && !hasNobodyToAsk) return undefined
     const formerControllers = this.#formerControllers(answers)
-    return { controllers, formerControllers, broker, fenced, metadataVersion: this.#metadataVersion }
+    return {
+      controllers,
+      formerControllers,
+      broker,
+      fenced,
+      metadataVersion: this.#metadataVersion,
+      ...(this.#migration.length > 0 && { migration: this.#migration }),
+      ...(this.#hasDroppedControllers && { hasDroppedControllers: true }),
+    }
+  }
+
+  async #lookForMigration(view: View): Promise<void> {
+    if (this.#configured.size === 0 && (await this.#found.look(view))) this.setup.trigger()
+  }
+
+  #migrationViews(view: View): readonly ControllerMigration[] {
+    const addresses = [...(this.#counted.size > 0 ? this.#counted : this.#voters)]
+    const ids = addresses.length === 0 ? undefined : listedControllers(view)
+    return addresses.map((address) => {
+      const state = this.#probers.get(address)?.state
+      const id = ids?.get(address)
+      if (state?.up !== true) return { address, id }
+      const { features, clusterId, answer } = state.view
+      const level = features?.finalized.get(metadataVersionFeature)
+      const metadataVersion = level === undefined ? undefined : metadataVersionName(level)
+      return {
+        address,
+        id,
+        isReady: features?.zkMigrationReady,
+        metadataVersion,
+        clusterId,
+        isLeader: answer.kind === 'described',
+      }
+    })
   }
 
   /** Starts probing the voters. Their addresses come from the DescribeQuorum response with the highest leader epoch. */
@@ -139,17 +189,25 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
     const areKnown = listed.size === this.#voters.size && [...listed.keys()].every((text) => this.#voters.has(text))
     if (areKnown || now - this.#votersSince < minVoterChangeIntervalMs) return
     this.#votersSince = now
-    this.#voters = new Set(listed.keys())
+    this.#probeOnly(new Set(listed.keys()))
+  }
+
+  /** Probes these voters, besides the configured controllers. */
+  #probeOnly(listed: ReadonlySet<string>): void {
+    this.#hasDroppedControllers = listed.size === 0 && (this.#hasDroppedControllers || this.#voters.size > 0)
+    this.#voters = listed
+    if (listed.size === 0) this.#migration = []
     for (const [text, prober] of this.#probers) {
       if (listed.has(text) || this.#configured.has(text)) continue
       prober.close()
       this.#probers.delete(text)
       this.#haveAnswered.delete(text)
+      this.#confirmed.delete(text)
     }
-    for (const [text, address] of listed) {
+    for (const text of listed) {
       if (this.#probers.has(text)) continue
-      this.#probers.set(text, this.#prober(address))
-      // This voter is known to belong to the watched cluster, because that cluster's quorum listed it.
+      this.#probers.set(text, this.#prober(parseAddressText(text)))
+      // This voter is known to belong to the watched cluster, because that cluster's quorum or brokers listed it.
       this.#confirmed.add(text)
       this.setup.trigger()
     }
@@ -187,8 +245,18 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
    */
   async #probe(signal: AbortSignal): Promise<void> {
     const counted = this.#counted
-    const probes = [...this.#probers].map(([text, prober]) => [text, prober.probe()] as const)
-    const awaited = probes.flatMap(([text, probe]) => (counted.has(text) ? [probe] : []))
+    const now = this.setup.clock().mono
+    const isRetryDue = this.#configured.size > 0 || now - this.#retriedAt >= rejectedRetryMs
+    if (isRetryDue) this.#retriedAt = now
+    const isRejected = (text: string, { state }: Prober<ControllerView>): boolean =>
+      !this.#haveAnswered.has(text) &&
+      state?.up === false &&
+      ['tls', 'auth', 'protocol', 'closed'].includes(state.failure.reason)
+    const due = [...this.#probers].filter(([text, prober]) => isRetryDue || !isRejected(text, prober))
+    const probes = due.map(([text, prober]) => [text, prober.probe()] as const)
+    const awaited = probes.flatMap(([text, probe]) =>
+      counted.has(text) || (this.#probers.get(text)?.state === undefined && this.#configured.size === 0) ? [probe] : [],
+    )
     await deadline(Promise.all(awaited), this.pace.alertMs, signal)
   }
 
@@ -221,7 +289,7 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
     const { clock } = this.setup
     if (clock().mono - this.#versionReadAt < featuresIntervalMs) return
     const features = await this.pool.request(address, featuresCall, this.pace.alertMs)
-    const level = features.ok ? features.value.get(metadataVersionFeature) : undefined
+    const level = features.ok ? features.value.finalized.get(metadataVersionFeature) : undefined
     if (level === undefined) return
     this.#metadataVersion = metadataVersionName(level)
     this.#versionReadAt = clock().mono

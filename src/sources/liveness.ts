@@ -29,6 +29,7 @@ import type { TimedBrokerSetup } from './broker-source.ts'
 import { MetadataCache } from './metadata-cache.ts'
 import type { Poll, Triggers, Pace, Source } from './source.ts'
 import { isFirstClusterCertain, WatchedCluster } from './watched-cluster.ts'
+import { MigratingBrokers } from './migration/brokers.ts'
 
 interface LivenessSetup extends TimedBrokerSetup, Triggers {
   readonly bootstrapServers: readonly Address[]
@@ -50,6 +51,7 @@ export class LivenessSource implements Source<Liveness> {
   readonly #bootstrapServers: readonly string[]
   readonly #probers = new Map<string, Prober<BrokerView>>()
   readonly #identity = new BrokerIdentity()
+  readonly #migrating = new MigratingBrokers(readBrokerView)
   readonly #cluster: WatchedCluster
   #poll = 0
   #isFirstPoll = true
@@ -174,7 +176,8 @@ export class LivenessSource implements Source<Liveness> {
     return new Prober(parseAddressText(text), {
       ...this.#options,
       probe: async (connection, deadlineMs) => {
-        const answer = await readBrokerView(connection, deadlineMs)
+        const read = await readBrokerView(connection, deadlineMs)
+        const answer = read.ok ? await this.#migrating.addTo(read.value, connection, deadlineMs) : read
         if (!answer.ok) return answer
         const view = { ...answer.value, ...this.#overrides }
         // Give this request a full deadline, because a slow Metadata response may have used up the probe's time.

@@ -24,6 +24,7 @@ export const managedAdvice: Readonly<Record<KindWith<{ readonly shows: 'text' }>
   address_wrong: addressAdvice,
   canary_records_lost: 'Other topics may have lost records too. Open a support case.',
   canary_waiting: 'If these addresses are out of date, remove them from the configuration.',
+  migration_left_over: '',
   no_access: own,
   access_revoked: own,
   unclean_election: own,

@@ -20,6 +20,7 @@ import { partitionsIn, quorumHas } from './problem-text.ts'
 import { tooLargeText } from './size-limit.ts'
 import * as unknowns from './unknowns.ts'
 import { crashLoopText } from './failovers.ts'
+import { deleteLeftover, migrationSentence } from '../advice/migration-steps.ts'
 
 export type NoticeKind = KindWith<{ readonly shows: 'text' }>
 
@@ -83,6 +84,9 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   unneeded_quorum_lost: each((kind) => ({
     text: `${quorumHas[kind]} no quorum. Kafka does not need it for failover.`,
   })),
+  migration_left_over: (_, state) => [
+    { text: migrationSentence('leftover_znode', state), advice: deleteLeftover(state) },
+  ],
   broker_crash_loop: (faults) => detailsOf(faults).flatMap((run) => (run === undefined ? [] : [crashLoopText(run)])),
   controller_silent: each(unknowns.controllerSilentText),
   metadata_disputed: (faults) => faults.map(unknowns.metadataDisputedText),

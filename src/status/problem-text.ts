@@ -40,6 +40,7 @@ import {
 } from '../advice/replication-clauses.ts'
 import { cannotConnectText, noNewConnectionsText } from './connections.ts'
 import { providerAdvice } from '../advice/managed-steps.ts'
+import { migrationSentence } from '../advice/migration-steps.ts'
 
 /** `serves` is true if no finding is critical or unknown. Only then may the text say "Serving". */
 export function findingOf(situation: Situation, problem: Problem, serves: boolean, option = asFlag): TypedFinding {
@@ -86,6 +87,10 @@ const offlineLogDir: ProblemText = (_, { disk }) => ({
   text: disk === undefined ? '' : `${capitalize(offlineDirClause(disk))}.`,
 })
 
+const ofMigration: ProblemText = (situation, { migration }) => ({
+  text: migration === undefined ? '' : migrationSentence(migration, situation),
+})
+
 const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
   certificate_expired: (situation) => ({ text: certificateProblemText(rejectedCertificates(situation)) }),
   cluster_unreachable: (situation, { brokers: ids, steps, option }) => {
@@ -130,6 +135,8 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     const text = `${noFailoverText(situation)}: ${quorumHas[quorum]} no quorum.`
     return { text }
   },
+  migration_unsafe: ofMigration,
+  migration_stuck: ofMigration,
   no_elections: (situation) => {
     const quorumName = situation.judgement.coordinator === 'kraft' ? 'the controllers' : 'ZooKeeper'
     const why = shownFaults(situation, ['no_elections']).some(({ detail }) => detail.isCutOff)

@@ -21,6 +21,7 @@ export interface Line {
 export interface Section {
   readonly id:
     | 'also'
+    | 'migration'
     | 'turns'
     | 'nodes'
     | 'partitions'
@@ -61,6 +62,11 @@ export function sectionsOf(
   const moreChanges = changes.length - shownChanges.length
   const all = [
     section('also', 'Also', others.map(findingLine)),
+    section(
+      'migration',
+      'Migration to KRaft',
+      migrationSentences(status).map((text) => ({ pieces: [text] })),
+    ),
     section(
       'turns',
       'Turns',
@@ -187,4 +193,8 @@ function nodeLine({ name, servers }: NodeStatus, { turns = [] }: Status): Line {
 /** The time between two ISO timestamps. Never negative, even if the system clock was set back in between. */
 export function ageText(at: string, now: string): string {
   return durationText(Math.max(0, Math.round((Date.parse(now) - Date.parse(at)) / 1_000)))
+}
+
+export function migrationSentences({ migration }: Pick<Status, 'migration'>): readonly string[] {
+  return migration === undefined ? [] : [migration.text, `Next: ${migration.next}`, ...migration.notKnown]
 }

@@ -13,6 +13,7 @@ import type { BrokenPartitions } from './partitions.ts'
 import type { NodeStatus } from './servers.ts'
 import type { TurnStatus } from './turns.ts'
 import type { ServiceName } from '../model/service.ts'
+import type { MigrationStatus } from './migration.ts'
 
 export interface Status {
   readonly level: 'ok' | 'warning' | 'critical' | 'unknown'
@@ -45,6 +46,8 @@ export interface Status {
   /** Absent if the canary is off, or has no current result. */
   readonly canary?: CanaryStatus | undefined
   readonly quorums: readonly QuorumStatus[]
+  /** Present only during a migration from ZooKeeper to KRaft. */
+  readonly migration?: MigrationStatus | undefined
   readonly logs?: LogsStatus | undefined
   readonly sources: readonly SourceSummary[]
   /** Present while the last reload of the process has failed. It does not affect `level`. */

@@ -25,6 +25,7 @@ import { groupsBehind, type LaggingGroup } from '../verdicts/groups/consumer-lag
 import { optionNamesIn } from '../model/option-names.ts'
 import { capitalize, truncate } from '../model/text.ts'
 import { decidesFailover } from '../verdicts/quorum/metadata-mode.ts'
+import { migrationStatusOf } from './migration.ts'
 
 export interface About {
   readonly version: string
@@ -106,6 +107,7 @@ export function statusOf(state: State, about: About, findings = statusFindings(s
       majority: quorum.majority,
       decides: decidesFailover(state, kind),
     })),
+    migration: migrationStatusOf(state, optionNamesIn(about.entry), level === 'ok'),
     logs: logs && logsStatus(logs),
     sources: [...sources.values()].map(({ name: source, up, refusal, lastSuccess }) => ({
       name: source,

@@ -88,7 +88,6 @@ import {
 import {
   forgetKraftVoters,
   forgetQuorum,
-  isKraftInZookeeper,
   nextCoordination,
   nextQuorums,
   noCoordination,
@@ -100,6 +99,7 @@ import {
 import { nextOverdueElections, noOverdueElections, type OverdueElections } from './quorum/overdue-elections.ts'
 import { nextRecognition, nothingRecognized, type Recognition, type ServiceSettings } from './service/recognition.ts'
 import { interpret } from './service/interpretation.ts'
+import { hasKraftController, nextMigration, noMigration, type MigrationMemory } from './migration/memory.ts'
 
 /** The state accumulated from all facts so far. It is immutable: each new fact produces a new history. */
 export interface History extends Coordination {
@@ -126,6 +126,7 @@ export interface History extends Coordination {
   /** The rack with which each expected broker last registered. */
   readonly racks: Racks
   readonly quorums: Quorums
+  readonly migration: MigrationMemory
   /** undefined in KRaft mode while the state of the quorum is unknown. */
   readonly controller: Controller | undefined
   /** Whether Kafka can elect new partition leaders. */
@@ -192,6 +193,7 @@ export function firstHistory(now: Instant): History {
     racks: new Map(),
     ...noCoordination,
     quorums: noQuorums,
+    migration: noMigration,
     controller: judgeController(new Map(), undefined, new Map(), undefined),
     failsOver: true,
     controllerChanges: { last: undefined, count: 0, recent: [] },
@@ -233,6 +235,7 @@ function forgetCluster(history: History): History {
     topologyAt: undefined,
     unseen: noneUnseen,
     quorums: forgetKraftVoters(history.quorums),
+    migration: noMigration,
     elections: noOverdueElections,
     departures: noDepartures,
     handovers: noHandovers,
@@ -356,6 +359,7 @@ function applyOnce(history: History, arrivedView: View, arrived: FactName, now: 
       racks,
       quorums,
       controller,
+      migration: nextMigration(before.migration, view, arrived, now.mono),
       failsOver: quorumUpdate.failsOver,
       controllerChanges: nextControllerChanges(
         before.controllerChanges,
@@ -456,7 +460,7 @@ function beginUpdate(
     ...renumberedReplicas(facts, topology),
     service,
     ...(observed && compared && { topology: { ...observed, value: compared.topology } }),
-    isMigrating: isKraftInZookeeper(arrivedView.isMigrating, arrivedView.znodes?.value),
+    isMigrating: hasKraftController(arrivedView),
   }
   const rowsBefore = compared?.rowsBefore
   return { arrived, now, before, view, topology, topologyAt, compared, rowsBefore, isOtherCluster, recognition }

@@ -10,6 +10,7 @@ import type { Severity, Watched } from './faults/fault.ts'
 import { isClusterSeen } from './faults/unknowns.ts'
 import { areLogEndsWithheld } from './partitions/stalled-writes.ts'
 import { quorumProofs } from './quorum/proof.ts'
+import { migrationOf } from './migration/phase.ts'
 
 /** A slow link or a busy host causes these failures too, so a later attempt may succeed. */
 const slowFailures: ReadonlySet<string | undefined> = new Set(['timeout', 'hung', 'deadline'])
@@ -164,7 +165,13 @@ function isQuorumOpen(state: Watched): boolean {
       proof.cause !== 'refused' &&
       proof.cause !== 'no_fetch_times',
   )
-  return isKraftOpen || isKraftLeaderBehind(state) || isZookeeperOpen(state)
+  return isKraftOpen || areControllersUnprobed(state) || isKraftLeaderBehind(state) || isZookeeperOpen(state)
+}
+
+/** The controllers of a migration are probed only once the brokers' configs have named them. */
+function areControllersUnprobed(state: Watched): boolean {
+  const migration = migrationOf(state)
+  return migration !== undefined && migration.controllers.length === 0 && state.sources.has('quorum')
 }
 
 /** For a few seconds after controllers have died, their leader still counts them, and still leads without a majority. */

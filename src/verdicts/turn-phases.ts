@@ -30,6 +30,7 @@ import { isPreferred } from './partitions/replication.ts'
 import { serversOf, type Server } from './quorum/metadata-mode.ts'
 import { seemsAvailable } from './quorum/quorum.ts'
 import { isPortClosed, downReasonOf, type Situation } from './situation.ts'
+import { isQuorumNeeded } from './migration/phase.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
 
@@ -296,6 +297,9 @@ function followVoter(voter: TurnServer, moment: Moment): TurnServer {
   const { state, reason } = reachOf(voter, moment)
   if (voter.phase !== 'down') return state === 'down' ? followVoter(enterPhase(voter, 'down', moment), moment) : voter
   const { seen: before = {} } = voter
+  // After a migration or its rollback, the server is not meant to come back.
+  if (!isQuorumNeeded(moment, voter.kind === 'zookeeper' ? 'zookeeper' : 'kraft'))
+    return enterPhase(voter, 'back', moment)
   if (state === 'unknown') return voter
   if (state === 'up') return enterPhase(voter, hasStopped(before) ? 'back' : 'running', moment)
   const hasQuorum = seemsAvailable(judgement.quorums.get(voter.kind === 'zookeeper' ? 'zookeeper' : 'kraft')) === true
@@ -335,7 +339,8 @@ function voterExit(
 function controllerReach(name: string, { view, history, judgement }: Moment): Reach {
   const probed = serversOf(view, 'kraft')
   const address = history.quorums.kraft?.last?.addresses?.get(Number(name))
-  const probe = probed.find(({ id }) => id === (address === undefined ? name : addressText(address)))
+  const listed = view.quorum?.value.migration?.find(({ id }) => String(id) === name)?.address
+  const probe = probed.find(({ id }) => id === (address === undefined ? (listed ?? name) : addressText(address)))
   if (probe?.state === 'down') return probe
   const quorum = judgement.quorums.get('kraft')
   if (quorum?.absent.includes(name) === true) {

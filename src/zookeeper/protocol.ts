@@ -39,6 +39,7 @@ export interface Grant extends Credentials {
 
 export interface Stat {
   readonly czxid: bigint
+  readonly mzxid: bigint
   /** The session that owns this ephemeral znode, or 0 for a persistent znode. */
   readonly ephemeralOwner: bigint
 }
@@ -137,10 +138,11 @@ export function replyError(query: Query<unknown>, errorCode: number): Result<und
 
 function readStat(body: Reader): Stat {
   const czxid = body.bigInt64()
-  body.skip(36) // mzxid, ctime, mtime, version, cversion, aversion
+  const mzxid = body.bigInt64()
+  body.skip(28) // ctime, mtime, version, cversion, aversion
   const ephemeralOwner = body.bigInt64()
   body.skip(16) // dataLength, numChildren, pzxid
-  return { czxid, ephemeralOwner }
+  return { czxid, mzxid, ephemeralOwner }
 }
 
 function readNames(body: Reader): readonly string[] {

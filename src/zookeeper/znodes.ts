@@ -8,6 +8,7 @@ import type { Membership } from '../model/zookeeper.ts'
 import { sessionText } from '../model/sessions.ts'
 import type { Registration, Znodes } from '../model/znodes.ts'
 import { parseMembership } from './membership.ts'
+import type { ControllerEpoch, MigrationZnode } from '../model/migration.ts'
 
 /** Sends a read on one connection. The result is undefined if the znode does not exist. */
 export type SendQuery = <T>(query: Query<T>) => Promise<Result<T | undefined>>
@@ -150,6 +151,31 @@ export async function readRegistrations(
 /** A missing znode means that there is no controller. */
 export function readController(send: SendQuery, path: string): Promise<Result<Znodes['controller']>> {
   return readNode<Znodes['controller']>(send, path, parseController, { id: undefined })
+}
+
+/** The ZooKeeper security migration tool can leave the znode empty, which stalls a migration. */
+export function readMigration(send: SendQuery, path: string): Promise<Result<MigrationZnode>> {
+  const parse = (data: Buffer): MigrationZnode => {
+    const { kraft_metadata_offset: offset, kraft_controller_epoch: kraftEpoch } = fieldsOf(data)
+    const isValid = typeof offset === 'number' && (kraftEpoch === -1 || isId(kraftEpoch))
+    return isValid ? { state: 'present', offset, kraftEpoch } : { state: 'malformed' }
+  }
+  return readNode(send, path, parse, { state: 'absent' })
+}
+
+/** An election writes the epoch and creates `/controller` in one transaction, so both then have the same zxid. */
+export async function readControllerEpoch(send: SendQuery, path: string): Promise<Result<ControllerEpoch | undefined>> {
+  const data = await readWatched(send, getData(path, true))
+  if (!data.ok) return data
+  const epoch = parseId(data.value?.toString('utf8') ?? '')
+  if (epoch === undefined) return success(undefined)
+  const [written, elected] = await Promise.all([send(exists(path)), send(exists(path.replace(/_epoch$/, '')))])
+  if (!written.ok) return written
+  if (!elected.ok) return elected
+  return success({
+    epoch,
+    isUnclaimed: elected.value !== undefined && (written.value?.mzxid ?? 0n) > elected.value.czxid,
+  })
 }
 
 /**

@@ -5,7 +5,7 @@
 import type { DescribedCluster } from '../../src/kafka/describe-cluster.ts'
 import type { DescribedQuorum } from '../../src/kafka/describe-quorum.ts'
 import type { DescribedPartitions } from '../../src/kafka/describe-topic-partitions.ts'
-import type { FinalizedFeatures } from '../../src/kafka/api-versions.ts'
+import type { Features } from '../../src/kafka/api-versions.ts'
 import type { DescribedResource } from '../../src/kafka/describe-configs.ts'
 import type { ListedReassignments } from '../../src/kafka/list-reassignments.ts'
 import type { IntLists } from '../../src/model/int-lists.ts'
@@ -131,8 +131,8 @@ export function elrWrong({ partitions, next }: DescribedPartitions): string | un
   return next === undefined || (isText(next.topic) && isInt32(next.partition)) ? undefined : 'cursor'
 }
 
-export function featuresWrong(features: FinalizedFeatures): string | undefined {
-  for (const [name, level] of features) if (!isText(name) || !isInt32(level)) return `feature ${name}`
+export function featuresWrong({ finalized }: Features): string | undefined {
+  for (const [name, level] of finalized) if (!isText(name) || !isInt32(level)) return `feature ${name}`
   return undefined
 }
 

@@ -77,6 +77,6 @@ describe('a broker that refuses ApiVersions v0', () => {
 })
 
 it('finalized features are valid only with an epoch', () => {
-  const levels = (epoch: bigint) => valueOf(decodeFeatures(featuresBody({ 'metadata.version': 27 }, epoch)))
+  const levels = (epoch: bigint) => valueOf(decodeFeatures(featuresBody({ 'metadata.version': 27 }, epoch))).finalized
   expect([[...levels(0n)], [...levels(-1n)]]).toEqual([[['metadata.version', 27]], []])
 })

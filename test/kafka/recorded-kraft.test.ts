@@ -26,7 +26,7 @@ describe('KRaft, Kafka 4.1.1', () => {
   it('every node reports the finalized metadata.version', () => {
     expect(new Set(of('ApiVersions').map(({ node }) => node))).toEqual(new Set([0, 1, 2, 3]))
     for (const exchange of of('ApiVersions'))
-      expect(valueOf(decodeFeatures(body(exchange))).get('metadata.version')).toBe(27)
+      expect(valueOf(decodeFeatures(body(exchange))).finalized.get('metadata.version')).toBe(27)
   })
 
   it('the broker and the active controller describe the quorum, and the other controllers report that they are not the leader', () => {

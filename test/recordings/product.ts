@@ -32,6 +32,7 @@ import { groupsView } from '../../src/web/groups/view.ts'
 import { overviewView } from '../../src/web/overview/view.ts'
 import { risksView } from '../../src/web/risks-view.ts'
 import type { Routes, Setup, StartExporter, StoreInput } from './exporter.ts'
+import { migrationSection } from '../../src/state/migration-section.ts'
 
 const build = { version: '0.0.0', revision: 'replay', node: 'replay' }
 /** Every replay has this one receiver. Its `send` is replaced, so no request is made. */
@@ -80,6 +81,7 @@ export const startExporter: StartExporter = (setup) => {
     dataLossSection(store, clock),
     turnSection(store, clock),
     groupSection(store, clock),
+    migrationSection(store),
     alerts.section,
   ]
   const stateFile = new StateFile(setup.stateFile, sections, {

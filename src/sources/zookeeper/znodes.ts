@@ -25,7 +25,9 @@ import {
   findChroot,
   readClusterId,
   readController,
+  readControllerEpoch,
   readMembership,
+  readMigration,
   readRegistrations,
   readWatched,
   WatchedNode,
@@ -105,6 +107,8 @@ export class ZnodesSource implements Source<Znodes> {
       connection: this.#connections,
       brokers: isChrootRight ? this.#nodes.brokers.value : undefined,
       controller: isChrootRight ? this.#nodes.controller.value : undefined,
+      controllerEpoch: isChrootRight ? this.#nodes.controllerEpoch.value : undefined,
+      migration: isChrootRight ? this.#nodes.migration.value : undefined,
       topics: isChrootRight ? this.#nodes.topics.value : undefined,
       deletions: isChrootRight ? this.#nodes.deletions.value : undefined,
       isrs: this.#isrs.value,
@@ -195,6 +199,13 @@ function kafkaNodes(chroot: string, counters: Counters, clusterId: () => string)
     cluster: new WatchedNode({ path: clusterIdPath(prefix), isUrgent: true, read: readClusterId }),
     brokers: new WatchedNode({ path: `${prefix}/brokers/ids`, isUrgent: true, read: readRegistrations }),
     controller: new WatchedNode({ path: `${prefix}/controller`, isUrgent: true, read: readController }),
+    controllerEpoch: new WatchedNode({
+      path: `${prefix}/controller_epoch`,
+      isUrgent: false,
+      read: readControllerEpoch,
+    }),
+    // Not urgent, because it changes twice a second during a migration.
+    migration: new WatchedNode({ path: `${prefix}/migration`, isUrgent: false, read: readMigration }),
     // The ensemble's configuration is always outside Kafka's chroot.
     membership: new WatchedNode({ path: '/zookeeper/config', isUrgent: false, read: readMembership }),
     /** Read only if the configured chroot is wrong. */

@@ -4,6 +4,7 @@ import { runsUnseen } from '../brokers/brokers.ts'
 import { serversOf, type Server } from '../quorum/metadata-mode.ts'
 import type { Situation } from '../situation.ts'
 import { leavesWithinMs } from './server-loss.ts'
+import { isQuorumNeeded } from '../migration/phase.ts'
 
 export function allServers(situation: Situation): readonly Server[] {
   const { view, judgement } = situation
@@ -19,7 +20,9 @@ export function allServers(situation: Situation): readonly Server[] {
       ...(isCutOff && { isUnregistered: true }),
     }
   })
-  return [...brokers, ...serversOf(view, 'zookeeper'), ...serversOf(view, 'kraft')]
+  // A migration or its rollback decommissions one of the quorums.
+  const quorums = (['zookeeper', 'kraft'] as const).filter((kind) => isQuorumNeeded(situation, kind))
+  return [...brokers, ...quorums.flatMap((kind) => serversOf(view, kind))]
 }
 
 /** The time (`mono` ms) since which the probes of a broker have failed. undefined if they do not fail. */

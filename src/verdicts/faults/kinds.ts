@@ -24,6 +24,7 @@ import * as redundancy from './redundancy.ts'
 import * as replicas from './replicas.ts'
 import * as setup from './setup.ts'
 import * as unknowns from './unknowns.ts'
+import * as migration from '../migration/faults.ts'
 
 type Options = Partial<Omit<Firing, 'name' | 'severity' | 'summary'>> & Pick<Firing, 'agreement'> & Ending
 
@@ -63,6 +64,13 @@ const ofQuorum = {
   ifUnknown: { isObservable: isQuorumWatched },
 } as const
 const ofCertificates = { isOver: certificates.areCertificatesChecked, ifUnknown: checkedBy('certificates') } as const
+const ofMigration = {
+  agreement: 'any',
+  component: 'quorum',
+  by: ['problem'],
+  isOver: migration.isMigrationChecked,
+  ifUnknown: 'keeps_firing',
+} as const
 const lossInTopic = { by: ['topic'], maxCount: 100, isAboutDataLoss: true } as const
 
 const writesStalledAlert = critical('KafkaAcksAllWritesStalled', 'Writes with acks=all are stalled.', {
@@ -489,6 +497,29 @@ export const faultKinds = {
       forMs: 120_000,
       inhibitedBy: ['KafkaBrokerDown'],
     }),
+  },
+  migration_unsafe: {
+    detect: migration.withImpact('unsafe'),
+    severity: 'critical',
+    shows: 'steps',
+    forStop: { coveredBy: 'migration' },
+    alert: critical('KafkaMigrationUnsafe', 'The migration to KRaft has put failover or the metadata at risk.', {
+      ...ofMigration,
+      forMs: 30_000,
+    }),
+  },
+  migration_stuck: {
+    detect: migration.withImpact('stuck'),
+    severity: 'warning',
+    shows: 'steps',
+    forStop: { coveredBy: 'migration' },
+    alert: warning('KafkaMigrationStuck', 'The migration to KRaft cannot go on.', { ...ofMigration, forMs: 60_000 }),
+  },
+  migration_left_over: {
+    ...note,
+    detect: migration.idleLeftover,
+    forStop: { coveredBy: 'migration' },
+    runbook: 'KafkaMigrationUnsafe',
   },
   voters_missing: {
     detect: redundancy.votersMissing,

@@ -6,6 +6,7 @@ import { electionWindowMs, isSmallQuorum, isUnstable, seemsAvailable, type Quoru
 import type { Situation } from '../situation.ts'
 import { present, presentIf, type Context, type Detection, type Watched } from './fault.ts'
 import { minLoopFailures, type FailureRun } from '../failovers/failure-runs.ts'
+import { isQuorumNeeded } from '../migration/phase.ts'
 
 type Facts = Pick<Situation, 'view' | 'history' | 'judgement'>
 type OfQuorum = Detection<QuorumKind>
@@ -43,7 +44,7 @@ export function noBrokerMargin(situation: Situation, { maintenance }: Context): 
 }
 
 export function noQuorumMargin(situation: Situation, { maintenance }: Context): readonly OfQuorum[] {
-  return [...situation.judgement.quorums].map(([kind, { failureMargin, configuredVoters = 0 }]) => {
+  return neededQuorums(situation).map(([kind, { failureMargin, configuredVoters = 0 }]) => {
     // A negative margin means that the quorum is lost, which has its own alert. Treat the margin as unknown then, so
     // that the alert about the margin does not resolve.
     const isKnown = failureMargin !== undefined && failureMargin >= 0
@@ -53,7 +54,7 @@ export function noQuorumMargin(situation: Situation, { maintenance }: Context): 
 }
 
 export function votersMissing(situation: Situation, { maintenance }: Context): readonly OfQuorum[] {
-  return [...situation.judgement.quorums].flatMap(([kind, verdict]) => {
+  return neededQuorums(situation).flatMap(([kind, verdict]) => {
     // A controller with a new disk needs an operator, also in maintenance, and after its old voter was removed.
     if (verdict.newDisks !== undefined) return [ofQuorum(kind)]
     const { servingVoters: serving, configuredVoters: all, lagging = [] } = verdict
@@ -63,6 +64,11 @@ export function votersMissing(situation: Situation, { maintenance }: Context): r
     const isPlanned = lacksOnlyStoppedVoters(situation, kind, maintenance)
     return [{ ...ofQuorum(kind), isPlanned, isShown: !areBrokers && !isPlanned }]
   })
+}
+
+/** The servers of the other quorum are switched off one by one after a migration, or after its rollback. */
+function neededQuorums(situation: Situation) {
+  return [...situation.judgement.quorums].filter(([kind]) => isQuorumNeeded(situation, kind))
 }
 
 /** Servers were shut down cleanly during a turn, and have not caught up yet. */

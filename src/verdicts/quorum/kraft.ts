@@ -407,8 +407,9 @@ function countAnswering({ controllers }: KraftQuorum): number {
 
 function nextAnswered(
   before: KraftMemory['answered'] = new Set(),
-  { controllers }: KraftQuorum,
+  { controllers, hasDroppedControllers }: KraftQuorum,
 ): KraftMemory['answered'] {
+  if (hasDroppedControllers) return new Set()
   const answering = [...controllers].filter(([, { kind }]) => kind === 'described' || kind === 'not_leader')
   return new Set([...before, ...answering.map(([address]) => address)])
 }

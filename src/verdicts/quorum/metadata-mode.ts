@@ -7,7 +7,6 @@ import { addressText, parseAddressText } from '../../model/address.ts'
 import { probeResponsesOf, modeOf, respondingAddresses, type Liveness } from '../../model/liveness.ts'
 import type { FailureReason } from '../../model/result.ts'
 import type { FactName, View } from '../../model/view.ts'
-import type { Znodes } from '../../model/znodes.ts'
 import { judgeBrokerServers, type BrokerServers } from './broker-servers.ts'
 import {
   countMismatches,
@@ -67,15 +66,6 @@ export interface Coordination {
 
 export const noCoordination: Coordination = { mode: undefined, coordinator: undefined, isDualWrite: false }
 
-/**
- * Whether ZooKeeper's `/controller` holds a KRaft controller, which means that a migration has begun. ZooKeeper-mode
- * brokers then report any live broker as the controller (KIP-866). The previous value is kept while `/controller` is
- * missing or unreadable.
- */
-export function isKraftInZookeeper(before: boolean, znodes: Znodes | undefined): boolean {
-  return znodes?.controller?.id === undefined ? before : znodes.controller.kraft === true
-}
-
 export function nextCoordination(
   before: Coordination,
   isMigrating: boolean,
@@ -115,7 +105,12 @@ export function nextQuorums(
   const brokerServers = isDeepStrictEqual(judged, before.brokerServers) ? before.brokerServers : judged
   const next = { ...before, zookeeper, kraft, exited, brokerServers }
   const verdicts = judgeQuorums(next, view, context.liveness, now)
-  return { ...next, verdicts, lost: nextLost(before.lost, verdicts, view), states: statesOf(view) }
+  return {
+    ...next,
+    verdicts,
+    lost: nextLost(before.lost, verdicts, kraft?.isBeforeMigration === true ? { ...view, quorum: undefined } : view),
+    states: statesOf(view),
+  }
 }
 
 function nextLost(before: Quorums['lost'], verdicts: QuorumVerdicts, { zookeeper, quorum }: View): Quorums['lost'] {
@@ -220,8 +215,13 @@ function kraftOf(
   // Also assume that Kafka needs this quorum if no broker has ever responded. The mode is then unknown, and the brokers
   // may be down precisely because this quorum is lost.
   const isNeeded = coordinator === 'kraft' || (coordinator === undefined && liveness !== undefined)
-  if (!isWatched && before === undefined) return undefined
-  const memory = nextKraft(before, quorum.value, isNeeded, now)
+  // After a rollback the controllers are gone for good. Those of the next attempt begin with new epochs.
+  const isGone =
+    coordinator === 'zookeeper' &&
+    before?.log !== undefined &&
+    [...controllers.values()].every(({ kind }) => kind === 'silent')
+  if (!isWatched && (before === undefined || isGone)) return undefined
+  const memory = nextKraft(isGone ? undefined : before, quorum.value, isNeeded, now)
   // Controllers may be formatted again before a migration, or after its rollback.
   if (coordinator === 'zookeeper') return memory
   return { ...memory, log: nextMetadataLog(before?.log, descriptions(quorum.value), [...knownBrokers.keys()], now) }

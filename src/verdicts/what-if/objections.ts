@@ -8,6 +8,7 @@
 import type { Stop } from '../../model/turns.ts'
 import type { Watched } from '../faults/fault.ts'
 import type { QuorumKind } from '../quorum/quorum.ts'
+import type { MigrationObstacle } from '../migration/stops.ts'
 
 /** A yes needs every premise that applies to the servers. These names are part of the public JSON. */
 export type PremiseName =
@@ -37,6 +38,8 @@ export type PremiseName =
   | 'coordinators'
   | 'reassignments'
   | 'started'
+  /** The stop does no harm to a migration to KRaft. */
+  | 'migration'
   /** No open fault that the other premises do not judge puts the stop in doubt. */
   | 'faults'
   | 'turn'
@@ -64,6 +67,8 @@ export type StopReason =
   | 'turn'
   | 'terminating'
   | 'open-fault'
+  | 'migration'
+  | 'unchecked-migration'
 
 /**
  * The reasons that `--accept` can override. These are states that can last for days. The caller can never accept an
@@ -83,6 +88,7 @@ export const acceptableReasons: readonly StopReason[] = [
   'cut-off',
   'loading',
   'open-fault',
+  'unchecked-migration',
 ]
 
 export interface CauseRule {
@@ -151,6 +157,9 @@ const rules = {
   moving: { reason: 'moving', answer: 'no' },
   starting: { reason: 'starting', answer: 'no' },
   open_fault: { reason: 'open-fault', answer: 'unknown' },
+  migration: { reason: 'migration', answer: 'no' },
+  migration_unchecked: { reason: 'unchecked-migration', answer: 'unknown' },
+  migration_repair: { reason: 'migration', answer: 'no' },
   turn: { reason: 'turn', answer: 'no' },
   terminating: { reason: 'terminating', answer: 'no' },
   pods_unread: { reason: 'unknown', answer: 'unknown' },
@@ -187,6 +196,7 @@ export interface Objection {
   readonly setting?: string | undefined
   /** The open fault, as its row names it. */
   readonly clause?: string | undefined
+  readonly migration?: MigrationObstacle
 }
 
 /**

@@ -22,6 +22,7 @@ import type { Situation } from '../situation.ts'
 import { exceptServers, mayVote, noServers, leavingServers, withAllNames } from './processes.ts'
 import { assumes, fails, holds, type Cause, type Evidence, type Objection, type Question } from './objections.ts'
 import { controllerResponse, identifiedController } from '../quorum/controller-response.ts'
+import { isQuorumNeeded } from '../migration/phase.ts'
 
 /** Checks that a quorum exists. Without a quorum, a controlled shutdown hangs and no other broker takes over. */
 export function canFailOver(question: Question): Evidence {
@@ -289,7 +290,8 @@ const votingStates: readonly ServerState[] = ['leader', 'follower', 'standalone'
 function zookeeperMajority({ situation, stop, held }: Question): Evidence | undefined {
   const { judgement, history, view } = situation
   if (stop.zookeepers.size === 0) return undefined
-  if (!decidesFailover(situation, 'zookeeper')) return view.isMigrating ? assumes('migration_finalized') : undefined
+  if (!isQuorumNeeded(situation, 'zookeeper'))
+    return view.isMigrating && history.migration.stage !== 'finalized' ? assumes('migration_finalized') : undefined
   const verdict = judgement.quorums.get('zookeeper')
   const isVoter = (address: string): boolean => history.quorums.zookeeper?.voters.nonVoters.has(address) !== true
   const named = [...stop.zookeepers].filter(isVoter)

@@ -8,7 +8,7 @@ import { lossDoubtsOf } from '../../risks/report.ts'
 import { brokerTally } from '../../status/key-figures.ts'
 import { overviewNodes } from '../../status/overview-nodes.ts'
 import { affectedPartitions } from '../../status/overview-partitions.ts'
-import { sectionsOf, type Line, type Piece, type Section } from '../../status/sections.ts'
+import { migrationSentences, sectionsOf, type Line, type Piece, type Section } from '../../status/sections.ts'
 import type { Status } from '../../status/status-json.ts'
 import { toleratedFailures } from '../../verdicts/what-if/tolerance.ts'
 import type { WebDeps } from '../contract.ts'
@@ -37,10 +37,15 @@ export function overviewView(deps: WebDeps, status: Status, links: Links, query:
   const affected = affectedCard(partitions, status, links)
   const history = historyCard(deps, incidents, links)
   const body = markup`<div class="overview" id="overview">
-${verdictCard(status, ongoing, links)}${countsCard(status, tallies)}${nodesCard(nodes, status.nextSteps, state.judgement.service.isManaged)}${affected ?? history}${timelineCard(deps, incidents, links, query)}</div>
+${verdictCard(status, ongoing, links)}${countsCard(status, tallies)}${migrationCard(status)}${nodesCard(nodes, status.nextSteps, state.judgement.service.isManaged)}${affected ?? history}${timelineCard(deps, incidents, links, query)}</div>
 <div class="below" id="below">
 ${affected !== undefined && history}${lowerCards(status, tallies, links)}</div>`
   return { title: status.summary, body, css: overviewCss }
+}
+
+function migrationCard(status: Status): HtmlValue {
+  const lines = migrationSentences(status).map((text) => markup`<p>${sentence(text)}</p>`)
+  return lines.length > 0 && card('migration', 'Migration to KRaft', lines)
 }
 
 /** The sections of the status that the first screen does not show. */

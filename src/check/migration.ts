@@ -1,0 +1,108 @@
+/** `check --migration`: words whether a ZooKeeper cluster is ready to begin its migration to KRaft. */
+import { deleteLeftover } from '../advice/migration-steps.ts'
+import { brokers } from '../model/text.ts'
+import type { State } from '../state/store.ts'
+import { exitCodes } from '../status/exit-codes.ts'
+import { migrationOf } from '../verdicts/migration/phase.ts'
+import { readinessConditions, type ConditionName } from '../verdicts/migration/readiness.ts'
+import type { CheckResult } from './check-json.ts'
+
+interface Row {
+  readonly condition: string
+  readonly otherwise: (brokers: string, state: State) => string
+  readonly ifUnknown?: string
+}
+
+const needsConfigs = 'The broker configs cannot be read.'
+const needsDirs = 'The log directories cannot be read.'
+const needsZnodes = 'ZooKeeper cannot be read: set --zookeeper.server.'
+
+const rows: Readonly<Record<ConditionName, Row>> = {
+  brokers: {
+    condition: 'every broker that has replicas is running',
+    otherwise: (names) =>
+      `Start ${names}, or reassign the replicas: the controllers wait for every broker in an assignment.`,
+  },
+  version: {
+    condition: 'all brokers run the same release, 3.6 or newer',
+    otherwise: (names) => `Upgrade ${names}, preferably to 3.9.`,
+  },
+  latest_version: {
+    condition: 'the release is 3.9',
+    otherwise: () => 'Kafka 3.9 is the last release that can migrate, and has the most fixes for it.',
+  },
+  protocol_version: {
+    condition: "inter.broker.protocol.version is the brokers' release",
+    otherwise: (names) =>
+      `Once the upgrade is complete, raise it on ${names} in a rolling restart of its own. That rules out a downgrade.`,
+    ifUnknown: needsConfigs,
+  },
+  log_dirs: {
+    condition: 'every log directory is online',
+    otherwise: (names) => `Repair the offline directory of ${names}.`,
+    ifUnknown: needsDirs,
+  },
+  jbod: {
+    condition: 'each broker has one log directory',
+    otherwise: (names) =>
+      `Several (${names}) need Kafka 3.7, where they are early access, or newer. During the migration, the failure of one stops its broker.`,
+    ifUnknown: needsDirs,
+  },
+  broker_ids: {
+    condition: 'no broker id looks generated',
+    otherwise: (names) =>
+      `Check that broker.id is set to the current id on ${names}, with broker.id.generation.enable=false.`,
+  },
+  authorizer: {
+    condition: 'no authorizer has to be replaced',
+    otherwise: () =>
+      'The controllers, and later the brokers in KRaft mode, need an authorizer for KRaft such as StandardAuthorizer, with all servers as super.users.',
+    ifUnknown: needsConfigs,
+  },
+  leftovers: {
+    condition: 'no earlier attempt has left /migration in ZooKeeper',
+    otherwise: (_, state) => deleteLeftover(state),
+    ifUnknown: needsZnodes,
+  },
+  deletions: {
+    condition: 'no topic deletion is pending',
+    otherwise: () => 'Let the deletions finish first.',
+    ifUnknown: needsZnodes,
+  },
+}
+
+const labels = { met: 'Met', advice: 'Advised', unknown: 'Not known', blocked: 'Not met' } as const
+
+/** A fault of the cluster keeps the headline. --fail-on does not apply, because a script asks this before a step that is hard to undo. */
+export function withReadiness(result: CheckResult, state: State): CheckResult {
+  const headed = (level: CheckResult['level'], summary: string, advice = ''): CheckResult => ({
+    ...result,
+    level,
+    summary,
+    advice,
+    exitCode: exitCodes[level],
+  })
+  const fault = result.findings.find(({ severity }) => severity !== 'note')
+  const withFault = fault && { ...result, exitCode: exitCodes[result.level] }
+  const { mode, service } = state.judgement
+  const migration = migrationOf(state)
+  if (migration !== undefined && migration.phase !== 'initial')
+    return withFault ?? headed('warning', 'Not ready to begin: a migration or its rollback is in progress.')
+  if (mode === 'kraft')
+    return withFault ?? headed('warning', 'Nothing to begin: the brokers are already in KRaft mode.')
+  if (mode === undefined || service.isManaged)
+    return withFault ?? headed('unknown', 'Not known: this service manages its own metadata.')
+  const conditions = readinessConditions(state).map(({ name, state: is, brokers: ids }) => {
+    const { condition, otherwise, ifUnknown = '' } = rows[name]
+    const advice = is === 'met' ? '' : is === 'unknown' ? ifUnknown : otherwise(brokers(ids), state)
+    return { name, state: is, text: `${labels[is]}: ${condition}.`, advice }
+  })
+  const blocked = conditions.find(({ state: is }) => is === 'blocked')
+  const unknown = conditions.find(({ state: is }) => is === 'unknown')
+  const verdict =
+    withFault ??
+    (blocked && headed('warning', `Not ready to migrate to KRaft. ${blocked.text}`)) ??
+    (unknown && headed('unknown', 'Not known whether the cluster is ready to migrate to KRaft.', unknown.advice)) ??
+    headed('ok', 'Ready to begin the migration to KRaft.')
+  return { ...verdict, migrationConditions: conditions }
+}

@@ -1,0 +1,23 @@
+/** The state file's section for a migration to KRaft: what no server shows any more after a rollback or the finalization. */
+import * as z from 'zod'
+import { noMigration, stages } from '../verdicts/migration/memory.ts'
+import type { Section } from './file.ts'
+import type { Store } from './store.ts'
+
+const saved = z.object({ stage: z.enum(stages).optional(), kraftEpoch: z.int().min(-1) })
+
+export function migrationSection(store: Store): Section {
+  return {
+    write() {
+      const { stage, kraftEpoch } = store.state.history.migration
+      return {
+        parts: kraftEpoch === undefined ? {} : { migration: { stage, kraftEpoch } },
+        changes: [stage, kraftEpoch],
+      }
+    },
+    read({ migration }) {
+      const found = saved.safeParse(migration).data
+      store.restoreHistory({ migration: found === undefined ? noMigration : { ...noMigration, ...found } })
+    },
+  }
+}

@@ -1,0 +1,36 @@
+/** The problems of a migration, for the table of faults. */
+import type { Detection, Subject } from '../faults/fault.ts'
+import type { Situation } from '../situation.ts'
+import { noMigration } from './memory.ts'
+import { migrationOf } from './phase.ts'
+import { hasLeftover, migrationProblems, problemsOfMigration, type MigrationProblem, type Row } from './problems.ts'
+
+export const withImpact =
+  (impact: Row['impact']) =>
+  (situation: Situation): readonly Detection<MigrationProblem>[] =>
+    problemsOfMigration(situation)
+      .filter(({ name }) => migrationProblems[name].impact === impact)
+      .map((detail) => ({ holds: true, subject: { problem: detail.name }, brokers: detail.brokers ?? [], detail }))
+
+/** It is harmless until controllers start again, and older manuals of Kafka leave it behind. */
+export function idleLeftover(situation: Situation): readonly Detection[] {
+  const isIdle = hasLeftover(situation) && !problemsOfMigration(situation).some(({ name }) => name === 'leftover_znode')
+  return isIdle ? [{ holds: true, detail: undefined }] : []
+}
+
+/** Whether the facts that would show a problem are fresh. */
+export function isMigrationChecked(situation: Situation, { problem }: Subject): boolean {
+  const { view, history, judgement, sources } = situation
+  if (
+    !judgement.hasMetadata ||
+    (history.migration !== noMigration && [...judgement.brokers.values()].some(({ state }) => state !== 'up'))
+  )
+    return false
+  const migration = migrationOf(situation)
+  const needsZnodes = migration?.neededQuorums.includes('zookeeper') ?? judgement.mode === 'zookeeper'
+  if (needsZnodes && sources?.has('znodes') === true && view.znodes === undefined) return false
+  if (problem === 'controllers_lost')
+    return view.reassignments !== undefined && sources?.get('reassignments')?.up === true
+  const isOfControllers = ['wrong_cluster_id', 'controller_not_ready', 'protocol_mismatch'].includes(problem ?? '')
+  return !isOfControllers || migration === undefined || migration.phase === 'rollback' || migration.reachesControllers
+}

@@ -1,0 +1,161 @@
+/** Decides where a migration from ZooKeeper to KRaft stands. The phases are those of Kafka's manual. */
+import { memoize } from '../../model/memoize.ts'
+import type { ControllerMigration } from '../../model/migration.ts'
+import { descriptions, newestDescription } from '../quorum/kraft.ts'
+import { decidesFailover } from '../quorum/metadata-mode.ts'
+import type { QuorumKind } from '../quorum/quorum.ts'
+import { controllerIdAt } from '../servers/controllers.ts'
+import type { Situation } from '../situation.ts'
+import { frozenAfterMs, isKraftActive, noMigration, probedControllers, type BrokerMode } from './memory.ts'
+
+/** With the value of the active controller's metric ZkMigrationState in each. */
+export const phases = {
+  initial: 'PRE_MIGRATION',
+  metadata_load: 'PRE_MIGRATION',
+  hybrid: 'MIGRATION',
+  dual_write: 'MIGRATION',
+  finalized: 'POST_MIGRATION',
+  rollback: undefined,
+} as const
+
+export type Phase = keyof typeof phases
+
+export interface MigrationController extends ControllerMigration {
+  /** Its node id, or else its address. */
+  readonly name: string
+  /** `isReady` when it last responded. */
+  readonly wasReady: boolean | undefined
+}
+
+export interface Migration {
+  /** undefined if all brokers are in KRaft mode, and nothing shows whether the migration is finalized. */
+  readonly phase: Phase | undefined
+  readonly brokers: Readonly<Record<BrokerMode | 'unknown', readonly number[]>>
+  readonly controllers: readonly MigrationController[]
+  /** The servers that have yet to restart in this phase. */
+  readonly pendingBrokers: readonly number[]
+  readonly pendingControllers: readonly string[]
+  /** In records of the metadata log. The two offsets are read seconds apart, so a few are normal. */
+  readonly zookeeperLag: number | undefined
+  /** Whether the controller's changes reach ZooKeeper. */
+  readonly isWriting: boolean | undefined
+  readonly neededQuorums: readonly QuorumKind[]
+  readonly isRollbackPossible: boolean | undefined
+  readonly readsZnodes: boolean
+  readonly reachesControllers: boolean
+}
+
+type Known = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
+
+/** How long the end of a migration stays on the page. */
+const showFinalizedMs = 600_000
+const showUnknownMs = 86_400_000
+
+/** undefined unless a migration is in progress, or has just ended. */
+export const migrationOf = (known: Known): Migration | undefined =>
+  known.history.migration === noMigration || known.judgement.service.isManaged ? undefined : judgeMigration(known)
+
+const judgeMigration = memoize((known: Known): Migration | undefined => {
+  const { view, history, judgement } = known
+  const memory = history.migration
+  const inMode = (mode: BrokerMode | undefined) =>
+    [...judgement.brokers.keys()].filter((id) => memory.brokers.get(id) === mode).sort((a, b) => a - b)
+  const brokers = {
+    zookeeper: inMode('zookeeper'),
+    migration: inMode('migration'),
+    kraft: inMode('kraft'),
+    unknown: inMode(undefined),
+  }
+  const controllers = probedControllers(view).map((controller): MigrationController => {
+    const { address, id = controllerIdAt(known, address) } = controller
+    return { ...controller, id, name: String(id ?? address), wasReady: memory.controllers.get(address) }
+  })
+  const zookeeperLag = lagOfZookeeper(known)
+  const isWriting = judgeWriting(known, zookeeperLag)
+  const phase = phaseOf(known, { brokers, controllers, isWriting })
+  if (phase === 'none') return undefined
+  const flagged = controllers.filter(({ wasReady }) => wasReady !== false).map(({ name }) => name)
+  const notOnKraft = [...brokers.zookeeper, ...brokers.migration, ...brokers.unknown]
+  const pending = {
+    initial: [...brokers.zookeeper, ...brokers.unknown],
+    metadata_load: [],
+    rollback: brokers.migration,
+  }
+  const isOnZookeeper = phase === 'initial' || phase === 'rollback'
+  const pendingControllers = phase === 'dual_write' || phase === 'finalized' ? flagged : []
+  const needsZookeeper = phase !== 'finalized' || notOnKraft.length + pendingControllers.length > 0
+  // A controller without the flag may have led while the exporter was not looking.
+  const areAllFlagged = controllers.length > 0 && controllers.every(({ wasReady }) => wasReady === true)
+  const isCopyCurrent = view.znodes === undefined ? areAllFlagged && !history.quorums.lost.has('zookeeper') : isWriting
+  return {
+    phase,
+    brokers,
+    controllers,
+    pendingBrokers: (isOnZookeeper || phase === 'metadata_load' ? pending[phase] : notOnKraft).toSorted(
+      (a, b) => a - b,
+    ),
+    pendingControllers,
+    zookeeperLag: phase === 'hybrid' || phase === 'dual_write' ? zookeeperLag : undefined,
+    isWriting,
+    neededQuorums: isOnZookeeper ? ['zookeeper'] : needsZookeeper ? ['zookeeper', 'kraft'] : ['kraft'],
+    isRollbackPossible:
+      phase === 'finalized' ? false : isOnZookeeper || phase === 'metadata_load' || isCopyCurrent === true || undefined,
+    readsZnodes: view.znodes?.value.migration !== undefined,
+    reachesControllers: controllers.some(({ isReady }) => isReady !== undefined),
+  }
+})
+
+function phaseOf(
+  { at, view, history: { migration: memory } }: Known,
+  { brokers, controllers, isWriting }: Pick<Migration, 'brokers' | 'controllers' | 'isWriting'>,
+): Phase | 'none' | undefined {
+  const znode = view.znodes?.value.migration
+  const offset = znode?.state === 'present' ? znode.offset : undefined
+  const isAnyReady = controllers.some(({ isReady }) => isReady)
+  if (!isKraftActive(view, memory.brokers)) {
+    const isAfterTakeover = memory.stage === 'rolled_back' || ((offset ?? -1) >= 0 && !isAnyReady)
+    if (brokers.migration.length > 0) return isAfterTakeover ? 'rollback' : 'initial'
+    return isAnyReady && brokers.zookeeper.length > 0 ? 'initial' : 'none'
+  }
+  const hasZookeeperBrokers = brokers.zookeeper.length + brokers.migration.length > 0
+  const quietMs = at.mono - (memory.seenAt ?? -Infinity)
+  if (memory.stage === 'finalized') return hasZookeeperBrokers || quietMs < showFinalizedMs ? 'finalized' : 'none'
+  if (hasZookeeperBrokers) return offset === -1 ? 'metadata_load' : 'hybrid'
+  if (
+    isWriting === true ||
+    (controllers.some(({ wasReady }) => wasReady) &&
+      (isWriting !== false || controllers.every(({ wasReady }) => wasReady)))
+  )
+    return 'dual_write'
+  return quietMs < showUnknownMs ? undefined : 'none'
+}
+
+/** With ZooKeeper down, its last offset still holds. */
+function lagOfZookeeper({ view, history }: Known): number | undefined {
+  const { offset = -1 } = history.migration.written ?? {}
+  const described = view.quorum && newestDescription(descriptions(view.quorum.value))
+  if (described === undefined || offset < 0 || (view.znodes === undefined && !history.quorums.lost.has('zookeeper')))
+    return undefined
+  return Math.max(0, described.highWatermark - 1 - offset)
+}
+
+function judgeWriting({ history }: Known, lag: number | undefined): boolean | undefined {
+  const { written } = history.migration
+  if (written === undefined) return undefined
+  // Without metadata.max.idle.interval.ms, an idle controller appends nothing.
+  if (lag === 0) return true
+  return written.unchangedMs >= frozenAfterMs ? false : written.hasAdvanced || undefined
+}
+
+/** Whether the quorum's servers have to keep running, for failover or for a migration. */
+export function isQuorumNeeded(known: Known, kind: QuorumKind): boolean {
+  const migration = migrationOf(known)
+  return decidesFailover(known, kind) || (migration?.phase !== undefined && migration.neededQuorums.includes(kind))
+}
+
+/** With its chroot. Brokers in KRaft mode no longer have the setting. */
+export function zookeeperConnectOf({ view }: Known): string | undefined {
+  return [...(view.configs?.value.brokers.values() ?? [])]
+    .map(({ values }) => values.get('zookeeper.connect'))
+    .find(Boolean)
+}
