@@ -16,14 +16,14 @@ groups:
       # last_over_time bridges a missed scrape.
       - record: kafka_ha:alert:state
         expr: |-
-          max by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (
+          max by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id, agreement) (
             last_over_time(kafka_ha_alert_state{agreement="any"}[2m])
           )
           or
-          max by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (last_over_time(kafka_ha_alert_state{alertname=~"KafkaNoBrokerFailureMargin|KafkaQuorumNoFailureMargin|KafkaLogDirOffline|KafkaHaBlind"}[2m]))
-          * (min by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (last_over_time(kafka_ha_alert_state{alertname=~"KafkaNoBrokerFailureMargin|KafkaQuorumNoFailureMargin|KafkaLogDirOffline|KafkaHaBlind"}[2m])) > bool 0)
+          max by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id, agreement) (last_over_time(kafka_ha_alert_state{alertname=~"KafkaNoBrokerFailureMargin|KafkaQuorumNoFailureMargin|KafkaLogDirOffline|KafkaHaBlind"}[2m]))
+          * (min by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id, agreement) (last_over_time(kafka_ha_alert_state{alertname=~"KafkaNoBrokerFailureMargin|KafkaQuorumNoFailureMargin|KafkaLogDirOffline|KafkaHaBlind"}[2m])) > bool 0)
           or
-          min by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (kafka_ha_alert_state{agreement="all"})
+          min by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id, agreement) (kafka_ha_alert_state{agreement="all"})
 
       # An alert begins at state 2, unless the exporter that granted a turn explains it by maintenance, or after a deferred wait.
       # It then lasts until state 0, also while its state is unknown or an exporter restarts. It also ends if its cluster
@@ -32,7 +32,7 @@ groups:
         expr: |-
           (
             kafka_ha:alert:state == 2
-            unless on (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (
+            unless on (job, namespace, cluster, kafka_cluster, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id, agreement) (
               present_over_time(kafka_ha_alert_planned[2m]) unless kafka_ha_alert_state == 2
             )
             or
@@ -47,7 +47,7 @@ groups:
               kafka_ha:alert:active
               and on (job, namespace, cluster, kafka_cluster, alertname)
               min by (job, namespace, cluster, kafka_cluster, alertname) (kafka_ha_alert_all_checked) == 1
-              unless on (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement)
+              unless on (job, namespace, cluster, kafka_cluster, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id, agreement)
               present_over_time(kafka_ha_alert_state[5m])
               unless on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id, agreement)
               present_over_time(kafka_ha_alert_deferred_wait_seconds[2m])
@@ -69,11 +69,11 @@ groups:
       # Of the exporters that see the fault, the text comes from the one that sees the most of the cluster.
       - record: kafka_ha:alert:firing
         expr: |-
-          max by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id) (
+          max by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id) (
             kafka_ha_alert_text_id
-            and topk by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id) (1, kafka_ha_alert_text_rank)
+            and topk by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id) (1, kafka_ha_alert_text_rank)
           )
-          and on (job, namespace, cluster, kafka_cluster, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id) kafka_ha:alert:active
+          and on (job, namespace, cluster, kafka_cluster, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id) kafka_ha:alert:active
           or 0 * max without (agreement) (kafka_ha:alert:active)
 
       - alert: KafkaCertificateExpired
@@ -207,6 +207,19 @@ groups:
           steps: *steps
           incident_url: *incident_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacontrollerunabletoact
+
+      - alert: KafkaMigrationUnsafe
+        expr: max by (job, namespace, cluster, kafka_cluster, problem) (kafka_ha:alert:firing{alertname="KafkaMigrationUnsafe"})
+        labels: { severity: critical, component: quorum }
+        annotations:
+          summary: The migration to KRaft has put failover or the metadata at risk.
+          description: |-
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Do not restart running brokers unless a step says so.
+          caution: Do not restart running brokers unless a step says so.
+          affected: *affected
+          steps: *steps
+          incident_url: *incident_url
+          runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkamigrationunsafe
 
       - alert: KafkaRecordsTruncated
         expr: |-
@@ -373,6 +386,18 @@ groups:
           steps: *steps
           incident_url: *incident_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaquorumnofailuremargin
+
+      - alert: KafkaMigrationStuck
+        expr: max by (job, namespace, cluster, kafka_cluster, problem) (kafka_ha:alert:firing{alertname="KafkaMigrationStuck"})
+        labels: { severity: warning, component: quorum }
+        annotations:
+          summary: The migration to KRaft cannot go on.
+          description: |-
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft cannot go on. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
+          affected: *affected
+          steps: *steps
+          incident_url: *incident_url
+          runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkamigrationstuck
 
       - alert: KafkaControllerUnstable
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaControllerUnstable"})

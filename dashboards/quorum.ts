@@ -3,7 +3,7 @@ import type { Dashboard } from '@grafana/grafana-foundation-sdk/dashboard'
 import { page } from './frame.ts'
 import { sessionExpiresIn } from './overview.ts'
 import { duration, graph, list, margin, states, verdict, type AnyPanel, type Texts } from './panels.ts'
-import { increaseOf, maxOf, over, select } from './queries.ts'
+import { identity, increaseOf, maxOf, minOf, over, select } from './queries.ts'
 
 const half = { width: 12, height: 8 }
 
@@ -15,8 +15,9 @@ export function quorum(): Dashboard {
     rows: [
       { title: 'Can anything fail over?', panels: [...verdicts(), voters(), servers()] },
       { title: 'What changed?', panels: [changes(), lag()] },
-      // This row is last, because it is empty with KRaft.
+      // These rows are last, because they are empty with KRaft.
       { title: 'When do ZooKeeper sessions expire?', panels: [countdown(), sessions()] },
+      { title: 'Where does the migration to KRaft stand?', panels: migration() },
     ],
   })
 }
@@ -142,6 +143,36 @@ function sessions(): AnyPanel {
     },
     values: [[maxOf('kafka_ha_broker_session', 'broker', 'server', 'session'), undefined]],
   })
+}
+
+function migration(): readonly AnyPanel[] {
+  const tile = { width: 12, height: 5, emptyText: 'No migration is known' }
+  const inPhase = maxOf('kafka_ha_migration_phase', 'phase')
+  const withPhase = (value: string): string => `${inPhase} * on (${identity.join(', ')}) group_left () ${value}`
+  return [
+    list({
+      ...tile,
+      title: 'Migration',
+      description:
+        'The phase, the servers that have yet to restart in it, and whether the cluster can return to ZooKeeper.',
+      labels: { phase: { title: 'Phase' } },
+      values: [
+        [withPhase(maxOf('kafka_ha_migration_pending_servers')), { title: 'Servers to restart' }],
+        [
+          withPhase(minOf('kafka_ha_migration_rollback_possible')),
+          { title: 'Rollback', texts: { '1': ['possible', 'green'], '0': ['not possible', 'orange'] } },
+        ],
+      ],
+    }),
+    graph({
+      ...tile,
+      title: "ZooKeeper's lag",
+      description:
+        'Metadata records that have not reached ZooKeeper. About 10 are normal. Do not roll back while the lag grows.',
+      emptyText: 'No dual write is known',
+      queries: [[minOf('kafka_ha_migration_zookeeper_lag_records'), 'records']],
+    }),
+  ]
 }
 
 function changes(): AnyPanel {

@@ -54,7 +54,7 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
       `broker ${actual} is the controller in ZooKeeper, but the brokers in KRaft mode do not obey it`,
     lines: () => [
       'Check whether /controller was deleted before all brokers were back in ZooKeeper mode.',
-      'The runbook has the ways on.',
+      'Then follow the runbook.',
     ],
     cautions: [noRestart],
   },
@@ -87,7 +87,7 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
     why: 'A KRaft controller manages only brokers that have registered with it.',
     clause: ({ names }) => `a KRaft controller holds /controller, but the migration is not enabled on ${names}`,
     lines: ({ names }) => [
-      `Restart ${names} with ${migrationFlag}=true and the controller.* settings.`,
+      `Restart ${names} with ${migrationFlag}=true and the controller.* settings, one at a time.`,
       'In a rollback, the flag stays until a broker is the controller again.',
     ],
   },
@@ -156,8 +156,8 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
     why: 'Brokers cannot register with controllers that have another cluster id.',
     clause: ({ names, actual }) => `the migration cannot begin, because of the cluster id ${actual} on ${names}`,
     lines: ({ names, expected }) => [
-      `Check that ${names} was set up for this cluster, and serves no other.`,
-      `If so, stop it, empty its metadata directory, and format it with the cluster id ${expected}. Otherwise correct the address.`,
+      `Check that no other cluster uses ${names}.`,
+      `If none does, stop each, empty its metadata directory, and format it with the cluster id ${expected}. Otherwise correct the address.`,
     ],
     cautions: [caution('change', "Do not change a broker's meta.properties.")],
   },
@@ -168,7 +168,7 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
     clause: ({ names, situation }) =>
       `the migration is not enabled on ${names}, so ${migrationOf(situation)?.phase === 'initial' ? 'it cannot begin' : 'the next election can finalize it too early'}`,
     lines: ({ names, situation }) => [
-      `Restart ${names} with ${migrationFlag}=true and zookeeper.connect.`,
+      `Restart ${names} with ${migrationFlag}=true and zookeeper.connect, one at a time.`,
       ...(migrationOf(situation)?.phase === 'initial'
         ? [
             'A quorum that first started without the flag cannot migrate: if it serves no other cluster, stop all its controllers and format them anew.',
@@ -206,7 +206,7 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
       const isLower = actual < expected
       return isLower
         ? [
-            `If all brokers run that release, restart ${names} with inter.broker.protocol.version=${expected}.`,
+            `If all brokers run that release, restart ${names} with inter.broker.protocol.version=${expected}, one at a time.`,
             'That rules out a downgrade of Kafka.',
           ]
         : [

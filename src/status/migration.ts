@@ -23,7 +23,8 @@ export interface MigrationStatus {
 
 const phaseTexts: Readonly<Record<Phase, string>> = {
   initial: 'Phase 1 of 5, initial: a broker is still the controller.',
-  metadata_load: 'Phase 2 of 5, metadata load: the KRaft controller is copying the metadata from ZooKeeper.',
+  metadata_load:
+    'Phase 2 of 5, metadata load: the KRaft controller is copying the metadata from ZooKeeper. Nothing fails over meanwhile.',
   hybrid: 'Phase 3 of 5, hybrid: a KRaft controller has taken over, and brokers are still in ZooKeeper mode.',
   dual_write: 'Phase 4 of 5, dual write: the brokers are in KRaft mode, and the migration is not finalized.',
   finalized: 'Phase 5 of 5, finalized: the controller no longer writes to ZooKeeper.',
@@ -62,7 +63,13 @@ export function migrationStatusOf(state: State, option: OptionName, isCalm: bool
   }
 }
 
-function nextText({ phase, pendingBrokers, pendingControllers, isRollbackPossible }: Migration): string {
+function nextText({
+  phase,
+  pendingBrokers,
+  pendingControllers,
+  isRollbackPossible,
+  reachesControllers,
+}: Migration): string {
   const restart = (servers: string, how: string): string =>
     `Restart ${servers} ${how}. Run may-stop before each restart.`
   if (phase === undefined) return "Read ZkMigrationState from the active controller's metrics."
@@ -73,6 +80,8 @@ function nextText({ phase, pendingBrokers, pendingControllers, isRollbackPossibl
       brokers(pendingBrokers),
       phase === 'initial' ? `with ${migrationFlag}=true and the controller.* settings` : 'in KRaft mode',
     )
+  if (phase === 'initial' && !reachesControllers)
+    return 'The migration begins once the KRaft controllers run. In a rollback, keep them stopped, and restart the brokers without the migration settings.'
   if (phase === 'initial' || phase === 'metadata_load')
     return 'Wait until the KRaft controller has copied the metadata.'
   if (phase === 'finalized' && pendingControllers.length === 0)
@@ -95,7 +104,7 @@ function notKnownTexts(
     : `Without ${option('zookeeper.server')}, ZooKeeper is not read`
   const wereReached = controllers.some(({ wasReady }) => wasReady !== undefined)
   return [
-    !readsZnodes && `${why}, so its lag, its controller epoch and leftovers of an earlier attempt are not known.`,
+    !readsZnodes && `${why}, so its controller epoch and leftovers of an earlier attempt are not known.`,
     !reachesControllers &&
       !wereReached &&
       phase !== 'rollback' &&

@@ -136,6 +136,10 @@ export const contract: readonly string[] = `
   kafka_ha_quorum_serving_voters gauge kind
   kafka_ha_quorum_failure_margin gauge kind
   kafka_ha_quorum_available gauge kind
+  kafka_ha_migration_phase gauge phase
+  kafka_ha_migration_pending_servers gauge kind
+  kafka_ha_migration_zookeeper_lag_records gauge
+  kafka_ha_migration_rollback_possible gauge
   kafka_ha_quorum_leader_id gauge kind
   kafka_ha_quorum_epoch gauge kind
   kafka_ha_quorum_elections_total counter kind

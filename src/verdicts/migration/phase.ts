@@ -87,6 +87,7 @@ const judgeMigration = memoize((known: Known): Migration | undefined => {
   // A controller without the flag may have led while the exporter was not looking.
   const areAllFlagged = controllers.length > 0 && controllers.every(({ wasReady }) => wasReady === true)
   const isCopyCurrent = view.znodes === undefined ? areAllFlagged && !history.quorums.lost.has('zookeeper') : isWriting
+  const isCopyIntact = memory.hadLeftover !== true && view.znodes?.value.controller?.kraft !== false
   return {
     phase,
     brokers,
@@ -99,7 +100,9 @@ const judgeMigration = memoize((known: Known): Migration | undefined => {
     isWriting,
     neededQuorums: isOnZookeeper ? ['zookeeper'] : needsZookeeper ? ['zookeeper', 'kraft'] : ['kraft'],
     isRollbackPossible:
-      phase === 'finalized' ? false : isOnZookeeper || phase === 'metadata_load' || isCopyCurrent === true || undefined,
+      phase === 'finalized'
+        ? false
+        : isOnZookeeper || (isCopyIntact && (phase === 'metadata_load' || isCopyCurrent === true)) || undefined,
     readsZnodes: view.znodes?.value.migration !== undefined,
     reachesControllers: controllers.some(({ isReady }) => isReady !== undefined),
   }

@@ -49,6 +49,7 @@ alerts:
   - KafkaPartitionsUnderMinIsr
   - KafkaConsumerGroupsStalled
   - KafkaControllerUnableToAct
+  - KafkaMigrationUnsafe
   - KafkaRecordsTruncated
   - KafkaCanaryRecordsLost
   - KafkaLogDirOffline
@@ -62,6 +63,7 @@ alerts:
   - KafkaPartitionsUnderReplicated
   - KafkaNoBrokerFailureMargin
   - KafkaQuorumNoFailureMargin
+  - KafkaMigrationStuck
   - KafkaControllerUnstable
   - KafkaUncleanLeaderElection
   - KafkaControllerDisputed
@@ -95,19 +97,19 @@ groups:
       rules:
         - record: kafka_ha:alert:state
           expr: |-
-            max by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (
+            max by (@cluster@, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id, agreement) (
               last_over_time(kafka_ha_alert_state{@selector,@agreement="any"}[2m])
             )
             or
-            max by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (last_over_time(kafka_ha_alert_state{@selector,@alertname=~"KafkaNoBrokerFailureMargin|KafkaQuorumNoFailureMargin|KafkaLogDirOffline|KafkaHaBlind"}[2m]))
-            * (min by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (last_over_time(kafka_ha_alert_state{@selector,@alertname=~"KafkaNoBrokerFailureMargin|KafkaQuorumNoFailureMargin|KafkaLogDirOffline|KafkaHaBlind"}[2m])) > bool 0)
+            max by (@cluster@, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id, agreement) (last_over_time(kafka_ha_alert_state{@selector,@alertname=~"KafkaNoBrokerFailureMargin|KafkaQuorumNoFailureMargin|KafkaLogDirOffline|KafkaHaBlind"}[2m]))
+            * (min by (@cluster@, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id, agreement) (last_over_time(kafka_ha_alert_state{@selector,@alertname=~"KafkaNoBrokerFailureMargin|KafkaQuorumNoFailureMargin|KafkaLogDirOffline|KafkaHaBlind"}[2m])) > bool 0)
             or
-            min by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (kafka_ha_alert_state{@selector,@agreement="all"})
+            min by (@cluster@, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id, agreement) (kafka_ha_alert_state{@selector,@agreement="all"})
         - record: kafka_ha:alert:active
           expr: |-
             (
               kafka_ha:alert:state@{clusterSelector}@ == 2
-              unless on (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement) (
+              unless on (@cluster@, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id, agreement) (
                 present_over_time(kafka_ha_alert_planned@{selector}@[2m]) unless kafka_ha_alert_state@{selector}@ == 2
               )
               or
@@ -122,7 +124,7 @@ groups:
                 kafka_ha:alert:active@{clusterSelector}@
                 and on (@cluster@, alertname)
                 min by (@cluster@, alertname) (kafka_ha_alert_all_checked@{selector}@) == 1
-                unless on (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id, agreement)
+                unless on (@cluster@, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id, agreement)
                 present_over_time(kafka_ha_alert_state@{selector}@[5m])
                 unless on (@cluster@, alertname, consumergroup, routing_id, agreement)
                 present_over_time(kafka_ha_alert_deferred_wait_seconds@{selector}@[2m])
@@ -139,11 +141,11 @@ groups:
             and on (@cluster@, alertname, consumergroup, routing_id) kafka_ha:alert:active@{clusterSelector}@
         - record: kafka_ha:alert:firing
           expr: |-
-            max by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id) (
+            max by (@cluster@, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id) (
               kafka_ha_alert_text_id@{selector}@
-              and topk by (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id) (1, kafka_ha_alert_text_rank@{selector}@)
+              and topk by (@cluster@, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id) (1, kafka_ha_alert_text_rank@{selector}@)
             )
-            and on (@cluster@, alertname, kind, broker, topic, address, problem, log_dir, consumergroup, source, routing_id) kafka_ha:alert:active@{clusterSelector}@
+            and on (@cluster@, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id) kafka_ha:alert:active@{clusterSelector}@
             or 0 * max without (agreement) (kafka_ha:alert:active@{clusterSelector}@)
         - alert: KafkaCertificateExpired
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaCertificateExpired"})
@@ -274,6 +276,19 @@ groups:
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacontrollerunabletoact'
+        - alert: KafkaMigrationUnsafe
+          expr: max by (@cluster@, problem) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaMigrationUnsafe"})
+          labels:
+            severity: critical
+            component: quorum
+          annotations:
+            summary: The migration to KRaft has put failover or the metadata at risk.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Do not restart running brokers unless a step says so.'
+            caution: Do not restart running brokers unless a step says so.
+            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            runbook_url: '@runbookUrl@#kafkamigrationunsafe'
         - alert: KafkaRecordsTruncated
           expr: |-
             max by (@cluster@, topic) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaRecordsTruncated"})
@@ -439,6 +454,18 @@ groups:
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaquorumnofailuremargin'
+        - alert: KafkaMigrationStuck
+          expr: max by (@cluster@, problem) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaMigrationStuck"})
+          labels:
+            severity: warning
+            component: quorum
+          annotations:
+            summary: The migration to KRaft cannot go on.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft cannot go on. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            runbook_url: '@runbookUrl@#kafkamigrationstuck'
         - alert: KafkaControllerUnstable
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaControllerUnstable"})
           labels:

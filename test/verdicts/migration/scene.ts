@@ -1,0 +1,120 @@
+/** Three brokers, three controllers and three ZooKeeper servers in a migration. A test changes their settings between polls. */
+import type { BrokerMode } from '../../../src/verdicts/migration/memory.ts'
+import { migrationSection } from '../../../src/state/migration-section.ts'
+import {
+  dead,
+  described,
+  ensemble,
+  follows,
+  kraftQuorum,
+  leads,
+  notLeader,
+  notServing,
+  replica,
+  silent,
+  znodes,
+} from '../../support/coordinators.ts'
+import { configs, liveness, topology, up } from '../../support/facts.ts'
+import { cluster, everywhere } from '../../support/stops.ts'
+
+const topics = { orders: [everywhere(1), everywhere(2)] }
+const metadata = topology({ topics })
+export const all = <Value>(value: Value): Value[] => [value, value, value]
+
+const initially = {
+  brokers: all<BrokerMode>('zookeeper'),
+  /** Each controller's flag. The first one leads. */
+  flags: [] as (boolean | undefined)[],
+  hasTakenOver: false,
+  /** In `/migration`. */
+  offset: undefined as number | undefined,
+  isWriting: false,
+  controllerEpoch: { epoch: 4, isUnclaimed: false },
+  zookeeper: 'up' as 'up' | 'down' | 'unread',
+  topics: ['orders'],
+  release: '3.9' as string | undefined,
+  protocol: '3.9-IV0',
+  clusterId: metadata.clusterId,
+  observers: [1, 2, 3],
+}
+
+export class Scene {
+  store = cluster()
+  #settings = initially
+  #logEnd = 1_000
+
+  set(changes: Partial<typeof initially>, seconds = 15): this {
+    this.#settings = { ...this.#settings, ...changes }
+    for (let passed = 0; passed < seconds; passed += 3) this.#poll()
+    return this
+  }
+
+  restart(withStateFile: boolean, seconds?: number): this {
+    const parts = JSON.parse(JSON.stringify(migrationSection(this.store.store).write()?.parts)) as Record<
+      string,
+      unknown
+    >
+    this.store = cluster(topics, { states: this.#liveness() })
+    if (withStateFile) migrationSection(this.store.store).read(parts, 0)
+    return this.set({}, seconds)
+  }
+
+  #liveness() {
+    const { brokers, hasTakenOver, release } = this.#settings
+    const probeOf = (mode: BrokerMode) => {
+      if (mode === 'kraft') return up({ kraft: true })
+      const isReady = mode === 'migration'
+      return up({
+        controllerId: hasTakenOver ? -1 : 1,
+        migration: { isReady, release, hasKraftController: isReady && hasTakenOver },
+      })
+    }
+    return liveness(Object.fromEntries(brokers.map((mode, i) => [i + 1, probeOf(mode)])))
+  }
+
+  #poll(): void {
+    const { flags, protocol, clusterId, observers, isWriting } = this.#settings
+    this.#logEnd += 6
+    if (isWriting) this.#settings.offset = this.#logEnd - 5
+    const values = {
+      'inter.broker.protocol.version': protocol,
+      'zookeeper.connect': 'zk1:2181,zk2:2181,zk3:2181/kafka',
+      'authorizer.class.name': '',
+    }
+    this.store
+      .pass(3_000)
+      .receives('liveness', this.#liveness())
+      .receives('topology', metadata)
+      .receives('reassignments', { access: 'granted', partitions: [] })
+      .receives('configs', configs({ orders: 2 }, {}, { 1: values, 2: values, 3: values }))
+    const fetching = (ids: number[]) => ids.map((id) => replica(id, this.#logEnd, 0))
+    const leader = described(fetching([101, 102, 103]), 15, fetching(observers))
+    this.store.receives('quorum', {
+      ...kraftQuorum(
+        flags.map((flag, i) => (flag === undefined ? silent(0, 'refused') : i === 0 ? leader : notLeader)),
+      ),
+      migration: flags.map((isReady, i) => ({
+        address: `c${i + 1}:9093`,
+        id: 101 + i,
+        ...(isReady !== undefined && { isReady, isLeader: i === 0, clusterId, metadataVersion: '3.9-IV0' }),
+      })),
+    })
+    this.#pollZookeeper()
+  }
+
+  #pollZookeeper(): void {
+    const { zookeeper, hasTakenOver, offset, controllerEpoch, topics: names } = this.#settings
+    if (zookeeper === 'down') this.store.receives('zookeeper', ensemble(notServing, dead(), dead())).fails('znodes')
+    if (zookeeper !== 'up') return
+    this.store.receives('zookeeper', ensemble(leads(2), follows(), follows())).receives(
+      'znodes',
+      znodes({
+        controller: { id: hasTakenOver ? 101 : 1, kraft: hasTakenOver },
+        migration: offset === undefined ? { state: 'absent' } : { state: 'present', offset, kraftEpoch: 15 },
+        controllerEpoch,
+        topics: new Set(names),
+        deletions: new Set(),
+      }),
+    )
+  }
+}
