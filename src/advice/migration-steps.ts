@@ -20,6 +20,8 @@ interface Phrases {
   readonly situation: Situation
   /** The servers that the problem is about. */
   readonly names: string
+  /** Empty for a single server. */
+  readonly inTurn: string
   readonly actual: string
   readonly expected: string
 }
@@ -75,9 +77,9 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
     why: 'After the migration is finalized, brokers in ZooKeeper mode learn of no new leader.',
     clause: ({ names }) =>
       `the migration was finalized with ${names} still in ZooKeeper mode, where no leader change arrives any more`,
-    lines: ({ names }) => [
-      `Restart ${names} in KRaft mode, one at a time.`,
-      'Partitions can be unavailable until the last of them is back.',
+    lines: ({ names, inTurn }) => [
+      `Restart ${names} in KRaft mode${inTurn}.`,
+      'Partitions can be unavailable until all brokers are back in KRaft mode.',
     ],
     cautions: [caution('stop', 'Do not stop a broker that is in KRaft mode, and do not roll back.')],
   },
@@ -86,8 +88,8 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
     kind: 'broker',
     why: 'A KRaft controller manages only brokers that have registered with it.',
     clause: ({ names }) => `a KRaft controller holds /controller, but the migration is not enabled on ${names}`,
-    lines: ({ names }) => [
-      `Restart ${names} with ${migrationFlag}=true and the controller.* settings, one at a time.`,
+    lines: ({ names, inTurn }) => [
+      `Restart ${names} with ${migrationFlag}=true and the controller.* settings${inTurn}.`,
       'In a rollback, the flag stays until a broker is the controller again.',
     ],
   },
@@ -167,8 +169,8 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
     why: 'Every controller needs the migration enabled until all brokers are in KRaft mode.',
     clause: ({ names, situation }) =>
       `the migration is not enabled on ${names}, so ${migrationOf(situation)?.phase === 'initial' ? 'it cannot begin' : 'the next election can finalize it too early'}`,
-    lines: ({ names, situation }) => [
-      `Restart ${names} with ${migrationFlag}=true and zookeeper.connect, one at a time.`,
+    lines: ({ names, inTurn, situation }) => [
+      `Restart ${names} with ${migrationFlag}=true and zookeeper.connect${inTurn}.`,
       ...(migrationOf(situation)?.phase === 'initial'
         ? [
             'A quorum that first started without the flag cannot migrate: if it serves no other cluster, stop all its controllers and format them anew.',
@@ -202,11 +204,11 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
     why: "A broker registers only if its inter.broker.protocol.version equals the controllers' metadata.version.",
     clause: ({ names, actual, expected }) =>
       `${names} cannot register with the controllers, because inter.broker.protocol.version is ${actual} and their metadata.version is ${expected}`,
-    lines: ({ names, expected, actual }) => {
+    lines: ({ names, inTurn, expected, actual }) => {
       const isLower = actual < expected
       return isLower
         ? [
-            `If all brokers run that release, restart ${names} with inter.broker.protocol.version=${expected}, one at a time.`,
+            `If all brokers run that release, restart ${names} with inter.broker.protocol.version=${expected}${inTurn}.`,
             'That rules out a downgrade of Kafka.',
           ]
         : [
@@ -258,7 +260,8 @@ function phrasesOf(name: MigrationProblemName, situation: Situation): Phrases {
     expected = '',
   } = problemsOfMigration(situation).find((each) => each.name === name) ?? {}
   const names = ids.length > 0 ? brokers(ids) : controllers.length > 0 ? controllersText(controllers) : ''
-  return { situation, names, actual: truncate(actual, 40), expected: truncate(expected, 40) }
+  const inTurn = ids.length + controllers.length > 1 ? ', one at a time' : ''
+  return { situation, names, inTurn, actual: truncate(actual, 40), expected: truncate(expected, 40) }
 }
 
 export const migrationClause = (name: MigrationProblemName, situation: Situation): string =>

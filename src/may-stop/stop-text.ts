@@ -25,6 +25,7 @@ import { grantAdvice } from '../model/acl-advice.ts'
 import { mayBeMigrating } from '../verdicts/quorum/controller-response.ts'
 import { isQuorumNeeded } from '../verdicts/migration/phase.ts'
 import { obstacleText, restartCautions } from './migration-text.ts'
+import { migrationOf } from '../verdicts/migration/phase.ts'
 
 export const premiseTexts: Readonly<Record<PremiseName, string>> = {
   servers: 'each broker answers, is known to be down, or may stop either way',
@@ -268,7 +269,9 @@ const sentences: Readonly<Record<Cause, (phrases: Phrases) => Sentence>> = {
     text: `${phrases.quorum} has no majority, and needs every running server to regain it`,
     todo: 'Start the servers that are down first.',
   }),
-  small_quorum: (phrases) => ({ text: `${phrases.quorum} has no server to spare` }),
+  small_quorum: ({ quorum, state }) => ({
+    text: `${quorum} has no server to spare${migrationOf(state) === undefined ? '' : ', and the migration to KRaft still needs it'}`,
+  }),
   cut_off: cutOff,
   always_cut_off: cutOff,
   loading: (phrases) => ({

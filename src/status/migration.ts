@@ -41,7 +41,8 @@ export function migrationStatusOf(state: State, option: OptionName, isCalm: bool
     phase === undefined
       ? 'The brokers are in KRaft mode. It is not known whether the migration is finalized.'
       : phaseTexts[phase],
-    zookeeperLag !== undefined && `ZooKeeper is about ${records(zookeeperLag)} behind.`,
+    zookeeperLag !== undefined &&
+      `ZooKeeper is ${zookeeperLag === 0 ? 'up to date' : `about ${records(zookeeperLag)} behind`}.`,
     `Keep ${needed} running.`,
     phase !== 'rollback' &&
       (isRollbackPossible === undefined

@@ -22,6 +22,7 @@ import { brokerKeys, productKeys } from './keys.ts'
 import {
   areBrokersDue,
   brokerIntervalMs,
+  brokersForTopics,
   criticalIntervalMs,
   criticalTopics,
   dueTopics,
@@ -153,7 +154,7 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
     this.#topics.forgetMoved(brokers)
     this.pool.retainOnly(brokers.map(({ address }) => address))
     const [progress, ...described] = await Promise.all([
-      this.#topics.read(draft, topics, brokers, limits),
+      this.#topics.read(draft, topics, brokersForTopics(view, brokers), limits),
       ...toDescribe.map((broker) => this.#describeBroker(draft, broker, view.service)),
     ])
     const withUnknownDefault = mayBlock || !progress.isComplete ? [] : draft.brokersWithUnknownDefault(dueBrokers)

@@ -8,7 +8,7 @@
  */
 import { currentConfigsMs, minReplicationFactor, safeReplicationFactor, zookeeperReadAt } from '../../model/configs.ts'
 import { listLength } from '../../model/int-lists.ts'
-import { modeOf } from '../../model/liveness.ts'
+import { probeResponsesOf } from '../../model/liveness.ts'
 import type { View } from '../../model/view.ts'
 import type { Partitions, Topic } from '../../model/topology.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
@@ -172,7 +172,7 @@ export function quorumProbe(
   isNeeded: boolean,
 ): readonly string[] {
   if (!view.service.hasQuorum) return []
-  if (modeOf(view.liveness?.value) !== 'zookeeper' || due.some((name) => draft.isReadable(name))) return []
+  if (inZookeeperMode(view).length === 0 || due.some((name) => draft.isReadable(name))) return []
   const readAt = view.configs && zookeeperReadAt(view.configs.value)
   const isRecent = readAt !== undefined && now - readAt + slackMs < unhealthyIntervalMs
   if (!isNeeded && (isRecent || isAnyServing(view))) return []
@@ -180,9 +180,20 @@ export function quorumProbe(
   return topic === undefined ? [] : [topic.name]
 }
 
+function inZookeeperMode({ liveness }: View): readonly string[] {
+  return [...probeResponsesOf(liveness?.value)].flatMap(([address, { kraft }]) => (kraft ? [] : [address]))
+}
+
+/** In a migration to KRaft, only the response of a broker in ZooKeeper mode proves ZooKeeper's quorum. */
+export function brokersForTopics(view: View, brokers: readonly AnsweringBroker[]): readonly AnsweringBroker[] {
+  const addresses = new Set(isAnyServing(view) ? [] : inZookeeperMode(view))
+  const proving = brokers.filter(({ text }) => addresses.has(text))
+  return proving.length > 0 ? proving : brokers
+}
+
 /** Whether ZooKeeper is electing a leader, or has lost its quorum. The quorum verdict needs time to tell which. */
 export function isQuorumInDoubt(view: View): boolean {
-  if (modeOf(view.liveness?.value) !== 'zookeeper') return false
+  if (inZookeeperMode(view).length === 0) return false
   const servers = [...(view.zookeeper?.value.servers.values() ?? [])]
   return servers.some(({ state }) => state === 'not_serving') && !isAnyServing(view)
 }

@@ -7,6 +7,7 @@ import type { QuorumKind } from '../quorum/quorum.ts'
 import { controllerIdAt } from '../servers/controllers.ts'
 import type { Situation } from '../situation.ts'
 import { frozenAfterMs, isKraftActive, noMigration, probedControllers, type BrokerMode } from './memory.ts'
+import { isZookeeperWorking } from '../quorum/proof.ts'
 
 /** With the value of the active controller's metric ZkMigrationState in each. */
 export const phases = {
@@ -86,7 +87,8 @@ const judgeMigration = memoize((known: Known): Migration | undefined => {
   const needsZookeeper = phase !== 'finalized' || notOnKraft.length + pendingControllers.length > 0
   // A controller without the flag may have led while the exporter was not looking.
   const areAllFlagged = controllers.length > 0 && controllers.every(({ wasReady }) => wasReady === true)
-  const isCopyCurrent = view.znodes === undefined ? areAllFlagged && !history.quorums.lost.has('zookeeper') : isWriting
+  const isZookeeperProven = isZookeeperWorking(known)
+  const isCopyCurrent = view.znodes === undefined ? areAllFlagged && isZookeeperProven : isWriting
   const isCopyIntact = memory.hadLeftover !== true && view.znodes?.value.controller?.kraft !== false
   return {
     phase,

@@ -67,7 +67,14 @@ export function quorumProofs(situation: Situation, requestedAt?: number): readon
   ]
 }
 
-function zookeeperProof({ at, view, judgement }: Situation, since: number): QuorumProof {
+type Facts = Pick<Situation, 'at' | 'view' | 'judgement'>
+
+/** Also if no failover depends on ZooKeeper. */
+export function isZookeeperWorking(facts: Facts): boolean {
+  return zookeeperProof(facts, facts.at.mono - maxProofAgeMs).state === 'proven'
+}
+
+function zookeeperProof({ at, view, judgement }: Facts, since: number): QuorumProof {
   const kind = 'zookeeper'
   const available = judgement.quorums.get(kind)?.available
   if (available === false) return { kind, state: 'lost' }
