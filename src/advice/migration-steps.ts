@@ -45,7 +45,17 @@ function zookeeperShell(situation: Situation, command: string): string {
 
 const noBrokerRestart = caution('stop', 'Do not restart brokers until this is fixed.')
 const noRestart = caution('stop', 'Do not restart any broker or controller.')
-const emptyControllers = 'Start the controllers again only with newly formatted metadata directories.'
+
+/** A broker with the flag follows the controllers' metadata log, and exits if a new log replaces it. */
+function formatLines(situation: Situation, options = ''): readonly string[] {
+  const flagged = migrationOf(situation)?.brokers.migration ?? []
+  if (flagged.length === 0)
+    return [`Start the controllers again only newly formatted${options}, and while no broker has ${migrationFlag}.`]
+  return [
+    `Restart ${brokers(flagged)} without ${migrationFlag}${flagged.length > 1 ? ', one at a time' : ''}.`,
+    `Only then start the controllers, newly formatted${options}: a broker with the flag would exit.`,
+  ]
+}
 
 const rows: Readonly<Record<MigrationProblemName, Row>> = {
   two_controllers: {
@@ -128,7 +138,7 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
         'Stop all KRaft controllers, then delete the znode with',
         zookeeperShell(situation, 'delete /migration'),
       ),
-      emptyControllers,
+      ...formatLines(situation),
     ],
     cautions: [caution('change', 'Do not enable the migration on another broker until /migration is deleted.')],
   },
@@ -159,7 +169,7 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
     clause: ({ names, actual }) => `the migration cannot begin, because of the cluster id ${actual} on ${names}`,
     lines: ({ names, expected }) => [
       `Check that no other cluster uses ${names}.`,
-      `If none does, stop each, empty its metadata directory, and format it with the cluster id ${expected}. Otherwise correct the address.`,
+      `If none does, stop only these, empty their metadata directories, and format them with the cluster id ${expected}. Otherwise correct the address.`,
     ],
     cautions: [caution('change', "Do not change a broker's meta.properties.")],
   },
@@ -173,7 +183,8 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
       `Restart ${names} with ${migrationFlag}=true and zookeeper.connect${inTurn}.`,
       ...(migrationOf(situation)?.phase === 'initial'
         ? [
-            'A quorum that first started without the flag cannot migrate: if it serves no other cluster, stop all its controllers and format them anew.',
+            'A quorum that first started without the flag cannot migrate: if it serves no other cluster, stop all its controllers.',
+            ...formatLines(situation),
           ]
         : []),
     ],
@@ -204,7 +215,7 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
     why: "A broker registers only if its inter.broker.protocol.version equals the controllers' metadata.version.",
     clause: ({ names, actual, expected }) =>
       `${names} cannot register with the controllers, because inter.broker.protocol.version is ${actual} and their metadata.version is ${expected}`,
-    lines: ({ names, inTurn, expected, actual }) => {
+    lines: ({ names, inTurn, expected, actual, situation }) => {
       const isLower = actual < expected
       return isLower
         ? [
@@ -213,7 +224,12 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
           ]
         : [
             `Compare inter.broker.protocol.version on all brokers.`,
-            `If the migration has not begun, the controllers have to be formatted with --release-version ${actual}.`,
+            ...(migrationOf(situation)?.phase === 'initial'
+              ? [
+                  `If all have ${actual}, stop all KRaft controllers.`,
+                  ...formatLines(situation, ` with --release-version ${actual}`),
+                ]
+              : []),
           ]
     },
   },
@@ -246,7 +262,7 @@ export function rollbackLines(situation: Situation): readonly Line[] {
 }
 
 export function deleteLeftover(situation: Situation): string {
-  return `While no KRaft controller runs, delete the znode with ${code(zookeeperShell(situation, 'delete /migration'))}. ${emptyControllers}`
+  return `While no KRaft controller runs, delete the znode with ${code(zookeeperShell(situation, 'delete /migration'))}. ${formatLines(situation).join(' ')}`
 }
 
 export const controllersText = (names: readonly string[]): string =>

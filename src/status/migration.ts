@@ -75,14 +75,14 @@ function nextText({
     `Restart ${servers} ${how}. Run may-stop before each restart.`
   if (phase === undefined) return "Read ZkMigrationState from the active controller's metrics."
   if (phase === 'rollback')
-    return restart(brokers(pendingBrokers), `without ${migrationFlag} and the controller.* settings`)
+    return `Keep the KRaft controllers stopped. ${restart(brokers(pendingBrokers), `without ${migrationFlag} and the controller.* settings`)}`
   if (pendingBrokers.length > 0)
     return restart(
       brokers(pendingBrokers),
       phase === 'initial' ? `with ${migrationFlag}=true and the controller.* settings` : 'in KRaft mode',
     )
   if (phase === 'initial' && !reachesControllers)
-    return 'The migration begins once the KRaft controllers run. In a rollback, keep them stopped, and restart the brokers without the migration settings.'
+    return 'The migration begins once the KRaft controllers run. To roll back, or before you format them anew, keep them stopped and restart the brokers without the migration settings.'
   if (phase === 'initial' || phase === 'metadata_load')
     return 'Wait until the KRaft controller has copied the metadata.'
   if (phase === 'finalized' && pendingControllers.length === 0)

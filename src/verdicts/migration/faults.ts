@@ -21,6 +21,14 @@ export function idleLeftover(situation: Situation): readonly Detection[] {
 /** Whether the facts that would show a problem are fresh. */
 export function isMigrationChecked(situation: Situation, { problem }: Subject): boolean {
   const { view, history, judgement, sources } = situation
+  const { controller, migration: znode } = view.znodes?.value ?? {}
+  // ZooKeeper alone shows these, so a rolling restart does not keep their alerts firing.
+  if (
+    controller?.kraft === false &&
+    znode?.state === 'absent' &&
+    ['stale_controller_epoch', 'leftover_znode'].includes(problem ?? '')
+  )
+    return true
   if (
     !judgement.hasMetadata ||
     (history.migration !== noMigration && [...judgement.brokers.values()].some(({ state }) => state !== 'up'))

@@ -141,10 +141,11 @@ function nextOutcome(before: MigrationMemory, view: View, brokers: MigrationMemo
   const kraftEpoch = inZnode === undefined ? remembered : Math.max(inZnode, remembered ?? -1)
   const isAnyLeft = [...view.knownBrokers.keys()].some((id) => brokers.get(id) !== 'zookeeper')
   const isEpochSafe = controllerEpoch?.isUnclaimed === false && controllerEpoch.epoch >= (kraftEpoch ?? -1)
+  const isStartingOver = before.hadLeftover === true && znode?.state === 'absent'
   const isNewAttempt = [...brokers].some(([id, mode]) => mode === 'migration' && before.brokers.get(id) === 'zookeeper')
   return {
     kraftEpoch: isAnyLeft || !isEpochSafe ? kraftEpoch : undefined,
-    stage: stage !== undefined && isAnyLeft && !isNewAttempt ? 'rolled_back' : undefined,
+    stage: (stage !== undefined || isStartingOver) && isAnyLeft && !isNewAttempt ? 'rolled_back' : undefined,
   }
 }
 

@@ -118,7 +118,8 @@ function phaseOf(
   const offset = znode?.state === 'present' ? znode.offset : undefined
   const isAnyReady = controllers.some(({ isReady }) => isReady)
   if (!isKraftActive(view, memory.brokers)) {
-    const isAfterTakeover = memory.stage === 'rolled_back' || ((offset ?? -1) >= 0 && !isAnyReady)
+    const isAfterTakeover =
+      (memory.stage === 'rolled_back' && !(isAnyReady && offset === -1)) || ((offset ?? -1) >= 0 && !isAnyReady)
     if (brokers.migration.length > 0) return isAfterTakeover ? 'rollback' : 'initial'
     return isAnyReady && brokers.zookeeper.length > 0 ? 'initial' : 'none'
   }

@@ -104,6 +104,12 @@ const cases: readonly [string, () => Scene, string, Record<string, string>][] = 
     'hybrid two_controllers',
     { [first]: 'no' },
   ],
+  [
+    'the repair of a leftover',
+    () => stopControllers(secondAttempt()).set({ offset: undefined }),
+    'rollback',
+    { [first]: 'yes' },
+  ],
   ['a rollback with a low epoch', rollback, 'rollback stale_controller_epoch', { [last]: 'no' }],
   [
     'the same after a restart with the state file',
@@ -168,6 +174,11 @@ it.each(cases)('%s', (_, play, expected, answers) => {
   expect([migrationOf(store.state)?.phase ?? 'none', ...problems].join(' ')).toBe(expected)
   for (const [query, answer] of Object.entries(answers))
     expect(answerTo(store, query)?.answer, ask(store, query)).toBe(answer)
+})
+
+it('controllers are formatted only after the brokers have left their metadata log', () => {
+  for (const scene of [secondAttempt(), lastToRoll().set({ flags: all(false) })])
+    expect(headlineOf(scene.store.state).advice).toMatch(/Restart brokers 1 and 2 without .* Only then start/)
 })
 
 it('wording', async () => {
