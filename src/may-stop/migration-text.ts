@@ -4,14 +4,18 @@ import { textOf } from '../advice/sentences.ts'
 import { migrationFlag } from '../model/migration.ts'
 import type { Stop } from '../model/turns.ts'
 import { migrationOf } from '../verdicts/migration/phase.ts'
-import { hasLeftover } from '../verdicts/migration/problems.ts'
+import { hasLeftover, migrationProblems, type MigrationProblemName } from '../verdicts/migration/problems.ts'
 import type { MigrationObstacle } from '../verdicts/migration/stops.ts'
 import type { Situation } from '../verdicts/situation.ts'
+
+const isProblem = (obstacle: MigrationObstacle): obstacle is MigrationProblemName => obstacle in migrationProblems
 
 export function obstacleText(
   obstacle: MigrationObstacle,
   situation: Situation,
 ): { readonly text: string; readonly todo?: string } {
+  if (isProblem(obstacle))
+    return { text: migrationClause(obstacle, situation), todo: textOf(migrationLines(obstacle, situation)) }
   const orCheck = situation.sources?.has('znodes') === true ? 'Check' : 'Set --zookeeper.server, or check'
   switch (obstacle) {
     case 'loading':
@@ -38,8 +42,6 @@ export function obstacleText(
       }
     case 'finalization':
       return { text: 'the exporter has not seen yet whether the KRaft controller still writes to ZooKeeper' }
-    default:
-      return { text: migrationClause(obstacle, situation), todo: textOf(migrationLines(obstacle, situation)) }
   }
 }
 

@@ -65,7 +65,10 @@ export function readinessConditions({ view, judgement }: Situation): readonly Re
     }),
     ofBrokers('log_dirs', (id) => required(dirsOf(id)?.every(({ isOnline }) => isOnline))),
     ofBrokers('jbod', (id) =>
-      required(dirsOf(id) && dirsOf(id)?.length === 1, (releaseOf(id) ?? '') < '3.7' ? 'blocked' : 'advice'),
+      required(
+        dirsOf(id) === undefined ? undefined : dirsOf(id)?.length === 1,
+        (releaseOf(id) ?? '') < '3.7' ? 'blocked' : 'advice',
+      ),
     ),
     ofBrokers('broker_ids', (id) => required(id <= maxReservedId, 'advice')),
     ofBrokers('authorizer', (id) => {
