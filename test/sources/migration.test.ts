@@ -1,9 +1,11 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { Connection } from '../../src/kafka/connection.ts'
+import { Pool } from '../../src/kafka/pool.ts'
 import type { BrokerView } from '../../src/model/liveness.ts'
-import { success } from '../../src/model/result.ts'
+import { failed, success } from '../../src/model/result.ts'
 import { MigratingBrokers } from '../../src/sources/migration/brokers.ts'
-import { listedControllers } from '../../src/sources/migration/controllers.ts'
+import { listedControllers, MigrationControllers } from '../../src/sources/migration/controllers.ts'
+import { liveness, up } from '../support/facts.ts'
 import { valueOf } from '../support/results.ts'
 import { cluster } from '../support/stops.ts'
 
@@ -25,6 +27,27 @@ it.each([
   const { view } = cluster(undefined, { brokerSettings: { 1: { [key]: value } } }).state
   expect([...listedControllers(view)]).toEqual(expected)
 })
+
+it.each([
+  ['auth', 1],
+  ['refused', 2],
+] as const)(
+  'after the failure %s, a controller of a KRaft cluster is tried in %i of two polls',
+  async (reason, expected) => {
+    const request = vi.spyOn(Pool.prototype, 'request').mockResolvedValue(failed(reason, ''))
+    onTestFinished(() => request.mockRestore())
+    const { view } = cluster(undefined, {
+      states: liveness({ 1: up({ kraft: true }) }),
+      brokerSettings: { 1: { 'controller.quorum.voters': '11@c1:9093', 'inter.broker.protocol.version': '3.9' } },
+    }).state
+    let mono = 0
+    const controllers = new MigrationControllers({ clock: () => ({ mono }), pace: { alertMs: 1_000 } } as never)
+    await controllers.look(view)
+    mono = 3_600_000
+    await controllers.look(view)
+    expect(request).toHaveBeenCalledTimes(expected)
+  },
+)
 
 describe('a broker in ZooKeeper mode', () => {
   /** `controllerAt` gives the controller in each Metadata response. Returns the results of three probes, and the extra requests. */

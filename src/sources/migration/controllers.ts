@@ -89,7 +89,8 @@ export class MigrationControllers {
       [...listedControllers(view).keys()].map(async (address) => {
         const features = await pool.request(parseAddressText(address), featuresCall, pace.alertMs)
         if (features.ok && features.value.zkMigrationReady) this.#ready.add(address)
-        return features.ok
+        // Repeated logins that fail can lock the account.
+        return features.ok || features.failure.reason === 'auth'
       }),
     )
     pool.close()
