@@ -74,7 +74,7 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
     action: 'repair',
     kind: 'zookeeper',
     why: 'The KRaft controller has taken over without copying the metadata.',
-    clause: () => 'the KRaft controller has taken over with a leftover /migration, and ZooKeeper has lost its topics',
+    clause: () => 'the KRaft controller has taken over with a leftover /migration, and ZooKeeper has lost topics',
     lines: () => [
       "Copy ZooKeeper's dataDir and dataLogDir now, because its older snapshots still have the topics.",
       'Then follow the runbook.',
@@ -253,6 +253,7 @@ export function rollbackLines(situation: Situation): readonly Line[] {
   const { phase, brokers: modes, controllers = [] } = migrationOf(situation) ?? {}
   const areAllOnZookeeper = modes?.kraft.length === 0 && modes.unknown.length === 0
   if (phase !== 'hybrid' || !areAllOnZookeeper || controllers.some(({ wasReady }) => wasReady === false)) return []
+  if (problemsOfMigration(situation).some(({ name }) => name === 'metadata_not_copied')) return []
   return [
     withCommand(
       'If you are rolling the migration back instead, keep all controllers stopped, and let a broker take over with',

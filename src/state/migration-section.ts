@@ -4,15 +4,19 @@ import { noMigration, stages } from '../verdicts/migration/memory.ts'
 import type { Section } from './file.ts'
 import type { Store } from './store.ts'
 
-const saved = z.object({ stage: z.enum(stages).optional(), kraftEpoch: z.int().min(-1) })
+const saved = z.object({
+  stage: z.enum(stages).optional(),
+  kraftEpoch: z.int().min(-1),
+  hasLostTopics: z.boolean().optional(),
+})
 
 export function migrationSection(store: Store): Section {
   return {
     write() {
-      const { stage, kraftEpoch } = store.state.history.migration
+      const { stage, kraftEpoch, hasLostTopics } = store.state.history.migration
       return {
-        parts: kraftEpoch === undefined ? {} : { migration: { stage, kraftEpoch } },
-        changes: [stage, kraftEpoch],
+        parts: kraftEpoch === undefined ? {} : { migration: { stage, kraftEpoch, hasLostTopics } },
+        changes: [stage, kraftEpoch, hasLostTopics],
       }
     },
     read({ migration }) {

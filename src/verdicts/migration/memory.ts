@@ -30,9 +30,21 @@ export interface MigrationMemory {
   readonly stage?: (typeof stages)[number] | undefined
   /** When a broker was last seen as the controller, ZooKeeper had topics and the `/migration` of an earlier attempt. */
   readonly hadLeftover?: boolean | undefined
+  /** The number of these topics. It is kept until the KRaft controller has first written its own over them. */
+  readonly topicsAtRisk?: number | undefined
+  /** That write has deleted topics. Clients may create others, so only a return to ZooKeeper's controller ends this. */
+  readonly hasLostTopics?: boolean | undefined
+  /** The last change of a broker's mode has enabled the migration, so this is no rollback. */
+  readonly isEnabling?: boolean | undefined
   /** The last offset in `/migration`, for how long it was seen unchanged, and whether it has ever advanced. */
   readonly written?:
-    | { readonly offset: number; readonly readAt: number; readonly unchangedMs: number; readonly hasAdvanced: boolean }
+    | {
+        readonly offset: number
+        readonly kraftEpoch: number
+        readonly readAt: number
+        readonly unchangedMs: number
+        readonly hasAdvanced: boolean
+      }
     | undefined
 }
 
@@ -107,8 +119,29 @@ export function nextMigration(before: MigrationMemory, view: View, arrived: Fact
     hadLeftover: view.isMigrating
       ? before.hadLeftover
       : (written?.offset ?? -1) >= 0 && (view.znodes?.value.topics?.size ?? 0) > 0,
+    isEnabling: !view.isMigrating && nextEnabling(before, brokers),
+    ...nextTopicLoss(before, view, hasAdvanced),
     ...nextOutcome(before, view, brokers),
   }
+}
+
+function nextEnabling(before: MigrationMemory, brokers: MigrationMemory['brokers']): boolean {
+  const changed = [...brokers].filter(([id, mode]) => (before.brokers.get(id) ?? mode) !== mode)
+  if (changed.length === 0) return before.isEnabling === true
+  return changed.some(([id, mode]) => mode === 'migration' && before.brokers.get(id) === 'zookeeper')
+}
+
+function nextTopicLoss(
+  { topicsAtRisk, hasLostTopics }: MigrationMemory,
+  { znodes }: View,
+  hasAdvanced: boolean,
+): Pick<MigrationMemory, 'topicsAtRisk' | 'hasLostTopics'> {
+  const { controller, migration, topics } = znodes?.value ?? {}
+  if (controller?.id === undefined || topics === undefined) return { topicsAtRisk, hasLostTopics }
+  if (controller.kraft !== true)
+    return migration?.state === 'present' && migration.offset >= 0 ? { topicsAtRisk: topics.size } : {}
+  if (hasLostTopics === true || topics.size < (topicsAtRisk ?? 0)) return { hasLostTopics: true }
+  return hasAdvanced ? {} : { topicsAtRisk }
 }
 
 export function isKraftActive({ isMigrating }: View, brokers: MigrationMemory['brokers']): boolean {
@@ -126,8 +159,10 @@ function nextOutcome(before: MigrationMemory, view: View, brokers: MigrationMemo
     // Only epochs that reached ZooKeeper matter, so the quorum's own stands in only if ZooKeeper is not read.
     const kraftEpoch = Math.max(before.kraftEpoch ?? -1, inZnode ?? described?.leaderEpoch ?? -1)
     const leadsWithoutFlag = controllers.some(({ isLeader, isReady }) => isLeader === true && isReady === false)
-    // Where ACLs hide the leader, the flags are still visible.
-    const hasNoFlag = controllers.length > 0 && controllers.every(({ isReady }) => isReady === false)
+    // Where ACLs hide the leader, the flags are still visible. --kafka.controller may name only some voters.
+    const hasNoFlag =
+      controllers.length >= Math.max(1, described?.voters.length ?? 0) &&
+      controllers.every(({ isReady }) => isReady === false)
     return {
       kraftEpoch,
       stage: before.stage === 'finalized' || leadsWithoutFlag || hasNoFlag ? 'finalized' : 'taken_over',
@@ -156,8 +191,13 @@ export function isOfOtherCluster({ lastTopology }: View, clusterId: string | und
 function nextWritten(before: MigrationMemory['written'], { znodes }: View, nowMs: number): MigrationMemory['written'] {
   const znode = znodes?.value.migration
   if (znode?.state !== 'present') return undefined
-  const { offset } = znode
+  const { offset, kraftEpoch } = znode
   if (before?.offset !== offset)
-    return { offset, readAt: nowMs, unchangedMs: 0, hasAdvanced: offset > (before?.offset ?? Infinity) }
-  return { ...before, readAt: nowMs, unchangedMs: before.unchangedMs + Math.min(maxReadGapMs, nowMs - before.readAt) }
+    return { offset, kraftEpoch, readAt: nowMs, unchangedMs: 0, hasAdvanced: offset > (before?.offset ?? Infinity) }
+  return {
+    ...before,
+    kraftEpoch,
+    readAt: nowMs,
+    unchangedMs: before.unchangedMs + Math.min(maxReadGapMs, nowMs - before.readAt),
+  }
 }

@@ -6,7 +6,14 @@ import { decidesFailover } from '../quorum/metadata-mode.ts'
 import type { QuorumKind } from '../quorum/quorum.ts'
 import { controllerIdAt } from '../servers/controllers.ts'
 import type { Situation } from '../situation.ts'
-import { frozenAfterMs, isKraftActive, noMigration, probedControllers, type BrokerMode } from './memory.ts'
+import {
+  frozenAfterMs,
+  isKraftActive,
+  noMigration,
+  probedControllers,
+  type BrokerMode,
+  type MigrationMemory,
+} from './memory.ts'
 import { isZookeeperWorking } from '../quorum/proof.ts'
 
 /** With the value of the active controller's metric ZkMigrationState in each. */
@@ -89,7 +96,8 @@ const judgeMigration = memoize((known: Known): Migration | undefined => {
   const areAllFlagged = controllers.length > 0 && controllers.every(({ wasReady }) => wasReady === true)
   const isZookeeperProven = isZookeeperWorking(known)
   const isCopyCurrent = view.znodes === undefined ? areAllFlagged && isZookeeperProven : isWriting
-  const isCopyIntact = memory.hadLeftover !== true && view.znodes?.value.controller?.kraft !== false
+  const isCopyIntact =
+    memory.hadLeftover !== true && memory.hasLostTopics !== true && view.znodes?.value.controller?.kraft !== false
   return {
     phase,
     brokers,
@@ -119,7 +127,8 @@ function phaseOf(
   const isAnyReady = controllers.some(({ isReady }) => isReady)
   if (!isKraftActive(view, memory.brokers)) {
     const isAfterTakeover =
-      (memory.stage === 'rolled_back' && !(isAnyReady && offset === -1)) || ((offset ?? -1) >= 0 && !isAnyReady)
+      (memory.stage === 'rolled_back' && !(isAnyReady && offset === -1)) ||
+      ((offset ?? -1) >= 0 && !isAnyReady && memory.isEnabling !== true)
     if (brokers.migration.length > 0) return isAfterTakeover ? 'rollback' : 'initial'
     return isAnyReady && brokers.zookeeper.length > 0 ? 'initial' : 'none'
   }
@@ -129,6 +138,7 @@ function phaseOf(
   if (hasZookeeperBrokers) return offset === -1 ? 'metadata_load' : 'hybrid'
   if (
     isWriting === true ||
+    isWriterLeading(view, memory) === true ||
     (controllers.some(({ wasReady }) => wasReady) &&
       (isWriting !== false || controllers.every(({ wasReady }) => wasReady)))
   )
@@ -136,21 +146,33 @@ function phaseOf(
   return quietMs < showUnknownMs ? undefined : 'none'
 }
 
+/** Whether the controller that last wrote `/migration` still leads. Only an election can finalize the migration. */
+function isWriterLeading({ quorum }: Known['view'], { written }: MigrationMemory): boolean | undefined {
+  const described = quorum && newestDescription(descriptions(quorum.value))
+  if (described === undefined || written === undefined) return undefined
+  return described.leaderEpoch === written.kraftEpoch
+}
+
 /** With ZooKeeper down, its last offset still holds. */
 function lagOfZookeeper({ view, history }: Known): number | undefined {
-  const { offset = -1 } = history.migration.written ?? {}
+  const { offset = -1, unchangedMs = 0 } = history.migration.written ?? {}
   const described = view.quorum && newestDescription(descriptions(view.quorum.value))
   if (described === undefined || offset < 0 || (view.znodes === undefined && !history.quorums.lost.has('zookeeper')))
     return undefined
+  // An offset that stays beyond the end of the metadata log is from an earlier attempt.
+  if (offset > described.highWatermark && unchangedMs > 0) return undefined
   return Math.max(0, described.highWatermark - 1 - offset)
 }
 
-function judgeWriting({ history }: Known, lag: number | undefined): boolean | undefined {
+function judgeWriting({ view, history }: Known, lag: number | undefined): boolean | undefined {
   const { written } = history.migration
   if (written === undefined) return undefined
   // Without metadata.max.idle.interval.ms, an idle controller appends nothing.
   if (lag === 0) return true
-  return written.unchangedMs >= frozenAfterMs ? false : written.hasAdvanced || undefined
+  if (written.unchangedMs >= frozenAfterMs) return false
+  // ZooKeeper may be switched off seconds after the election that has finalized the migration.
+  if (view.znodes === undefined && isWriterLeading(view, history.migration) === false) return undefined
+  return written.hasAdvanced || undefined
 }
 
 /** Whether the quorum's servers have to keep running, for failover or for a migration. */

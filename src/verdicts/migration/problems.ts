@@ -57,10 +57,7 @@ export const migrationProblems = {
   metadata_not_copied: {
     impact: 'unsafe',
     forbids: ['brokers', 'controllers'],
-    find: during(
-      ['hybrid'],
-      (_, { view, history }) => history.migration.hadLeftover === true && view.znodes?.value.topics?.size === 0 && {},
-    ),
+    find: during(['hybrid'], (_, { history }) => history.migration.hasLostTopics === true && {}),
   },
   finalized_early: {
     impact: 'unsafe',
@@ -93,7 +90,10 @@ export const migrationProblems = {
     forbids: ['brokers'],
     find: during(
       ['initial', 'rollback'],
-      ({ controllers }, situation) => hasLeftover(situation) && controllers.some(({ isReady }) => isReady) && {},
+      ({ controllers }, situation) =>
+        hasLeftover(situation) &&
+        (situation.history.migration.isEnabling === true || controllers.some(({ isReady }) => isReady)) &&
+        {},
     ),
   },
   /** Where ZooKeeper decides on failover too, `quorum_lost` reports that. */

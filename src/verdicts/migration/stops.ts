@@ -18,6 +18,9 @@ export type UncheckedFact = 'znode' | 'epoch' | 'flags' | 'zookeeper' | 'finaliz
 /** What an objection of this premise is about. */
 export type MigrationObstacle = MigrationProblemName | UncheckedFact | 'loading'
 
+/** Several missed updates of `/migration`: too few for an alert, but too many for a yes. */
+const pausedAfterMs = 4_000
+
 const refused = (migration: MigrationObstacle): Objection => ({ cause: 'migration', migration })
 const unchecked = (migration: MigrationObstacle): Objection => ({ cause: 'migration_unchecked', migration })
 
@@ -80,6 +83,8 @@ function ofBrokers(migration: Migration, { situation, running, held }: Question)
   if (phase === 'hybrid') {
     // The controller notifies brokers in ZooKeeper mode only after it has written to ZooKeeper.
     if (isWriting === false) return unchecked('zookeeper_not_written')
+    const isPaused = (history.migration.written?.unchangedMs ?? 0) >= pausedAfterMs && migration.zookeeperLag !== 0
+    if (isPaused && situation.judgement.failsOver && brokers.migration.length > 0) return unchecked('flags')
     const areFlagged =
       controllers.some(({ isReady }) => isReady) && controllers.every(({ isReady }) => isReady !== false)
     return areFlagged || isWriting === true || brokers.migration.length === 0 ? undefined : unchecked('flags')
@@ -108,6 +113,8 @@ function ofControllers(
 ): Objection | undefined {
   const { phase, controllers } = migration
   const { situation, stop } = question
+  const isAvailable = situation.judgement.quorums.get('zookeeper')?.available
+  if (phase === undefined && isAvailable === false && migration.isWriting !== false) return unchecked('zookeeper')
   if (phase !== 'hybrid' && phase !== 'dual_write') return undefined
   // An election can make the controller without the flag the leader, which finalizes the migration.
   const unready = problems.find(({ name }) => name === 'controller_not_ready')
@@ -116,7 +123,6 @@ function ofControllers(
     controllers.some(({ name, address, isReady }) => isReady === false && [name, address].includes(stopping))
   if ([...stop.controllers].every(hasNoFlag)) return undefined
   const isProven = quorumProofs(situation).some(({ kind, state }) => kind === 'zookeeper' && state === 'proven')
-  const isAvailable = situation.judgement.quorums.get('zookeeper')?.available
   if (isAvailable === false) return refused('zookeeper_lost')
   return isAvailable === true || isProven ? undefined : unchecked('zookeeper')
 }

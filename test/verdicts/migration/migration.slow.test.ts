@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { rollbackLines } from '../../../src/advice/migration-steps.ts'
 import { headlineOf } from '../../../src/status/findings.ts'
 import { migrationStatusOf } from '../../../src/status/migration.ts'
 import { migrationOf } from '../../../src/verdicts/migration/phase.ts'
@@ -19,6 +20,9 @@ const stopControllers = (scene: Scene) => scene.set({ flags: all(undefined), isW
 const rollback = (scene = before()) => stopControllers(hybrid(scene)).set({ hasTakenOver: false, offset: undefined })
 const raised = { controllerEpoch: { epoch: 16, isUnclaimed: false } }
 const secondAttempt = () => lastToRoll().set({ offset: 500, ...raised })
+const skipCopy = (topics: string[], scene = secondAttempt()) =>
+  scene.set({ brokers: all('migration') }).set({ hasTakenOver: true, isWriting: true, topics })
+const hidden = () => before().set({ probed: [] })
 
 const [first, last, controller, zookeeper] = [
   'broker=1',
@@ -58,14 +62,91 @@ const cases: readonly [string, () => Scene, string, Record<string, string>][] = 
   ['the end', () => finalize(dualWrite()), 'finalized', { [zookeeper]: 'yes' }],
   ['a former migration', () => finalize(dualWrite()).restart(false), 'none', { [last]: 'yes', [zookeeper]: 'yes' }],
   ['a second attempt with a leftover', secondAttempt, 'initial leftover_znode', { [first]: 'no', [last]: 'no' }],
+  ['its takeover', () => skipCopy([]), 'hybrid metadata_not_copied', { [first]: 'no', [controller]: 'no' }],
   [
-    'its takeover',
-    () =>
-      secondAttempt()
-        .set({ brokers: all('migration') })
-        .set({ hasTakenOver: true, isWriting: true, topics: [] }),
+    'a topic that is created after that takeover',
+    () => skipCopy([]).set({ topics: ['new'] }),
     'hybrid metadata_not_copied',
-    { [first]: 'no', [controller]: 'no' },
+    { [first]: 'no' },
+  ],
+  [
+    'a restart of the exporter after that takeover',
+    () => skipCopy([]).restart(true),
+    'hybrid metadata_not_copied',
+    { [first]: 'no' },
+  ],
+  [
+    'a takeover by the controllers of the first attempt',
+    () => skipCopy(['orders'], secondAttempt().set({ topics: ['orders', 'new'] })),
+    'hybrid metadata_not_copied',
+    { [first]: 'no' },
+  ],
+  [
+    'a deletion after such a takeover without losses',
+    () => skipCopy(['orders', 'old'], secondAttempt().set({ topics: ['orders', 'old'] })).set({ topics: ['orders'] }),
+    'hybrid',
+    {},
+  ],
+  [
+    'a restored ZooKeeper',
+    () => stopControllers(skipCopy([])).set({ hasTakenOver: false, offset: undefined, topics: ['orders'] }),
+    'rollback',
+    {},
+  ],
+  [
+    'a second attempt with hidden controllers',
+    () =>
+      hidden()
+        .set({ offset: 500, ...raised })
+        .set({ brokers: ['migration', 'zookeeper', 'zookeeper'] }),
+    'initial leftover_znode',
+    { [last]: 'no' },
+  ],
+  ['a rollback before the takeover', () => stopControllers(lastToRoll()), 'initial', { [first]: 'yes' }],
+  [
+    'a rollback that leaves the znode',
+    () => stopControllers(hybrid()).set({ hasTakenOver: false, ...raised }),
+    'rollback',
+    { [last]: 'yes' },
+  ],
+  [
+    'a leftover offset beyond the metadata log',
+    () => hybrid().set({ isWriting: false, offset: 900_000 }, 40),
+    'hybrid zookeeper_not_written',
+    { [last]: 'unknown' },
+  ],
+  [
+    'the first seconds after hidden controllers finalize early',
+    () =>
+      hybrid(hidden())
+        .set({ brokers: ['kraft', 'migration', 'migration'] })
+        .set({ isWriting: false, leaderEpoch: 16 }, 9),
+    'hybrid',
+    { [last]: 'unknown' },
+  ],
+  [
+    'a hidden controller that is cut off from ZooKeeper',
+    () => dualWrite(hidden()).set({ isWriting: false }, 40),
+    'dual_write zookeeper_not_written',
+    { [zookeeper]: 'no' },
+  ],
+  [
+    'ZooKeeper removed right after hidden controllers finalize',
+    () => dualWrite(hidden()).set({ isWriting: false, leaderEpoch: 16 }).set({ zookeeper: 'down' }, 60),
+    'none',
+    { [last]: 'yes', [controller]: 'unknown' },
+  ],
+  [
+    'a former migration with hidden controllers',
+    () => dualWrite(hidden()).set({ isWriting: false, leaderEpoch: 16 }).restart(true, 40),
+    'none',
+    { [controller]: 'yes', [zookeeper]: 'yes' },
+  ],
+  [
+    'a follower without the flag as the only probed controller',
+    () => dualWrite(before().set({ probed: [103] })).set({ flags: [true, true, false] }),
+    'dual_write',
+    { [zookeeper]: 'no' },
   ],
   [
     'an early finalization',
@@ -179,6 +260,11 @@ it.each(cases)('%s', (_, play, expected, answers) => {
 it('controllers are formatted only after the brokers have left their metadata log', () => {
   for (const scene of [secondAttempt(), lastToRoll().set({ flags: all(false) })])
     expect(headlineOf(scene.store.state).advice).toMatch(/Restart brokers 1 and 2 without .* Only then start/)
+})
+
+it('offers no rollback to a ZooKeeper that has lost topics', () => {
+  expect(rollbackLines(stopControllers(hybrid()).store.state)).toHaveLength(1)
+  expect(rollbackLines(stopControllers(skipCopy([])).store.state)).toEqual([])
 })
 
 it('wording', async () => {

@@ -25,6 +25,9 @@ const initially = {
   brokers: all<BrokerMode>('zookeeper'),
   /** Each controller's flag. The first one leads. */
   flags: [] as (boolean | undefined)[],
+  /** The controllers that the exporter probes. With fewer than all, brokers in KRaft mode describe the quorum. */
+  probed: [101, 102, 103],
+  leaderEpoch: 15,
   hasTakenOver: false,
   /** In `/migration`. */
   offset: undefined as number | undefined,
@@ -73,7 +76,7 @@ export class Scene {
   }
 
   #poll(): void {
-    const { flags, protocol, clusterId, observers, isWriting } = this.#settings
+    const { flags, protocol, clusterId, observers, isWriting, probed, leaderEpoch, brokers } = this.#settings
     this.#logEnd += 6
     if (isWriting) this.#settings.offset = this.#logEnd - 5
     const values = {
@@ -88,16 +91,22 @@ export class Scene {
       .receives('reassignments', { access: 'granted', partitions: [] })
       .receives('configs', configs({ orders: 2 }, {}, { 1: values, 2: values, 3: values }))
     const fetching = (ids: number[]) => ids.map((id) => replica(id, this.#logEnd, 0))
-    const leader = described(fetching([101, 102, 103]), 15, fetching(observers))
+    const leader = described(fetching([101, 102, 103]), leaderEpoch, fetching(observers))
+    const isProbed = (_: unknown, i: number) => probed.includes(101 + i)
     this.store.receives('quorum', {
       ...kraftQuorum(
-        flags.map((flag, i) => (flag === undefined ? silent(0, 'refused') : i === 0 ? leader : notLeader)),
+        flags
+          .map((flag, i) => (flag === undefined ? silent(0, 'refused') : i === 0 ? leader : notLeader))
+          .filter(isProbed),
       ),
-      migration: flags.map((isReady, i) => ({
-        address: `c${i + 1}:9093`,
-        id: 101 + i,
-        ...(isReady !== undefined && { isReady, isLeader: i === 0, clusterId, metadataVersion: '3.9-IV0' }),
-      })),
+      ...(probed.length < 3 && brokers.includes('kraft') && { broker: leader }),
+      migration: flags
+        .map((isReady, i) => ({
+          address: `c${i + 1}:9093`,
+          id: 101 + i,
+          ...(isReady !== undefined && { isReady, isLeader: i === 0, clusterId, metadataVersion: '3.9-IV0' }),
+        }))
+        .filter(isProbed),
     })
     this.#pollZookeeper()
   }
