@@ -170,8 +170,8 @@ function isQuorumOpen(state: Watched): boolean {
 
 /** The controllers of a migration are probed only once the brokers' configs have named them. */
 function areControllersUnprobed(state: Watched): boolean {
-  const migration = migrationOf(state)
-  return migration !== undefined && migration.controllers.length === 0 && state.sources.has('quorum')
+  const areNamed = [...(state.view.configs?.value.brokers.values() ?? [])].some(({ values }) => values.size > 0)
+  return areNamed && migrationOf(state)?.controllers.length === 0 && state.sources.has('quorum')
 }
 
 /** For a few seconds after controllers have died, their leader still counts them, and still leads without a majority. */

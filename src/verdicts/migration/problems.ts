@@ -183,8 +183,10 @@ function isNotReady({ view }: Situation, id: number): boolean {
 
 /** A KRaft controller stamps partition states with its own epoch. ZooKeeper's aborts elections for a higher one. */
 function staleEpoch({ view, history }: Situation): Found | undefined {
-  const { controller, controllerEpoch } = view.znodes?.value ?? {}
-  const { kraftEpoch, brokers } = history.migration
+  const { controller, controllerEpoch, migration } = view.znodes?.value ?? {}
+  const { kraftEpoch, brokers, seenAt } = history.migration
+  // The leftover of an old rollback proves nothing, because every change of an ISR has rewritten the partition's epoch.
+  if (seenAt === undefined && migration?.state === 'present') return undefined
   if (kraftEpoch === undefined || controllerEpoch === undefined || controller?.id === undefined) return undefined
   const { epoch, isUnclaimed } = controllerEpoch
   if (isKraftActive(view, brokers) || (epoch >= kraftEpoch && !isUnclaimed)) return undefined

@@ -114,7 +114,7 @@ function ofControllers(
   const { phase, controllers } = migration
   const { situation, stop } = question
   const isAvailable = situation.judgement.quorums.get('zookeeper')?.available
-  if (phase === undefined && isAvailable === false && migration.isWriting !== false) return unchecked('zookeeper')
+  if (phase === undefined && isAvailable !== true && migration.isWriting !== false) return unchecked('zookeeper')
   if (phase !== 'hybrid' && phase !== 'dual_write') return undefined
   // An election can make the controller without the flag the leader, which finalizes the migration.
   const unready = problems.find(({ name }) => name === 'controller_not_ready')

@@ -4,6 +4,8 @@ import type { Server } from '../quorum/metadata-mode.ts'
 import type { Situation } from '../situation.ts'
 import { kraftVoters } from './controllers.ts'
 import { quorumServers } from './quorum-servers.ts'
+import { probedControllers } from '../migration/memory.ts'
+import { parseAddressText } from '../../model/address.ts'
 
 type Known = Situation & { readonly sources: ReadonlyMap<string, SourceStatus> }
 
@@ -25,7 +27,13 @@ export function serverNames(situation: Situation): readonly NamedServer[] {
 }
 
 function controllerNames(situation: Situation): readonly NamedServer[] {
-  const voters = kraftVoters(situation) ?? []
+  // The controllers of a migration that cannot begin have never described a quorum of this cluster.
+  const listed = probedControllers(situation.view).flatMap(({ id, address }) =>
+    id === undefined || situation.history.coordinator !== 'zookeeper'
+      ? []
+      : [{ id, address, host: parseAddressText(address).host, isCombined: false }],
+  )
+  const voters = kraftVoters(situation) ?? listed
   const byId = voters.map(({ id, host, address }): NamedServer => ({
     kind: 'controller',
     id: String(id),

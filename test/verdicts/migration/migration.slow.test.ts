@@ -7,6 +7,7 @@ import { problemsOfMigration } from '../../../src/verdicts/migration/problems.ts
 import { readinessConditions } from '../../../src/verdicts/migration/readiness.ts'
 import { answerTo, ask } from '../../support/stops.ts'
 import { all, Scene } from './scene.ts'
+import { kraftQuorum } from '../../support/coordinators.ts'
 
 const before = (zookeeper: 'up' | 'unread' = 'up') => new Scene().set({ zookeeper })
 const bare = () => before('unread')
@@ -191,6 +192,7 @@ const cases: readonly [string, () => Scene, string, Record<string, string>][] = 
     'rollback',
     { [first]: 'yes' },
   ],
+  ['the leftover of an old rollback', () => before().set({ offset: 500 }), 'none', { [last]: 'yes' }],
   ['a rollback with a low epoch', rollback, 'rollback stale_controller_epoch', { [last]: 'no' }],
   [
     'the same after a restart with the state file',
@@ -265,6 +267,15 @@ it('controllers are formatted only after the brokers have left their metadata lo
 it('offers no rollback to a ZooKeeper that has lost topics', () => {
   expect(rollbackLines(stopControllers(hybrid()).store.state)).toHaveLength(1)
   expect(rollbackLines(stopControllers(skipCopy([])).store.state)).toEqual([])
+})
+
+it('a controller with another cluster id may stop, although it describes no quorum', () => {
+  const { store } = before().set({ brokers: all('migration'), offset: -1 })
+  store.receives('quorum', {
+    ...kraftQuorum([]),
+    migration: [{ address: 'c1:9093', id: 101, isReady: true, clusterId: 'other' }],
+  })
+  expect(ask(store, 'controller=101')).toMatch(/^yes/)
 })
 
 it('wording', async () => {
