@@ -208,19 +208,6 @@ groups:
           incident_url: *incident_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacontrollerunabletoact
 
-      - alert: KafkaMigrationUnsafe
-        expr: max by (job, namespace, cluster, kafka_cluster, problem) (kafka_ha:alert:firing{alertname="KafkaMigrationUnsafe"})
-        labels: { severity: critical, component: quorum }
-        annotations:
-          summary: The migration to KRaft has put failover or the metadata at risk.
-          description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Do not restart running brokers unless a step says so.
-          caution: Do not restart running brokers unless a step says so.
-          affected: *affected
-          steps: *steps
-          incident_url: *incident_url
-          runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkamigrationunsafe
-
       - alert: KafkaRecordsTruncated
         expr: |-
           max by (job, namespace, cluster, kafka_cluster, topic) (kafka_ha:alert:firing{alertname="KafkaRecordsTruncated"})
@@ -296,7 +283,7 @@ groups:
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Brokers respond, but no exporter can read the cluster's state. (source={{ $labels.source }}) This may be out of date: no exporter has details now. Check the exporter's log and its ACLs.{{ end }}
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahablind
 
-  # The warnings that the exporter decides.
+  # The warnings that the exporter decides, and the alerts about a migration to KRaft.
   - name: kafka-ha-kafka
     interval: 5s
     rules:
@@ -487,6 +474,19 @@ groups:
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The canary is not set up correctly, so writes are not verified. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahacanarynotworking
+
+      - alert: KafkaMigrationUnsafe
+        expr: max by (job, namespace, cluster, kafka_cluster, problem) (kafka_ha:alert:firing{alertname="KafkaMigrationUnsafe"})
+        labels: { severity: critical, component: quorum }
+        annotations:
+          summary: The migration to KRaft has put failover or the metadata at risk.
+          description: |-
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Do not restart running brokers unless a step says so.
+          caution: Do not restart running brokers unless a step says so.
+          affected: *affected
+          steps: *steps
+          incident_url: *incident_url
+          runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkamigrationunsafe
 
   # These alerts need Prometheus' history. While a condition is unknown, the last part of its rule (or ... ALERTS)
   # keeps the alert firing, with the value -1.

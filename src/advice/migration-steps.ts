@@ -147,7 +147,7 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
     kind: 'zookeeper',
     why: 'Until the migration is finalized, controllers need ZooKeeper to start.',
     clause: () => 'ZooKeeper has no quorum, but the migration is not finalized, so a controller that restarts exits',
-    lines: () => ['Start ZooKeeper, and keep it running until the migration is finalized.'],
+    lines: () => ['Start ZooKeeper, which is needed until the migration is finalized.'],
     cautions: [caution('stop', 'Do not restart a controller or roll back until ZooKeeper has caught up.')],
   },
   zookeeper_not_written: {
@@ -308,7 +308,11 @@ export function migrationStep(
 export const migrationReasons = Object.fromEntries(
   migrationProblemNames.map((name) => {
     const words: Words = (_, situation) => {
-      const [instruction, ...details] = migrationLines(name, situation)
+      // The repairs delete znodes and format disks, so they are worded only from facts that show the problem.
+      const isShown = problemsOfMigration(situation).some((problem) => problem.name === name)
+      const [instruction, ...details] = isShown
+        ? migrationLines(name, situation)
+        : (['Check the state of the migration.'] as const)
       return { instruction, details, cautions: rows[name].cautions ?? [] }
     }
     return [name, { why: rows[name].why, words }]

@@ -8,6 +8,9 @@ import type { Alerting, Group } from './rule.ts'
 import { coverageRules, targetRules } from './targets.ts'
 import { canarySloRules, diskRules } from './trends.ts'
 
+/** Kafka still serves during these alerts, so they can wait for another group's evaluation. */
+const isOfMigration = ({ alert }: Alerting): boolean => alert.startsWith('KafkaMigration')
+
 export const mainGroups: readonly Group[] = [
   {
     name: 'kafka-ha-outage',
@@ -16,13 +19,13 @@ export const mainGroups: readonly Group[] = [
       decisions of a cluster's exporters. An alert about data loss in Kafka also outlasts the exporter, for an hour.
       All annotations use the same lookup, for the exporter's own text. Without it, the description has a fixed text.`,
     interval,
-    rules: [...sharedRules, ...decidedRules('critical')],
+    rules: [...sharedRules, ...decidedRules('critical').filter((rule) => !isOfMigration(rule))],
   },
   {
     name: 'kafka-ha-kafka',
-    comment: 'The warnings that the exporter decides.',
+    comment: 'The warnings that the exporter decides, and the alerts about a migration to KRaft.',
     interval,
-    rules: decidedRules('warning'),
+    rules: [...decidedRules('warning'), ...decidedRules('critical').filter(isOfMigration)],
   },
   {
     name: 'kafka-ha-consumers',

@@ -20,11 +20,11 @@ export const contract: readonly string[] = `
 
   kafka_ha_cluster_info gauge cluster_id mode version
   kafka_ha_verdict gauge
-  kafka_ha_alert_state gauge alertname kind broker topic address problem log_dir consumergroup source routing_id agreement
-  kafka_ha_alert_planned gauge alertname kind broker topic address problem log_dir consumergroup source routing_id agreement
+  kafka_ha_alert_state gauge alertname kind broker problem topic address log_dir consumergroup source routing_id agreement
+  kafka_ha_alert_planned gauge alertname kind broker problem topic address log_dir consumergroup source routing_id agreement
   kafka_ha_alert_all_checked gauge alertname
-  kafka_ha_alert_text_id gauge alertname kind broker topic address problem log_dir consumergroup source routing_id
-  kafka_ha_alert_text_rank gauge alertname kind broker topic address problem log_dir consumergroup source routing_id
+  kafka_ha_alert_text_id gauge alertname kind broker problem topic address log_dir consumergroup source routing_id
+  kafka_ha_alert_text_rank gauge alertname kind broker problem topic address log_dir consumergroup source routing_id
   kafka_ha_alert_text gauge text_id annotation piece text
   kafka_ha_alert_deferred_wait_seconds gauge alertname consumergroup routing_id agreement reason
   kafka_ha_alert_labels gauge alertname consumergroup routing_id severity

@@ -18,21 +18,20 @@ export function idleLeftover(situation: Situation): readonly Detection[] {
   return isIdle ? [{ holds: true, detail: undefined }] : []
 }
 
+/** A rolling restart of the brokers must not keep the alerts of these problems firing. */
+const independentOfBrokers = [
+  'stale_controller_epoch',
+  'leftover_znode',
+  'wrong_cluster_id',
+  'controller_not_ready',
+  'zookeeper_lost',
+]
+
 /** Whether the facts that would show a problem are fresh. */
 export function isMigrationChecked(situation: Situation, { problem }: Subject): boolean {
   const { view, history, judgement, sources } = situation
-  const { controller, migration: znode } = view.znodes?.value ?? {}
-  // ZooKeeper alone shows these, so a rolling restart does not keep their alerts firing.
-  if (
-    controller?.kraft === false &&
-    znode?.state === 'absent' &&
-    ['stale_controller_epoch', 'leftover_znode'].includes(problem ?? '')
-  )
-    return true
-  if (
-    !judgement.hasMetadata ||
-    (history.migration !== noMigration && [...judgement.brokers.values()].some(({ state }) => state !== 'up'))
-  )
+  const needsBrokers = history.migration !== noMigration && !independentOfBrokers.includes(problem ?? '')
+  if (!judgement.hasMetadata || (needsBrokers && [...judgement.brokers.values()].some(({ state }) => state !== 'up')))
     return false
   const migration = migrationOf(situation)
   const needsZnodes = migration?.neededQuorums.includes('zookeeper') ?? judgement.mode === 'zookeeper'

@@ -8,6 +8,7 @@ import { readinessConditions } from '../../../src/verdicts/migration/readiness.t
 import { answerTo, ask } from '../../support/stops.ts'
 import { all, Scene } from './scene.ts'
 import { kraftQuorum } from '../../support/coordinators.ts'
+import { memoize } from '../../../src/model/memoize.ts'
 
 const before = (zookeeper: 'up' | 'unread' = 'up') => new Scene().set({ zookeeper })
 const bare = () => before('unread')
@@ -251,8 +252,10 @@ const cases: readonly [string, () => Scene, string, Record<string, string>][] = 
   ],
 ]
 
+const played = memoize((play: () => Scene) => play())
+
 it.each(cases)('%s', (_, play, expected, answers) => {
-  const { store } = play()
+  const { store } = played(play)
   const problems = problemsOfMigration(store.state).map(({ name }) => name)
   expect([migrationOf(store.state)?.phase ?? 'none', ...problems].join(' ')).toBe(expected)
   for (const [query, answer] of Object.entries(answers))
@@ -280,7 +283,7 @@ it('a controller with another cluster id may stop, although it describes no quor
 
 it('wording', async () => {
   const texts = cases.map(([name, play, , answers]) => {
-    const { store } = play()
+    const { store } = played(play)
     const { level, summary, advice } = headlineOf(store.state)
     const {
       text,

@@ -49,7 +49,6 @@ alerts:
   - KafkaPartitionsUnderMinIsr
   - KafkaConsumerGroupsStalled
   - KafkaControllerUnableToAct
-  - KafkaMigrationUnsafe
   - KafkaRecordsTruncated
   - KafkaCanaryRecordsLost
   - KafkaLogDirOffline
@@ -73,6 +72,7 @@ alerts:
   - KafkaCertificateExpiresSoon
   - KafkaHaCannotConnect
   - KafkaHaCanaryNotWorking
+  - KafkaMigrationUnsafe
   - KafkaRecordsAboutToBeLost
   - KafkaCommitsBeyondEnd
   - KafkaPartitionNeverCommitted
@@ -276,19 +276,6 @@ groups:
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacontrollerunabletoact'
-        - alert: KafkaMigrationUnsafe
-          expr: max by (@cluster@, problem) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaMigrationUnsafe"})
-          labels:
-            severity: critical
-            component: quorum
-          annotations:
-            summary: The migration to KRaft has put failover or the metadata at risk.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Do not restart running brokers unless a step says so.'
-            caution: Do not restart running brokers unless a step says so.
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            runbook_url: '@runbookUrl@#kafkamigrationunsafe'
         - alert: KafkaRecordsTruncated
           expr: |-
             max by (@cluster@, topic) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaRecordsTruncated"})
@@ -555,6 +542,19 @@ groups:
             summary: The canary is not set up correctly, so writes are not verified.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The canary is not set up correctly, so writes are not verified. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
             runbook_url: '@runbookUrl@#kafkahacanarynotworking'
+        - alert: KafkaMigrationUnsafe
+          expr: max by (@cluster@, problem) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaMigrationUnsafe"})
+          labels:
+            severity: critical
+            component: quorum
+          annotations:
+            summary: The migration to KRaft has put failover or the metadata at risk.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Do not restart running brokers unless a step says so.'
+            caution: Do not restart running brokers unless a step says so.
+            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            runbook_url: '@runbookUrl@#kafkamigrationunsafe'
     - name: kafka-ha-consumers
       rules:
         - record: kafka_ha:consumergroup_last_use:timestamp_seconds
