@@ -136,6 +136,8 @@ function phaseOf(
   const quietMs = at.mono - (memory.seenAt ?? -Infinity)
   if (memory.stage === 'finalized') return hasZookeeperBrokers || quietMs < showFinalizedMs ? 'finalized' : 'none'
   if (hasZookeeperBrokers) return offset === -1 ? 'metadata_load' : 'hybrid'
+  // No broker's mode is known yet, as at the exporter's start.
+  if (brokers.kraft.length === 0) return 'none'
   if (
     isWriting === true ||
     isWriterLeading(view, memory) === true ||
