@@ -376,7 +376,7 @@ groups:
 
       - alert: KafkaMigrationStuck
         expr: max by (job, namespace, cluster, kafka_cluster, problem) (kafka_ha:alert:firing{alertname="KafkaMigrationStuck"})
-        labels: { severity: warning, component: quorum }
+        labels: { severity: warning, component: kafka }
         annotations:
           summary: The migration to KRaft cannot go on.
           description: |-
@@ -477,7 +477,7 @@ groups:
 
       - alert: KafkaMigrationUnsafe
         expr: max by (job, namespace, cluster, kafka_cluster, problem) (kafka_ha:alert:firing{alertname="KafkaMigrationUnsafe"})
-        labels: { severity: critical, component: quorum }
+        labels: { severity: critical, component: kafka }
         annotations:
           summary: The migration to KRaft has put failover or the metadata at risk.
           description: |-

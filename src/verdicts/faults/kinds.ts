@@ -66,7 +66,7 @@ const ofQuorum = {
 const ofCertificates = { isOver: certificates.areCertificatesChecked, ifUnknown: checkedBy('certificates') } as const
 const ofMigration = {
   agreement: 'any',
-  component: 'quorum',
+  component: 'kafka',
   by: ['problem'],
   isOver: migration.isMigrationChecked,
   ifUnknown: 'keeps_firing',
