@@ -1,6 +1,6 @@
 /** `check --migration`: words whether a ZooKeeper cluster is ready to begin its migration to KRaft. */
 import { deleteLeftover } from '../advice/migration-steps.ts'
-import { brokers } from '../model/text.ts'
+import { brokers, truncate } from '../model/text.ts'
 import type { State } from '../state/store.ts'
 import { exitCodes } from '../status/exit-codes.ts'
 import { migrationOf } from '../verdicts/migration/phase.ts'
@@ -15,7 +15,7 @@ interface Row {
 
 const needsConfigs = 'The broker configs cannot be read.'
 const needsDirs = 'The log directories cannot be read.'
-const needsZnodes = 'ZooKeeper cannot be read: set --zookeeper.server.'
+const needsZnodes = 'ZooKeeper cannot be read: set --zookeeper.server to zookeeper.connect, with its chroot.'
 
 const rows: Readonly<Record<ConditionName, Row>> = {
   brokers: {
@@ -71,7 +71,7 @@ const rows: Readonly<Record<ConditionName, Row>> = {
   },
 }
 
-const labels = { met: 'Met', advice: 'Advised', unknown: 'Not known', blocked: 'Not met' } as const
+const labels = { met: 'Met:', advice: 'Advised:', unknown: 'Not known whether', blocked: 'Not met:' } as const
 
 /** A fault of the cluster keeps the headline. --fail-on does not apply, because a script asks this before a step that is hard to undo. */
 export function withReadiness(result: CheckResult, state: State): CheckResult {
@@ -95,7 +95,7 @@ export function withReadiness(result: CheckResult, state: State): CheckResult {
   const conditions = readinessConditions(state).map(({ name, state: is, brokers: ids }) => {
     const { condition, otherwise, ifUnknown = '' } = rows[name]
     const advice = is === 'met' ? '' : is === 'unknown' ? ifUnknown : otherwise(brokers(ids), state)
-    return { name, state: is, text: `${labels[is]}: ${condition}.`, advice }
+    return { name, state: is, text: `${labels[is]} ${condition}.`, advice }
   })
   const blocked = conditions.find(({ state: is }) => is === 'blocked')
   const unknown = conditions.find(({ state: is }) => is === 'unknown')
@@ -103,6 +103,10 @@ export function withReadiness(result: CheckResult, state: State): CheckResult {
     withFault ??
     (blocked && headed('warning', `Not ready to migrate to KRaft. ${blocked.text}`)) ??
     (unknown && headed('unknown', 'Not known whether the cluster is ready to migrate to KRaft.', unknown.advice)) ??
-    headed('ok', 'Ready to begin the migration to KRaft.')
+    headed(
+      'ok',
+      'Ready to begin the migration to KRaft.',
+      `Format the controllers with the cluster id ${truncate(state.judgement.clusterId ?? 'of the brokers')}.`,
+    )
   return { ...verdict, migrationConditions: conditions }
 }

@@ -269,8 +269,8 @@ const sentences: Readonly<Record<Cause, (phrases: Phrases) => Sentence>> = {
     text: `${phrases.quorum} has no majority, and needs every running server to regain it`,
     todo: 'Start the servers that are down first.',
   }),
-  small_quorum: ({ quorum, state }) => ({
-    text: `${quorum} has no server to spare${migrationOf(state) === undefined ? '' : ', and the migration to KRaft still needs it'}`,
+  small_quorum: ({ quorum, state, objection }) => ({
+    text: `${quorum} has no server to spare${objection.quorum !== 'zookeeper' || migrationOf(state) === undefined ? '' : ', and the migration to KRaft still needs it'}`,
   }),
   cut_off: cutOff,
   always_cut_off: cutOff,

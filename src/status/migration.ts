@@ -25,7 +25,7 @@ const phaseTexts: Readonly<Record<Phase, string>> = {
   initial: 'Phase 1 of 5, initial: a broker is still the controller.',
   metadata_load:
     'Phase 2 of 5, metadata load: the KRaft controller is copying the metadata from ZooKeeper. Nothing fails over meanwhile.',
-  hybrid: 'Phase 3 of 5, hybrid: a KRaft controller has taken over, and brokers are still in ZooKeeper mode.',
+  hybrid: 'Phase 3 of 5, hybrid: a KRaft controller has taken over, and not all brokers are in KRaft mode.',
   dual_write: 'Phase 4 of 5, dual write: the brokers are in KRaft mode, and the migration is not finalized.',
   finalized: 'Phase 5 of 5, finalized: the controller no longer writes to ZooKeeper.',
   rollback: 'Rollback: a broker is the controller again.',
@@ -86,7 +86,7 @@ function nextText({
   if (phase === 'initial' || phase === 'metadata_load')
     return 'Wait until the KRaft controller has copied the metadata.'
   if (phase === 'finalized' && pendingControllers.length === 0)
-    return 'If nothing else uses ZooKeeper, remove it from the exporter, and stop it.'
+    return 'Give the exporter the controllers instead of ZooKeeper. Then stop ZooKeeper, if nothing else uses it.'
   const finalize = restart(
     pendingControllers.length === 0 ? 'the controllers' : controllersText(pendingControllers),
     `without ${migrationFlag} and zookeeper.connect`,

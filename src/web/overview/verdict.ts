@@ -69,8 +69,9 @@ export function incidentLine(incident: Incident, now: number, { root }: Links): 
 
 const modeNames = { zookeeper: 'ZooKeeper', kraft: 'KRaft' } as const
 
-function aboutCluster({ cluster: { mode }, partitions: { total } }: Status): HtmlValue {
+function aboutCluster({ cluster: { mode }, partitions: { total }, migration }: Status): HtmlValue {
   const size = total === undefined ? '' : ` with ${thousands(total)} partition${total === 1 ? '' : 's'}`
+  if (migration !== undefined) return markup`<p class="quiet">A migrating cluster${size}.</p>`
   return mode && markup`<p class="quiet">A cluster in ${modeNames[mode]} mode${size}.</p>`
 }
 
