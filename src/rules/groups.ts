@@ -4,12 +4,12 @@ import { decidedRules, sharedRules } from './decided.ts'
 import { deprecatedRules } from './deprecated.ts'
 import { exporterRules } from './exporter.ts'
 import { interval } from './placeholders.ts'
-import type { Alerting, Group } from './rule.ts'
+import type { Alerting, Group, Rule } from './rule.ts'
 import { coverageRules, targetRules } from './targets.ts'
 import { canarySloRules, diskRules } from './trends.ts'
 
 /** Kafka still serves during these alerts, so they can wait for another group's evaluation. */
-const isOfMigration = ({ alert }: Alerting): boolean => alert.startsWith('KafkaMigration')
+const isOfMigration = (rule: Rule): boolean => 'alert' in rule && rule.alert.startsWith('KafkaMigration')
 
 export const mainGroups: readonly Group[] = [
   {
