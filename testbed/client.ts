@@ -21,7 +21,7 @@ function client(bootstrap: readonly string[]): Kafka {
   })
 }
 
-async function withAdmin<T>(
+export async function withAdmin<T>(
   bootstrap: readonly string[],
   what: string,
   work: (admin: Admin) => Promise<T>,

@@ -14,7 +14,7 @@ const BROKER_JVM = ['-Xmx512m', '-XX:+UseSerialGC']
 const QUICK_BROKER_JVM = [...BROKER_JVM, '-XX:TieredStopAtLevel=1']
 const CONTROLLER_JVM = ['-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
 
-interface Place {
+export interface Place {
   readonly distribution: Distribution
   /** Further jars and directories on the class path. */
   readonly furtherJars?: readonly string[]
@@ -65,18 +65,14 @@ export function prepareKraftServers(options: Place & Members & KraftOptions): {
   readonly processes: Map<string, ServerProcess>
   readonly configs: readonly string[]
 } {
-  const { directory, nodes, coordinators, isSeparate, jvmOptions } = options
+  const { directory, nodes, coordinators, isSeparate } = options
   const quorum = { ...options, nodes: coordinators }
   const processes = new Map<string, ServerProcess>()
   const configs: string[] = []
   for (const node of nodes) {
-    const name = `controller${node.id}`
     if (isSeparate && coordinators.includes(node)) {
       const properties = writeKraftConfig(directory, 'controller', quorum, node)
-      const jvm = [...CONTROLLER_JVM, ...(jvmOptions?.controller ?? [])]
-      const args = [...jvm, ...log4j(options, 'kafka', name), 'kafka.Kafka', properties]
-      const answers = (): Promise<boolean> => brokerResponds(node.host, node.controllerPort)
-      processes.set(name, serverOf(options, node, name, args, answers))
+      processes.set(`controller${node.id}`, controllerOf(options, node, properties))
       configs.push(properties)
     }
     const brokerConfig = { ...options.brokerConfig, ...ownConfig(options, node) }
@@ -95,7 +91,14 @@ export function zookeeperOf(place: Place, node: Node, zooCfg: string): ServerPro
   return serverOf(place, node, name, args, () => accepts(node.host, node.clientPort))
 }
 
-function brokerOf(place: Place, node: Node, properties: string): ServerProcess {
+export function controllerOf(place: Place, node: Node, properties: string, mainClass = 'kafka.Kafka'): ServerProcess {
+  const name = `controller${node.id}`
+  const jvm = [...CONTROLLER_JVM, ...(place.jvmOptions?.controller ?? [])]
+  const args = [...jvm, ...log4j(place, 'kafka', name), mainClass, properties]
+  return serverOf(place, node, name, args, () => brokerResponds(node.host, node.controllerPort))
+}
+
+export function brokerOf(place: Place, node: Node, properties: string): ServerProcess {
   const name = `kafka${node.id}`
   const jvm = [...(place.quickStart === true ? QUICK_BROKER_JVM : BROKER_JVM), ...(place.jvmOptions?.kafka ?? [])]
   const args = [...jvm, ...log4j(place, 'kafka', name), 'kafka.Kafka', properties]

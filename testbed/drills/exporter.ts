@@ -32,7 +32,13 @@ interface Options {
   readonly isBackground?: boolean
 }
 
-function flagsOf(cluster: Cluster, { knows, stateFile, withoutLogs, hasCanary }: Options): readonly string[] {
+interface LaunchOptions extends Pick<Options, 'namespace' | 'isBackground'> {
+  /** The dist/main.js of another build. */
+  readonly main?: string
+  readonly env?: Readonly<Record<string, string>>
+}
+
+export function flagsOf(cluster: Cluster, { knows, stateFile, withoutLogs, hasCanary }: Options): readonly string[] {
   const flags = (name: string, values: readonly string[]): string[] => values.map((value) => `--${name}=${value}`)
   const addresses = (servers: readonly Server[]): string[] => servers.map(({ host, port }) => `${host}:${port}`)
   const coordinators = [
@@ -67,16 +73,20 @@ export class Exporter {
     }
   }
 
-  static async start(cluster: Cluster, options: Options = {}): Promise<Exporter> {
-    const { namespace, isBackground = false } = options
-    if (!existsSync(MAIN)) throw new Error('dist/main.js is missing: run `npm run build` first')
+  static start(cluster: Cluster, options: Options = {}): Promise<Exporter> {
+    return Exporter.launch(flagsOf(cluster, options), options)
+  }
+
+  static async launch(flags: readonly string[], options: LaunchOptions = {}): Promise<Exporter> {
+    const { namespace, isBackground = false, main = MAIN } = options
+    if (!existsSync(main)) throw new Error('dist/main.js is missing: run `npm run build` first')
     const [port = 0] = await freePorts(1)
-    const node = [process.execPath, MAIN, ...flagsOf(cluster, options), `--web.listen-address=127.0.0.1:${port}`]
+    const node = [process.execPath, main, ...flags, `--web.listen-address=127.0.0.1:${port}`]
     // `ip netns exec` replaces itself with the program, so the pid is the exporter's.
     const [command = '', ...args] = namespace === undefined ? node : ['ip', 'netns', 'exec', namespace, ...node]
     // The exporter reads every KAFKA_HA_* variable as a setting, and exits on an unknown one.
     const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('KAFKA_HA_')))
-    const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'], env })
+    const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...env, ...options.env } })
     await withDeadline('exporter: spawn', once(child, 'spawn'), STOP_DEADLINE_MS)
     if (isBackground && child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL)
     return new Exporter(child, `http://127.0.0.1:${port}/metrics`)

@@ -3,7 +3,7 @@
  * in the encoding of codec.ts. An empty line separates two exporter processes.
  */
 import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { brotliDecompressSync } from 'node:zlib'
 import { Decoder, type Borrow, type Json } from './codec.ts'
@@ -14,7 +14,8 @@ export type { Input, Poll } from './inputs.ts'
 export const RECORDINGS = fileURLToPath(new URL('../../test/fixtures/recordings', import.meta.url))
 const EXTENSION = '.jsonl.br'
 
-export const fileOf = (name: string): string => join(RECORDINGS, `${name}${EXTENSION}`)
+/** `name` may be a path. */
+export const fileOf = (name: string): string => resolve(RECORDINGS, `${name}${EXTENSION}`)
 
 export function recordingNames(): readonly string[] {
   const files = readdirSync(RECORDINGS).filter((file) => file.endsWith(EXTENSION))

@@ -55,7 +55,7 @@ export class NumberedProducer {
   longestStallMs = 0
   /** The writes that Kafka answered with NOT_ENOUGH_REPLICAS or NOT_ENOUGH_REPLICAS_AFTER_APPEND. */
   underMinIsr = 0
-  readonly #bootstrap: readonly string[]
+  readonly #bootstrap: () => readonly string[]
   readonly #rhythm: Rhythm
   /** Distinguishes this producer's records from those of earlier producers. */
   readonly #name = randomUUID()
@@ -66,9 +66,9 @@ export class NumberedProducer {
   #isRunning = true
 
   /** `bootstrap` must leave out the broken broker: kafkajs would keep asking it for metadata. */
-  constructor(bootstrap: readonly string[], rhythm = USUAL) {
+  constructor(bootstrap: readonly string[] | (() => readonly string[]), rhythm = USUAL) {
     this.#rhythm = rhythm
-    this.#bootstrap = bootstrap
+    this.#bootstrap = typeof bootstrap === 'function' ? bootstrap : () => bootstrap
   }
 
   get acknowledged(): number {
@@ -118,7 +118,7 @@ export class NumberedProducer {
   }
 
   async #writeTo(partition: number): Promise<void> {
-    let producer = producerOf(this.#bootstrap, this.#rhythm)
+    let producer = producerOf(this.#bootstrap(), this.#rhythm)
     for (let number = 0; this.#isRunning; number++) {
       const value = `${this.#name}:${partition}:${number}`
       const error = await write(producer, partition, value)
@@ -131,7 +131,7 @@ export class NumberedProducer {
         if (error.includes('fewer in-sync replicas')) this.underMinIsr++
         // kafkajs does not refresh its metadata after a timeout, so only a new client finds the new leader.
         await producer.disconnect()
-        producer = producerOf(this.#bootstrap, this.#rhythm)
+        producer = producerOf(this.#bootstrap(), this.#rhythm)
       }
       await sleep(this.#rhythm.everyMs)
     }
