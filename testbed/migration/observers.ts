@@ -11,6 +11,8 @@ import { SETUPS, Watcher, type Setup } from './watcher.ts'
 const POLL_MS = 500
 const STATUS_DEADLINE_MS = 30_000
 const ALERT_DEADLINE_MS = 80_000
+/** An alert resolves 75 s after its fault. */
+const CALM_DEADLINE_MS = 100_000
 
 export class Observers {
   readonly #watchers: readonly Watcher[]
@@ -70,7 +72,8 @@ export class Observers {
   async expectStep(instruction: RegExp, setups: readonly Setup[] = SETUPS): Promise<string> {
     const textOf = (status?: Status): string => `${status?.nextSteps[0]?.text} ${status?.nextSteps[0]?.why}`
     await this.expect(`the step ${instruction.source}`, (status) => instruction.test(textOf(status)), setups)
-    const text = this.#watchers.map(({ status }) => textOf(status)).find((each) => instruction.test(each)) ?? ''
+    const text = this.#watchers.map(({ status }) => textOf(status)).find((each) => instruction.test(each))
+    if (text === undefined) throw new Error('no exporter prints the step')
     this.#timeline.note(`STEP ${text}`)
     return text
   }
@@ -112,7 +115,7 @@ export class Observers {
         if (open.length > 0) throw new Error(open.join('; '))
         return true
       }
-      await this.#timeline.expect(`${watcher.setup}: nothing is open`, isCalm, ALERT_DEADLINE_MS)
+      await this.#timeline.expect(`${watcher.setup}: nothing is open`, isCalm, CALM_DEADLINE_MS)
       for (const { category, title } of await watcher.incidents())
         this.#timeline.note(`INCIDENT ${watcher.setup}: ${category}: ${title}`)
     })
@@ -141,12 +144,12 @@ export class Observers {
   async #follow(watcher: Watcher): Promise<void> {
     const { setup } = watcher
     let noted = 0
-    // Without --kafka.controller, only a broker's config leads to the controllers.
-    let knowsControllers = setup === 'both'
     while (this.#isRunning) {
       const truth = this.#cluster.zkMigrationState
       this.#timeline.noteChange('TRUTH ZkMigrationState', truth ?? 'none')
-      knowsControllers ||= BROKERS.some((id) => (this.#cluster.modeOf(id) ?? 'zookeeper') !== 'zookeeper')
+      // Without --kafka.controller, only a broker's config leads to the controllers.
+      const knowsControllers =
+        setup === 'both' || BROKERS.some((id) => (this.#cluster.modeOf(id) ?? 'zookeeper') !== 'zookeeper')
       await watcher.poll()
       const { zkMigrationState: reported, problems = [] } = watcher.status?.migration ?? {}
       this.#samples[setup].push({ at: Date.now(), truth: knowsControllers ? truth : undefined, reported, problems })

@@ -5,13 +5,13 @@ import type { Settings } from '../config-files.ts'
 import { PARTITIONS } from '../drills/degraded/outage.ts'
 import type { NumberedProducer } from '../drills/degraded/producer.ts'
 import { waitUntil } from '../wait.ts'
-import { kindOf, type MigratingCluster } from './cluster.ts'
+import { BROKERS, kindOf, type MigratingCluster } from './cluster.ts'
 import type { ServerMode } from './configs.ts'
 import type { Observers } from './observers.ts'
 import type { Timeline } from './timeline.ts'
 import { SETUPS, type Setup, type Watcher } from './watcher.ts'
 
-const GATE_DEADLINE_MS = 45_000
+const GATE_DEADLINE_MS = 35_000
 const RECOVERY_DEADLINE_MS = 60_000
 /** A clean stop that works pauses writes for about a second. One that does not, until the server is back. */
 const MAX_STALL_MS = 12_000
@@ -43,6 +43,7 @@ export class Operator {
   async restart(id: number, mode: ServerMode, { settings, caution }: Restart = {}): Promise<void> {
     const { cluster, producer, timeline } = this.#site
     const agreed = await this.gate(id, SETUPS, caution)
+    if (cluster.bootstrap.length < BROKERS.length) throw new Error('a broker has exited')
     producer.longestStallMs = 0
     await cluster.stop(id)
     await this.#takesWrites(MAX_STALL_MS)

@@ -18,7 +18,7 @@ export interface Trial {
 const CONTROLLER = 101
 const WITH_ZOOKEEPER = ['both', 'old'] as const
 const CONTROLLERS_LOST = ['KafkaQuorumLost', 'controllers_lost']
-const OUTAGE = ['KafkaBrokerDown', 'KafkaPartitionsUnavailable', 'KafkaAcksAllWritesStalled']
+const OUTAGE = ['KafkaBrokerDown', 'KafkaPartitionLeadersUnreachable', 'KafkaAcksAllWritesStalled']
 const ENDS_ROLLBACK = /the possibility of a rollback/
 const FINALIZE = /Finalize only when .* without zookeeper.metadata.migration.enable and zookeeper.connect/
 
@@ -42,6 +42,15 @@ async function finishRollback({ observers }: Site, operator: Operator): Promise<
   await observers.expectCheck({ old: 0 })
 }
 
+/** A broker with the flag follows the metadata log, and exits if that log is replaced. */
+async function beginAnew(site: Site, operator: Operator): Promise<void> {
+  const { cluster } = site
+  for (const id of BROKERS) if (cluster.modeOf(id) === 'migrating') await operator.restart(id, 'zookeeper')
+  await cluster.provision('migrating')
+  for (const id of BROKERS) await operator.restart(id, 'migrating')
+  await expectHybrid(site)
+}
+
 async function loseZookeeper({ cluster, observers, timeline }: Site, operator: Operator): Promise<void> {
   await operator.expectRefusal('zookeeper')
   await cluster.stopZookeeper()
@@ -63,7 +72,7 @@ const forward: Trial = {
   prepare: (cluster) => startBrokers(cluster, 'zookeeper'),
   async play(site, operator) {
     const { cluster, observers } = site
-    await observers.expectCheck({ both: 0, old: 0, bare: 3 })
+    await observers.expectCheck({ both: 0, old: 0, bare: 0 })
     await cluster.provision('migrating')
     await operator.restart(1, 'migrating')
     await observers.expectPhase('initial', /Restart brokers 2 and 3 with zookeeper.metadata.migration.enable=true/)
@@ -151,7 +160,7 @@ const again: Trial = {
   },
   async play(site, operator) {
     const { cluster, observers } = site
-    await observers.expectCheck({ old: 1, bare: 3 })
+    await observers.expectCheck({ old: 1, bare: 1 })
     await observers.duringFault(['leftover_znode'], async () => {
       await cluster.provision('migrating')
       // Only the last broker's restart does the harm, so the trial goes that far without the gate.
@@ -163,15 +172,13 @@ const again: Trial = {
       await observers.expectAlert(['leftover_znode'], WITH_ZOOKEEPER)
       await operator.expectRefusal(3)
       const step = await observers.expectStep(
-        /Stop all KRaft controllers, then delete .* newly formatted/,
+        /Stop all KRaft controllers, then delete .*[Rr]estart brokers 1 and 2 .*without.*format/,
         WITH_ZOOKEEPER,
       )
       await cluster.stopControllers()
       await operator.runCommands(step)
-      await cluster.provision('migrating')
     })
-    await operator.restart(3, 'migrating')
-    await expectHybrid(site)
+    await beginAnew(site, operator)
     await cluster.shell(`get /brokers/topics/${TOPIC}`)
   },
 }
@@ -182,30 +189,25 @@ const stuck: Trial = {
   prepare: (cluster) =>
     Promise.all([
       cluster.provision('migrating', { clusterId: 'XAAAAAAAQACAAAAAAAAAAA' }),
-      startBrokers(cluster, 'migrating', [1, 2]),
-      cluster.start(3, 'zookeeper'),
+      cluster.start(1, 'migrating'),
+      startBrokers(cluster, 'zookeeper', [2, 3]),
     ]),
   async play(site, operator) {
     const { cluster, observers } = site
     await observers.duringFault(['wrong_cluster_id', 'controller_not_ready'], async () => {
-      const instruction = /stop it, empty its metadata directory, and format it with the cluster id ([\w-]+)/
+      const instruction = /empty .* and format .* with the cluster id ([\w-]+)/
       const [, clusterId = ''] = instruction.exec(await observers.expectStep(instruction)) ?? []
-      await observers.expectCheck({ bare: 1 })
-      await observers.expectAlert(['wrong_cluster_id'])
+      await Promise.all([observers.expectCheck({ bare: 1 }), observers.expectAlert(['wrong_cluster_id'])])
       await operator.gate(CONTROLLER)
       await cluster.stopControllers()
       await cluster.provision('kraft', { clusterId })
     })
     await observers.duringFault(['controller_not_ready'], async () => {
-      await observers.expectStep(
-        /Restart controller 101 with zookeeper.metadata.migration.enable=true.*format them anew/,
-      )
+      await observers.expectStep(/[Rr]estart broker 1 .*without.*format/)
       await operator.gate(CONTROLLER)
       await cluster.stopControllers()
-      await cluster.provision('migrating')
     })
-    await operator.restart(3, 'migrating')
-    await expectHybrid(site)
+    await beginAnew(site, operator)
   },
 }
 
