@@ -50,7 +50,8 @@ const comparisons = (['brokers', undefined] as const).map(async (knows) => {
     `${cluster.mode}, with the addresses of ${knows ?? 'all servers'}: ${sum(ours)} requests a minute against ${sum(theirs)}`,
   )
   for (const labels of new Set([...ours.keys(), ...theirs.keys()]))
-    console.log(`  ${labels}: ${ours.get(labels) ?? 0} against ${theirs.get(labels) ?? 0}`)
+    if (ours.get(labels) !== theirs.get(labels))
+      console.log(`  ${labels}: ${ours.get(labels) ?? 0} against ${theirs.get(labels) ?? 0}`)
 })
 await Promise.all(comparisons)
 await cluster.destroy()
