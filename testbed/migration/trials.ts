@@ -84,7 +84,7 @@ const forward: Trial = {
     await observers.expectPhase('dual_write', FINALIZE)
     for (const id of cluster.controllers)
       await operator.restart(id, 'kraft', id === CONTROLLER ? { caution: ENDS_ROLLBACK } : {})
-    await observers.expectPhase('finalized', /If nothing else uses ZooKeeper/)
+    await observers.expectPhase('finalized', /if nothing else uses it/)
     await operator.gate('zookeeper', WITH_ZOOKEEPER)
     // The exporters keep --zookeeper.server, which is the harder case. The restart shows that failover needs no ZooKeeper.
     await cluster.stopZookeeper()
@@ -245,7 +245,7 @@ const faults: Trial = {
       }
       await operator.awaitWrites()
     })
-    await observers.expectPhase('finalized', /If nothing else uses ZooKeeper/)
+    await observers.expectPhase('finalized', /if nothing else uses it/)
   },
 }
 
