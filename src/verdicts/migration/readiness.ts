@@ -76,6 +76,10 @@ export function readinessConditions({ view, judgement }: Situation): readonly Re
       return required(authorizer === undefined ? undefined : authorizer === '', 'advice')
     }),
     { name: 'leftovers', state: required(hasNoLeftover), brokers: [] },
-    { name: 'deletions', state: required(deletions && deletions.size === 0, 'advice'), brokers: [] },
+    {
+      name: 'deletions',
+      state: required(deletions === undefined ? undefined : deletions.size === 0, 'advice'),
+      brokers: [],
+    },
   ]
 }
