@@ -65,7 +65,7 @@ describe('brokers 1 and 2 stopped, with the shipped rules and routes', () => {
   it('the notification names the offline partition and the broker to start', () => {
     const description = firedAlert('KafkaPartitionsLeaderless')?.description
     expect(description).toContain('kafka-ha')
-    expect(description).toMatch(/\b1\b[^.]*\(test-topic-2\)/)
+    expect(description).toContain('Partition test-topic-2 has no leader.')
     expect(description).toMatch(/To do: .*start broker 2 first, then broker 1\b.*Keep their disks/i)
   })
 })
