@@ -13,9 +13,10 @@ export interface Finished {
 export interface RunOptions {
   readonly deadlineMs: number
   readonly cwd?: string
+  /** For a tool that runs while the exporter's latency is measured. On a busy machine it can miss any deadline. */
+  readonly isLowPriority?: boolean
 }
 
-/** Lowers a tool's priority, so that Kafka's tools do not slow down the exporter whose latency is being measured. */
 function lowerPriority(pid: number | undefined): void {
   try {
     if (pid !== undefined) setPriority(pid, 15)
@@ -28,7 +29,7 @@ function lowerPriority(pid: number | undefined): void {
 export function run(command: string, args: readonly string[], options: RunOptions): Promise<Finished> {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { cwd: options.cwd, stdio: ['ignore', 'pipe', 'pipe'] })
-    lowerPriority(child.pid)
+    if (options.isLowPriority === true) lowerPriority(child.pid)
     const cancelCleanUp = atExit(() => child.kill('SIGKILL'))
     let stdout = ''
     let stderr = ''

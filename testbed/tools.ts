@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:f
 import { dirname, join } from 'node:path'
 import { cacheRoot, hasClass, loggingOf, type Distribution } from './distribution.ts'
 import { javaCommand } from './java.ts'
-import { run, type Finished } from './run.ts'
+import { run, type Finished, type RunOptions } from './run.ts'
 import { parseDescribe, parseOffsets } from './tool-output.ts'
 import type { TruthOffset, TruthPartition } from './types.ts'
 
@@ -26,6 +26,10 @@ export class Tools {
     deadlineMs = DEFAULT_DEADLINE_MS,
     jvm: readonly string[] = [],
   ): Promise<Finished> {
+    return this.#java(mainClass, args, jvm, { deadlineMs })
+  }
+
+  #java(mainClass: string, args: readonly string[], jvm: readonly string[], options: RunOptions): Promise<Finished> {
     // A tool runs for about a second. The client compiler and the shared class archive halve that time.
     const java = [
       '-Xmx256m',
@@ -36,7 +40,7 @@ export class Tools {
       ...loggingOf(this.#distribution, 'tools'),
     ]
     const command = [...java, '-cp', join(this.#distribution.libs, '*'), mainClass, ...args]
-    return run(javaCommand(), command, { deadlineMs, cwd: this.#directory })
+    return run(javaCommand(), command, { ...options, cwd: this.#directory })
   }
 
   async describeTopics(bootstrap: string): Promise<TruthPartition[]> {
@@ -66,7 +70,7 @@ export class Tools {
     const archive = join(cacheRoot(), 'class-archives', `${this.#distribution.version}-${mainClass}.jsa`)
     // Without -Xlog:disable the JVM's warnings about the archive would be mixed into the tool's output.
     const runWith = (flag: string): Promise<Finished> =>
-      this.run(mainClass, args, DEFAULT_DEADLINE_MS, ['-Xlog:disable', flag])
+      this.#java(mainClass, args, ['-Xlog:disable', flag], { deadlineMs: DEFAULT_DEADLINE_MS, isLowPriority: true })
     if (existsSync(archive)) return runWith(`-XX:SharedArchiveFile=${archive}`)
     if (this.#archived.has(mainClass)) return this.run(mainClass, args)
     this.#archived.add(mainClass)
