@@ -34,6 +34,16 @@ function releaseProblems(tag) {
       ({ path, text, synced }) =>
         text !== synced && `${path} does not have ${version}: run node scripts/version.mjs sync`,
     ),
-    !isInChangelog && `CHANGELOG.md has no section "${heading}"`,
+    changelogProblem(),
   ].filter(Boolean)
+}
+
+/** Unreleased entries need a new version, or two different builds would share a version and an image tag. */
+function changelogProblem() {
+  // A pre-release such as 1.1.0-rc.1 shares the section of its release.
+  const heading = `## ${version.replace(/-.*/, '')}`
+  const headings = readFileSync('CHANGELOG.md', 'utf8').match(/^## .*/gm) ?? []
+  if (!headings.includes(heading)) return `CHANGELOG.md has no section "${heading}"`
+  if (headings[0] === heading) return undefined
+  return `CHANGELOG.md has "${headings[0]}" above ${version}: name that section after the next version, and run npm version`
 }

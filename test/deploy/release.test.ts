@@ -37,6 +37,13 @@ describe('the version', () => {
     ['an old chart', 'v2.0.0', { chart: '1.0.0' }, 'Chart.yaml does not have 2.0.0'],
     ['an old image label', 'v2.0.0', { image: '1.0.0' }, 'Dockerfile does not have 2.0.0'],
     ['an old changelog', 'v2.0.0', { changelog: '1.0.0' }, 'CHANGELOG.md has no section'],
+    [
+      'unreleased entries',
+      'v2.0.0',
+      { changelog: 'Unreleased\n\n- A fix.\n\n## 2.0.0' },
+      '"## Unreleased" above 2.0.0',
+    ],
+    ['entries of a later version', 'v2.0.0', { changelog: '2.1.0\n\n- A fix.\n\n## 2.0.0' }, '"## 2.1.0" above 2.0.0'],
   ])('fails a release with %s', (_, tag, versions, problem) => {
     const { status, stderr } = versionScript(project(versions), 'check', tag)
     expect(stderr).toContain(problem)
