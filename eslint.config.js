@@ -26,14 +26,12 @@ export default tseslint.config(
   { files: ['**/*.js', '**/*.mjs'], ...tseslint.configs.disableTypeChecked },
   { files: ['**/*.mjs', '**/*.js'], languageOptions: { globals: { process: 'readonly', console: 'readonly' } } },
   {
-    files: ['testbed/**', 'bench/**', 'scripts/**', 'dashboards/**', 'test/simulator/month/main.ts'],
+    files: ['testbed/**', 'bench/**', 'scripts/**', 'dashboards/**'],
     rules: { 'no-console': 'off' },
   },
   // The SDK deprecates the classic dashboard format, but only that format opens in every Grafana version.
   { files: ['dashboards/**', 'test/dashboards/**'], rules: { '@typescript-eslint/no-deprecated': 'off' } },
-  {
-    files: ['src/**'],
-    plugins: { layout: { rules: { layers, 'raw-facts': rawFacts, 'pure-memos': pureMemos } } },
-    rules: { 'layout/layers': 'error', 'layout/raw-facts': 'error', 'layout/pure-memos': 'error' },
-  },
+  { plugins: { layout: { rules: { layers, 'raw-facts': rawFacts, 'pure-memos': pureMemos } } } },
+  { files: ['src/**', 'test/**', 'testbed/**', 'bench/**'], rules: { 'layout/layers': 'error' } },
+  { files: ['src/**'], rules: { 'layout/raw-facts': 'error', 'layout/pure-memos': 'error' } },
 )

@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { fetchText } from '../testbed/fetch-text.ts'
 import { freePorts } from '../testbed/ports.ts'
 import { cpuSeconds } from './cpu-time.ts'
-import { startFakeCluster, type RunningFake } from './fake-cluster/start.ts'
+import { startFakeCluster, type RunningFake } from '../testbed/fake-kafka/cluster/start.ts'
 import { MeasuredExporter } from './peers/cluster.ts'
 
 const help = `Requests and CPU time of the built exporter at calm pace, on a healthy fake cluster with three replicas. Scraped every

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { freePorts } from '../testbed/ports.ts'
 import { waitUntil } from '../testbed/wait.ts'
-import { startFakeCluster } from './fake-cluster/start.ts'
+import { startFakeCluster } from '../testbed/fake-kafka/cluster/start.ts'
 import { MeasuredExporter } from './peers/cluster.ts'
 import { formatSpread, formatTable, spreadOf } from './peers/report.ts'
 

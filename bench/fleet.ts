@@ -9,7 +9,7 @@ import { atExit } from '../testbed/at-exit.ts'
 import { freePorts } from '../testbed/ports.ts'
 import { waitUntil } from '../testbed/wait.ts'
 import { cpuSeconds } from './cpu-time.ts'
-import { startFakeCluster, type RunningFake } from './fake-cluster/start.ts'
+import { startFakeCluster, type RunningFake } from '../testbed/fake-kafka/cluster/start.ts'
 import { detectKill, slowestOf, type Detection } from './fleet/detection.ts'
 import { clusterName, clustersAt, FleetExporter, mebibyte, memoryOf, smallCluster } from './fleet/exporter.ts'
 

@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { waitUntil } from '../testbed/wait.ts'
-import { startFakeCluster, type RunningFake } from './fake-cluster/start.ts'
+import { startFakeCluster, type RunningFake } from '../testbed/fake-kafka/cluster/start.ts'
 import { detectKill, slowestOf, type Detection } from './fleet/detection.ts'
 import { clusterName, clustersAt, FleetExporter, mebibyte, smallCluster, type Settings } from './fleet/exporter.ts'
 import { cases, troubled, type Case } from './isolation/cases.ts'
-import { isInNamespaces, rerunInNamespaces, searchDomain, startNameServer } from './isolation/name-server.ts'
+import { isInNamespaces, rerunInNamespaces, searchDomain, startNameServer } from '../testbed/name-server.ts'
 import { usageOf } from './peers/measure.ts'
 
 const help = `One exporter watches a troubled cluster and three others. While the trouble lasts, a broker of the first is killed again

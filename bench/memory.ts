@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fetchText } from '../testbed/fetch-text.ts'
 import { freePorts } from '../testbed/ports.ts'
-import { startFakeCluster } from './fake-cluster/start.ts'
+import { startFakeCluster } from '../testbed/fake-kafka/cluster/start.ts'
 import { MeasuredExporter } from './peers/cluster.ts'
 import { usageOf } from './peers/measure.ts'
 

@@ -4,9 +4,9 @@ import { parseArgs } from 'node:util'
 import type { Groups } from '../src/model/groups.ts'
 import { routes } from '../src/web/routes.ts'
 import { createWebServer } from '../src/web/server.ts'
-import { groupsOf } from '../test/support/consumer-groups.ts'
-import { cpuMsSince } from '../test/support/cpu.ts'
-import { brokersOfAThird, hugeCluster } from '../test/support/page-scenes.ts'
+import { groupsOf } from '../testbed/scenes/consumer-groups.ts'
+import { cpuMsSince } from '../testbed/cpu.ts'
+import { brokersOfAThird, hugeCluster } from '../testbed/scenes/page-scenes.ts'
 
 const help = `The server's CPU time and the size of each page for a simulated cluster of 100 brokers and 100,000
 partitions: when it is calm, with one broker down, and with a third of the partitions offline.

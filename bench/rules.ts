@@ -4,23 +4,27 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { releasedRuleFiles, ruleFile, rulesIn } from '../test/alerts/rules.ts'
-import { exposition } from '../test/support/exposition.ts'
-import { everywhere, cluster } from '../test/support/stops.ts'
+import { parse } from 'yaml'
+import { exposition } from '../testbed/scenes/exposition.ts'
+import { everywhere, cluster } from '../testbed/scenes/stops.ts'
 import { parseExposition } from '../testbed/drills/exposition.ts'
 import { startMonitoring } from '../testbed/monitoring/monitoring.ts'
 import { findPrograms } from '../testbed/monitoring/programs.ts'
 
 /** Range queries cost more as the history grows, up to 5 minutes for the rules that run most often. */
 const [warmUpSeconds, measuredSeconds] = [Number(process.argv[2] ?? 300), 60]
-const files = { '9b366c2': releasedRuleFiles['9b366c2'] ?? '', now: ruleFile }
+const files = { '9b366c2': resolve('test/fixtures/rules/9b366c2.yaml'), now: resolve('alerts/kafka-ha.rules.yaml') }
+
+interface RuleFile {
+  readonly groups: readonly { rules: readonly { expr: string; annotations?: Record<string, string> }[] }[]
+}
 
 for (const [name, file] of Object.entries(files)) {
-  const rules = rulesIn(file)
+  const rules = (parse(readFileSync(file, 'utf8')) as RuleFile).groups.flatMap((group) => group.rules)
   const lengths = rules.map(({ expr }) => expr.trim().length).sort((a, b) => a - b)
-  const annotations = rules.flatMap((rule) => ('alert' in rule ? Object.values(rule.annotations) : []))
+  const annotations = rules.flatMap((rule) => Object.values(rule.annotations ?? {}))
   const queries = annotations.join('').match(/\bquery\b/g)?.length
   console.log(
     `${name}: ${readFileSync(file).length} bytes, ${rules.length} rules, median expression ${lengths[lengths.length >> 1]} characters, ${queries} queries in annotations`,

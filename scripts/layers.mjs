@@ -1,9 +1,10 @@
 // The ESLint rule for the layers of src/: data flows one way, and a layer may import only from earlier layers. The rule
 // resolves paths, so it also covers `import()` and subfolders. A folder that is missing from the table may import
-// nothing, and no file may import from outside src/.
+// nothing, and no file may import from outside src/. It also keeps test/ and bench/ apart: what both need is in testbed/.
 import { dirname, join, relative, resolve, sep } from 'node:path'
 
-const source = join(import.meta.dirname, '..', 'src')
+const root = join(import.meta.dirname, '..')
+const source = join(root, 'src')
 
 const judged = ['verdicts/', 'incidents/', 'advice/']
 const answers = ['may-stop/', 'risks/']
@@ -95,8 +96,27 @@ const mayImport = {
 
 const inSource = (path) => relative(source, path).replaceAll(sep, '/')
 
+const inRoot = (path) => relative(root, path).replaceAll(sep, '/')
+
+/** By folder outside src/, what it must not import. The first matching key applies. */
+const mustNotImport = {
+  'testbed/': ['test/', 'bench/'],
+  'bench/': ['test/'],
+  'test/bench/': [],
+  'test/': ['bench/'],
+}
+
+function machineryProblem(folder, file, specifier) {
+  if (!specifier.startsWith('.')) return undefined
+  const target = inRoot(resolve(dirname(file), specifier))
+  if (!mustNotImport[folder].some((prefix) => target.startsWith(prefix))) return undefined
+  return `${folder} must not import ${target}; move shared code to testbed/ (scripts/layers.mjs)`
+}
+
 /** Returns why `file` must not import `specifier`, or undefined if the import is allowed. */
 export function importProblem(file, specifier) {
+  const folder = Object.keys(mustNotImport).find((key) => inRoot(file).startsWith(key))
+  if (folder !== undefined) return machineryProblem(folder, file, specifier)
   const path = inSource(file)
   const [layer] = Object.keys(mayImport)
     .filter((key) => path.startsWith(key))

@@ -8,7 +8,7 @@ import { loadConfig } from '../src/config/load.ts'
 import type { Logger } from '../src/journal/logger.ts'
 import { timed } from './support/connections.ts'
 import { useSteppedClock } from './support/stepped-clock.ts'
-import { build, series, value } from './support/exposition.ts'
+import { build, series, value } from '../testbed/scenes/exposition.ts'
 
 /** Cleanup functions, run in reverse order after each test. */
 const opened: (() => unknown)[] = []

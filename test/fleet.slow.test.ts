@@ -6,7 +6,7 @@ import type { WebhookMessage } from '../src/alerts/webhook-formats.ts'
 import { fleetCapacity } from '../src/sources/capacity.ts'
 import { receiver, textsOf } from './alerts/watched.ts'
 import { fakeKafka, runningApp, temporaryDirectory } from './reload/running-app.ts'
-import { series as seriesOrNone, value } from './support/exposition.ts'
+import { series as seriesOrNone, value } from '../testbed/scenes/exposition.ts'
 import { useFastClock } from './support/stepped-clock.ts'
 
 useFastClock(10)

@@ -23,3 +23,17 @@ it.each([
   const found = new Linter().verify(code, config, resolve('src', file))
   expect(found.map(({ ruleId }) => ruleId)).toEqual(isAllowed ? [] : ['layout/layers'])
 })
+
+it.each([
+  ['test/web/page.test.ts', "import '../../testbed/wait.ts'", true],
+  ['bench/page.ts', "import '../testbed/wait.ts'", true],
+  ['testbed/demo/main.ts', "import '../../src/model/view.ts'", true],
+  ['test/bench/trends.test.ts', "import '../../bench/soak/trends.ts'", true],
+  ['test/web/page.test.ts', "import '../../bench/page.ts'", false],
+  ['bench/page.ts', "export * from '../test/support/views.ts'", false],
+  ['testbed/demo/main.ts', "import '../../test/support/views.ts'", false],
+  ['testbed/demo/main.ts', "await import('../../bench/page.ts')", false],
+])('%s: %s is allowed: %s', (file, code, isAllowed) => {
+  const found = new Linter().verify(code, config, resolve(file))
+  expect(found.map(({ ruleId }) => ruleId)).toEqual(isAllowed ? [] : ['layout/layers'])
+})

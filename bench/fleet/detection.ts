@@ -1,7 +1,7 @@
 /** Measures how soon the exporter shows that a broker of one of its clusters was killed. */
 import { readFileSync } from 'node:fs'
 import { waitUntil } from '../../testbed/wait.ts'
-import type { RunningFake } from '../fake-cluster/start.ts'
+import type { RunningFake } from '../../testbed/fake-kafka/cluster/start.ts'
 import { clusterName, type FleetExporter } from './exporter.ts'
 
 const broker = 2

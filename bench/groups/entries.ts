@@ -1,5 +1,5 @@
 /** A list for `group.limits` that fits the groups of a fake cluster. */
-import { groupName } from '../fake-cluster/groups.ts'
+import { groupName } from '../../testbed/fake-kafka/cluster/groups.ts'
 import type { Settings } from '../fleet/exporter.ts'
 
 /**

@@ -1,7 +1,7 @@
 /** Checks on a fake cluster that the cost of polling consumer groups grows no faster than their number. */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { startFakeCluster } from '../fake-cluster/start.ts'
+import { startFakeCluster } from '../../testbed/fake-kafka/cluster/start.ts'
 import { Exporter, longestSlice } from '../refresh/measure.ts'
 
 /** The cost of polling the groups of a fake cluster. Times are medians of CPU time, in ms. */

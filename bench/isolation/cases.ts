@@ -3,10 +3,10 @@ import { appendFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { maxPartitionsOfMember } from '../../src/sources/capacity.ts'
-import type { RunningFake } from '../fake-cluster/start.ts'
+import type { RunningFake } from '../../testbed/fake-kafka/cluster/start.ts'
 import { smallCluster, type FleetExporter, type Settings } from '../fleet/exporter.ts'
 import { scrape } from '../limits/scrape.ts'
-import { deadDomain } from './name-server.ts'
+import { deadDomain } from '../../testbed/name-server.ts'
 
 export const troubled = 'troubled'
 

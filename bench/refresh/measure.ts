@@ -4,7 +4,7 @@ import { build } from 'esbuild'
 import type { Facts } from '../../src/model/view.ts'
 import type { Source } from '../../src/sources/source.ts'
 import type { State } from '../../src/state/store.ts'
-import { startFakeCluster } from '../fake-cluster/start.ts'
+import { startFakeCluster } from '../../testbed/fake-kafka/cluster/start.ts'
 import type * as partsModule from './parts.ts'
 import type { Scenario } from './scenarios.ts'
 

@@ -1,5 +1,5 @@
 /** The cluster states that `bench:refresh` measures. */
-import type { Command } from '../fake-cluster/commands.ts'
+import type { Command } from '../../testbed/fake-kafka/cluster/commands.ts'
 
 /** A state of the cluster, and the requests that one refresh may send in that state. */
 export interface Scenario {

@@ -7,7 +7,7 @@ import { kindOf } from '../../src/incidents/describe.ts'
 import { newId, type IncidentRecord } from '../../src/incidents/record.ts'
 import { maxRecords } from '../../src/incidents/recorder.ts'
 
-const recording = new URL('../../test/fixtures/soak-incidents.json', import.meta.url)
+const recording = new URL('./incidents.json', import.meta.url)
 const intervalMs = 3_600_000
 /** No duration or count in a record comes near this. */
 const minUnixMs = 1e12

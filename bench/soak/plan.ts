@@ -1,5 +1,5 @@
 /** What a soak does to which cluster: the faults, and the configuration after each reload. */
-import type { Command } from '../fake-cluster/commands.ts'
+import type { Command } from '../../testbed/fake-kafka/cluster/commands.ts'
 import { clusterName, type Settings } from '../fleet/exporter.ts'
 
 export const clusterCount = 20

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import type { LogDir } from '../../src/model/disks.ts'
-import { dead, ensemble, follows, notServing, leads } from '../support/coordinators.ts'
-import type { PartitionSpec } from '../support/facts.ts'
+import { dead, ensemble, follows, notServing, leads } from '../../testbed/scenes/coordinators.ts'
+import type { PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { all, onlyAnswering, offlineDir, rf3, running, statusIn, stepsIn } from '../support/outages.ts'
-import type { TestStore } from '../support/state.ts'
+import type { TestStore } from '../../testbed/scenes/state.ts'
 
 function withOfflineDirs(ids: readonly number[], t: readonly PartitionSpec[], minIsr = 1): TestStore {
   return running(t, { minIsr }).receives('disks', { brokers: new Map(ids.map((id) => [id, [offlineDir]])) })

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { findingsOfAlert } from '../../src/alerts/alert-text.ts'
-import { down, liveness, offsets, replicaEnds, topology, up, type PartitionSpec } from '../support/facts.ts'
+import { down, liveness, offsets, replicaEnds, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { all, onlyAnswering, rf3, running, settingsOf, statusIn, stepsIn } from '../support/outages.ts'
-import { TestStore } from '../support/state.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 interface Outage {
   /** The only member of the last ISR, with 100 committed records. undefined: the exporter started later. */

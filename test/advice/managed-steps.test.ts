@@ -15,7 +15,7 @@ import { statusText } from '../../src/status/text.ts'
 import { alertRules } from '../../src/verdicts/faults/alerts.ts'
 import { withSymptoms } from '../support/degraded.ts'
 import { withJudgement } from '../support/judgement.ts'
-import { healthy, leaderless, scenes } from '../support/scenes.ts'
+import { healthy, leaderless, scenes } from '../../testbed/scenes/scenes.ts'
 
 const service = { ...plainKafka, ...serviceTraits.msk, name: 'msk' } as const
 const onMsk = (state: State): State => withJudgement(state, { service })

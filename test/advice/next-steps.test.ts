@@ -3,7 +3,7 @@ import type { State } from '../../src/state/store.ts'
 import { adviceOf } from '../../src/advice/step-text.ts'
 import type { DiskProblem } from '../../src/verdicts/brokers/disks.ts'
 import type { ExitCause } from '../../src/verdicts/brokers/exit-causes.ts'
-import { down, liveness, topology, up, type PartitionSpec } from '../support/facts.ts'
+import { down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import {
   beforeAnything,
   healthy,
@@ -12,8 +12,8 @@ import {
   quorumLost,
   rightAfterTheKill,
   totalOutage,
-} from '../support/scenes.ts'
-import type { TestStore } from '../support/state.ts'
+} from '../../testbed/scenes/scenes.ts'
+import type { TestStore } from '../../testbed/scenes/state.ts'
 import { nextSteps } from '../../src/advice/next-steps.ts'
 import { withJudgement } from '../support/judgement.ts'
 

@@ -9,7 +9,7 @@ import { runningText } from '../../src/advice/step-text.ts'
 import { messageText } from '../../src/alerts/message-text.ts'
 import { statusSummaryOf } from '../../src/alerts/outgoing-alerts.ts'
 import { withSymptoms } from '../support/degraded.ts'
-import { down, liveness, up } from '../support/facts.ts'
+import { down, liveness, up } from '../../testbed/scenes/facts.ts'
 import { withJudgement } from '../support/judgement.ts'
 import { all, onlyAnswering, rf3, running } from '../support/outages.ts'
 

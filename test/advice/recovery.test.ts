@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import type { QuorumReplica } from '../../src/model/kraft.ts'
 import type { FailureReason } from '../../src/model/result.ts'
-import { described, kraftQuorum, notLeader, replica, silent } from '../support/coordinators.ts'
-import { down, liveness, topology, up } from '../support/facts.ts'
+import { described, kraftQuorum, notLeader, replica, silent } from '../../testbed/scenes/coordinators.ts'
+import { down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import { offlineDir, rf3, statusIn, stepsIn } from '../support/outages.ts'
-import { kraft } from '../support/scenes.ts'
-import { TestStore } from '../support/state.ts'
+import { kraft } from '../../testbed/scenes/scenes.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const two = [replica(3_001, 5_000, 0), replica(3_000, 5_000, 200)]
 const fetching = replica(3_002, 5_000, 100)

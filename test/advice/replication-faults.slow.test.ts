@@ -11,11 +11,20 @@ import { headlineOf } from '../../src/status/findings.ts'
 import { statusOf } from '../../src/status/status.ts'
 import { decideStop } from '../../src/may-stop/answers.ts'
 import { verdictLine } from '../../src/status/text.ts'
-import { dead, described, ensemble, follows, kraftQuorum, leads, notServing, replica } from '../support/coordinators.ts'
+import {
+  dead,
+  described,
+  ensemble,
+  follows,
+  kraftQuorum,
+  leads,
+  notServing,
+  replica,
+} from '../../testbed/scenes/coordinators.ts'
 import { withSymptoms, type Symptoms } from '../support/degraded.ts'
-import { down, liveness, offsets, topology, up, type PartitionSpec } from '../support/facts.ts'
+import { down, liveness, offsets, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { rf3, running } from '../support/outages.ts'
-import { cluster, everywhere, on } from '../support/stops.ts'
+import { cluster, everywhere, on } from '../../testbed/scenes/stops.ts'
 import { wordingOf } from '../support/wording.ts'
 
 const inSync = [everywhere(1), everywhere(2), everywhere(3)]

@@ -5,7 +5,7 @@ import { adviceOf } from '../../src/advice/step-text.ts'
 import { roomSentences } from '../../src/advice/room-text.ts'
 import type { Tiering, TopicConfig } from '../../src/model/configs.ts'
 import type { TopicOnDisk } from '../../src/model/disks.ts'
-import { configs } from '../support/facts.ts'
+import { configs } from '../../testbed/scenes/facts.ts'
 import { onlyAnswering, rf3, running, statusIn } from '../support/outages.ts'
 
 function filling(config: Partial<TopicConfig>, more: Partial<TopicOnDisk> = {}) {

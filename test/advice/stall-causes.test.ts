@@ -4,7 +4,7 @@ import type { State } from '../../src/state/store.ts'
 import { headlineOf } from '../../src/status/findings.ts'
 import { withSymptoms } from '../support/degraded.ts'
 import { offlineDir, rf3, running } from '../support/outages.ts'
-import { quorumLost } from '../support/scenes.ts'
+import { quorumLost } from '../../testbed/scenes/scenes.ts'
 
 const actionsOf = (state: State): readonly string[] => nextSteps(state).map(({ action }) => action)
 

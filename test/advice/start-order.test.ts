@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { nextSteps } from '../../src/advice/next-steps.ts'
 import { idsOf, isRecovery } from '../../src/advice/recovery.ts'
-import { down, liveness, up, type PartitionSpec } from '../support/facts.ts'
+import { down, liveness, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { all, allDown, onlyAnswering, rf3, running, statusIn, stepsIn, storedInZookeeper } from '../support/outages.ts'
-import { TestStore } from '../support/state.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const pair = (leader: number, replicas: readonly number[], isr = [leader]): PartitionSpec => ({ leader, replicas, isr })
 

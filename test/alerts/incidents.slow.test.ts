@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { AlertSender } from '../../src/alerts/sender.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { IncidentLog } from '../../src/state/incident-log.ts'
-import { TestStore } from '../support/state.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 import { find, receiver, textsOf, type Found } from './watched.ts'
 
 /** Plays a broker's crash and return. Resolves with the incident. */

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import type { Turn } from '../../src/model/turns.ts'
 import { turnsOf } from '../../src/status/turns.ts'
-import { clusterId } from '../support/facts.ts'
-import { startedAt } from '../support/state.ts'
-import { turnFor } from '../support/turns.ts'
+import { clusterId } from '../../testbed/scenes/facts.ts'
+import { startedAt } from '../../testbed/scenes/state.ts'
+import { turnFor } from '../../testbed/scenes/turns.ts'
 import { receiver, serve, textsOf, watched, type Found, type Received } from './watched.ts'
 
 type Exporter = ReturnType<typeof watched>

@@ -13,9 +13,9 @@ import type { State } from '../../src/state/store.ts'
 import { findingsOf } from '../../src/status/findings.ts'
 import { alertNames, alertRules, type AlertName } from '../../src/verdicts/faults/alerts.ts'
 import { withSymptoms } from '../support/degraded.ts'
-import { exposition, series } from '../support/exposition.ts'
+import { exposition, series } from '../../testbed/scenes/exposition.ts'
 import { offlineDir, onlyAnswering, rf3, running } from '../support/outages.ts'
-import { healthy, scenes } from '../support/scenes.ts'
+import { healthy, scenes } from '../../testbed/scenes/scenes.ts'
 import { wordingOf } from '../support/wording.ts'
 
 const context = {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { clusterId } from '../support/facts.ts'
-import { startedAt } from '../support/state.ts'
+import { clusterId } from '../../testbed/scenes/facts.ts'
+import { startedAt } from '../../testbed/scenes/state.ts'
 import { receiver, serve, textsOf, watched } from './watched.ts'
 
 describe('a webhook', () => {

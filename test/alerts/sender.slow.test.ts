@@ -3,7 +3,7 @@ import { testAlert } from '../../src/cli/test-alert.ts'
 import { webhookNotifier } from '../../src/alerts/webhook.ts'
 import { alertRules } from '../../src/verdicts/faults/alerts.ts'
 import { calmSummary, type OutgoingAlert } from '../../src/alerts/outgoing-alerts.ts'
-import { liveness } from '../support/facts.ts'
+import { liveness } from '../../testbed/scenes/facts.ts'
 import { receiver, textsOf, watched } from './watched.ts'
 
 /** Like `watched`, with one partition of three replicas. */

@@ -7,8 +7,8 @@ import { onTestFinished } from 'vitest'
 import { AlertSender, type SenderOptions } from '../../src/alerts/sender.ts'
 import type { Config } from '../../src/config/config.ts'
 import { loadConfig } from '../../src/config/load.ts'
-import { configs, down, liveness, topology, up, type TopologySpec } from '../support/facts.ts'
-import { TestStore } from '../support/state.ts'
+import { configs, down, liveness, topology, up, type TopologySpec } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 export interface Received {
   readonly method: string

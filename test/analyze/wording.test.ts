@@ -5,7 +5,7 @@ import { analyzeHelp } from '../../src/analyze/analyze.ts'
 import { count } from '../../src/model/text.ts'
 import { bytesText } from '../../src/analyze/wording.ts'
 import { allRules } from '../../src/logs/rules/all.ts'
-import { run } from './run.ts'
+import { run } from '../../testbed/analyze.ts'
 
 const root = join(import.meta.dirname, '../fixtures/logs')
 const { written } = scratch('wording')

@@ -1,8 +1,8 @@
 import { createRequire } from 'node:module'
 import { describe, expect, it } from 'vitest'
-import { describeConfigsBody, reassignmentsBody } from '../../bench/fake-cluster/replies.ts'
-import { changePartitions } from '../../bench/fake-cluster/commands.ts'
-import { ClusterState, healthyTopics } from '../../bench/fake-cluster/state.ts'
+import { describeConfigsBody, reassignmentsBody } from '../../testbed/fake-kafka/cluster/replies.ts'
+import { changePartitions } from '../../testbed/fake-kafka/cluster/commands.ts'
+import { ClusterState, healthyTopics } from '../../testbed/fake-kafka/cluster/state.ts'
 import { Reader } from '../../src/net/reader.ts'
 import { Writer } from '../../src/net/writer.ts'
 

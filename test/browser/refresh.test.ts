@@ -4,9 +4,9 @@ import type { Page } from 'playwright-core'
 import { expect, it } from 'vitest'
 import { refreshSeconds, staleAfterSeconds } from '../../src/web/refresh.ts'
 import { routes } from '../../src/web/routes.ts'
-import { fleetOf, member, playedMember } from '../support/fleet-scenes.ts'
-import { depsOf, pageScenes, played } from '../support/page-scenes.ts'
-import { SimulatedCluster } from '../support/simulated-cluster.ts'
+import { fleetOf, member, playedMember } from '../../testbed/scenes/fleet-scenes.ts'
+import { depsOf, pageScenes, played } from '../../testbed/scenes/page-scenes.ts'
+import { SimulatedCluster } from '../../testbed/scenes/simulated-cluster.ts'
 import { subPath, useSite } from './site.ts'
 
 const site = useSite()

@@ -7,10 +7,10 @@ import type { CheckResult, FleetCheckResult } from '../../src/check/check-json.t
 import { runCheck } from '../../src/cli/check.ts'
 import { apiKeys } from '../../src/kafka/api.ts'
 import { addressText } from '../../src/model/address.ts'
-import { answer, FakeBroker, type Behaviour as BrokerBehaviour } from '../support/fake-broker.ts'
+import { answer, FakeBroker, type Behaviour as BrokerBehaviour } from '../../testbed/fake-kafka/broker.ts'
 import { FakeZooKeeper, notServing, refuses, sends, silence, type Behaviour } from '../support/fake-zookeeper.ts'
-import type { FakeTopic } from '../support/replies.ts'
-import { requestedConfigs } from '../support/requests.ts'
+import type { FakeTopic } from '../../testbed/fake-kafka/protocol/replies.ts'
+import { requestedConfigs } from '../../testbed/fake-kafka/protocol/requests.ts'
 import { useFastClock } from '../support/stepped-clock.ts'
 
 const topicResource = 2

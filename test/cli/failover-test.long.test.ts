@@ -8,7 +8,7 @@ import type { WebDeps } from '../../src/web/contract.ts'
 import { routes } from '../../src/web/routes.ts'
 import { crash, Scene, type Script } from '../failover-test/scene.ts'
 import { closing, serve } from '../support/serve.ts'
-import { depsWith } from '../web/deps.ts'
+import { depsWith } from '../../testbed/scenes/web-deps.ts'
 
 function exporterOf(scene: Scene, changes: Partial<WebDeps> = {}): Promise<string> {
   return serve(routes(depsWith({ ...scene.turns, failoverTests: scene.tests, ...changes })))

@@ -17,7 +17,7 @@ import { fleetRoutes } from '../../src/web/fleet-routes.ts'
 import { routes } from '../../src/web/routes.ts'
 import { crash, Scene } from '../failover-test/scene.ts'
 import { closing, serve } from '../support/serve.ts'
-import { depsWith, STATUS } from '../web/deps.ts'
+import { depsWith, STATUS } from '../../testbed/scenes/web-deps.ts'
 
 type Level = Status['level']
 

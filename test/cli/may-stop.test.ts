@@ -3,7 +3,7 @@ import { acceptableReasons } from '../../src/verdicts/what-if/objections.ts'
 import { runMayStop } from '../../src/cli/may-stop.ts'
 import type { RestartPlan, StopAnswer } from '../../src/may-stop/answers.ts'
 import { routes } from '../../src/web/routes.ts'
-import { depsWith } from '../web/deps.ts'
+import { depsWith } from '../../testbed/scenes/web-deps.ts'
 import { serve } from '../support/serve.ts'
 
 /**

@@ -7,7 +7,7 @@ import type { Status } from '../../src/status/status-json.ts'
 import { createWebServer } from '../../src/web/server.ts'
 import { routes } from '../../src/web/routes.ts'
 import { basicAuth } from '../../src/web/basic-auth.ts'
-import { depsWith, STATUS } from '../web/deps.ts'
+import { depsWith, STATUS } from '../../testbed/scenes/web-deps.ts'
 import { makeTlsMaterial } from '../web/tls-material.ts'
 import { closing, serve } from '../support/serve.ts'
 

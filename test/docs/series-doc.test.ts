@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { dashboards } from '../../dashboards/all.ts'
 import { parseExposition } from '../../testbed/drills/exposition.ts'
 import { canarySloFile, lagExportersFile, ruleFile, rulesIn } from '../alerts/rules.ts'
-import { kafka } from '../services/service.ts'
+import { kafka } from '../../testbed/fake-kafka/services/service.ts'
 import { watch } from '../services/watch.ts'
 import { expectParts, pathOfPage, table } from './generated.ts'
 

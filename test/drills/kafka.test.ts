@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { createServer, type AddressInfo } from 'node:net'
 import { once } from 'node:events'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { FakeCluster } from '../../bench/fake-cluster/cluster.ts'
+import { FakeCluster } from '../../testbed/fake-kafka/cluster/cluster.ts'
 import { parseHandlers } from '../../testbed/drills/cluster.ts'
 import {
   fetchControllerRole,

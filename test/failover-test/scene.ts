@@ -3,9 +3,9 @@ import { FailoverTests } from '../../src/failover-test/requests.ts'
 import { IncidentRecorder } from '../../src/incidents/recorder.ts'
 import type { CanaryAttempt, CanaryError } from '../../src/model/canary.ts'
 import { turnRequests } from '../../src/may-stop/turn-requests.ts'
-import { dead, described, ensemble, follows, kraftQuorum, leads, replica } from '../support/coordinators.ts'
-import { addressOf, configs, down, liveness, topology, up, type PartitionSpec } from '../support/facts.ts'
-import { TestStore } from '../support/state.ts'
+import { dead, described, ensemble, follows, kraftQuorum, leads, replica } from '../../testbed/scenes/coordinators.ts'
+import { addressOf, configs, down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 /** By default everything works. */
 export interface Moment {

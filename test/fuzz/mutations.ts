@@ -1,5 +1,5 @@
 import { Writer } from '../../src/net/writer.ts'
-import type { Prng } from '../support/prng.ts'
+import type { Prng } from '../../testbed/prng.ts'
 
 /** Corrupts a valid response, as a hostile or broken peer might. A mutation never modifies its argument. */
 type Mutation = (random: Prng, bytes: Buffer) => Buffer

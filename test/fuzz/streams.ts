@@ -1,6 +1,6 @@
 import { Framer, unauthenticatedFrameLimit } from '../../src/net/framer.ts'
-import { cpuMsSince } from '../support/cpu.ts'
-import type { Prng } from '../support/prng.ts'
+import { cpuMsSince } from '../../testbed/cpu.ts'
+import type { Prng } from '../../testbed/prng.ts'
 import { maxMs, randomOf, type Tally } from './decoders.ts'
 import { randomBytes } from './mutations.ts'
 

@@ -28,7 +28,7 @@ import {
   describeQuorumBody,
   describeTopicPartitionsBody,
   featuresBody,
-} from '../support/kraft-replies.ts'
+} from '../../testbed/fake-kafka/protocol/kraft-replies.ts'
 import {
   apiVersionsBody,
   describeConfigsBody,
@@ -37,10 +37,10 @@ import {
   metadataBody,
   noTags,
   unknownTags,
-} from '../support/replies.ts'
+} from '../../testbed/fake-kafka/protocol/replies.ts'
 import { stat } from '../support/fake-zookeeper-session.ts'
-import { parseRequest } from '../support/requests.ts'
-import { describeProducersBody, listTransactionsBody } from '../support/transaction-replies.ts'
+import { parseRequest } from '../../testbed/fake-kafka/protocol/requests.ts'
+import { describeProducersBody, listTransactionsBody } from '../../testbed/fake-kafka/protocol/transaction-replies.ts'
 import {
   clusterWrong,
   elrWrong,

@@ -4,10 +4,10 @@ import { isFiring, nextAlerts, type Alert } from '../../src/incidents/alerts.ts'
 import type { TargetState } from '../../src/model/liveness.ts'
 import { IncidentLog } from '../../src/state/incident-log.ts'
 import type { AlertName } from '../../src/verdicts/faults/alerts.ts'
-import { withGroups, type GroupSpec } from '../support/consumer-groups.ts'
-import { configs, down, liveness, topology, up } from '../support/facts.ts'
+import { withGroups, type GroupSpec } from '../../testbed/scenes/consumer-groups.ts'
+import { configs, down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import { offsetsWith } from '../support/stalls.ts'
-import { TestStore } from '../support/state.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 type Poll = (store: TestStore) => unknown
 

@@ -4,7 +4,7 @@ import { ClientImpact } from '../../src/incidents/client-impact.ts'
 import { sampleOf } from '../../src/incidents/sample.ts'
 import { incidentMarkdown } from '../../src/report/markdown.ts'
 import { nothingAffected } from '../../src/verdicts/ledger/account.ts'
-import { dead, ensemble, follows, leads } from '../support/coordinators.ts'
+import { dead, ensemble, follows, leads } from '../../testbed/scenes/coordinators.ts'
 import { WatchedCluster, watchedCluster } from './watched-cluster.ts'
 
 const reportOf = ({ incidents, store }: WatchedCluster): string =>

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { nextAlerts, withInherited, type Alert } from '../../src/incidents/alerts.ts'
 import { noDataLoss } from '../../src/model/data-loss.ts'
-import { down, liveness, topology, up, type PartitionSpec } from '../support/facts.ts'
-import { TestStore } from '../support/state.ts'
+import { down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const healthy: PartitionSpec = { leader: 1, replicas: [1, 2, 3] }
 const leaderless: PartitionSpec = { leader: -1, replicas: [1, 2, 3], isr: [1] }

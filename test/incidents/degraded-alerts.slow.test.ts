@@ -4,8 +4,8 @@ import { isFiring, nextAlerts, withInherited, type Alert } from '../../src/incid
 import type { State } from '../../src/state/store.ts'
 import type { CanaryVerdict } from '../../src/verdicts/canary/canary.ts'
 import type { ConditionName, ConditionState } from '../../src/verdicts/faults/conditions.ts'
-import { liveness, topology, up } from '../support/facts.ts'
-import { TestStore } from '../support/state.ts'
+import { liveness, topology, up } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const readings = {
   false: { holds: false, isOverdue: false, heldSince: undefined },

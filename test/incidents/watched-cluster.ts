@@ -15,9 +15,9 @@ import { StateFile } from '../../src/state/file.ts'
 import { IncidentLog } from '../../src/state/incident-log.ts'
 import { incidentSection } from '../../src/state/incidents-section.ts'
 import { outageSection } from '../../src/state/snapshot.ts'
-import { configs, down, liveness, topology, up } from '../support/facts.ts'
+import { configs, down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import { offsetsWith } from '../support/stalls.ts'
-import { startedAt, TestStore } from '../support/state.ts'
+import { startedAt, TestStore } from '../../testbed/scenes/state.ts'
 
 const ids = [1, 2, 3]
 const sessionSeconds = 18

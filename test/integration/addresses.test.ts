@@ -8,7 +8,7 @@ import { startCluster } from '../../testbed/cluster.ts'
 import { freePorts } from '../../testbed/ports.ts'
 import type { Cluster } from '../../testbed/types.ts'
 import { eventually, startExporter, type ExporterProcess } from '../support/exporter-process.ts'
-import { series } from '../support/exposition.ts'
+import { series } from '../../testbed/scenes/exposition.ts'
 
 /** Two brokers whose second listener advertises an unreachable address, as behind a port forward. */
 let cluster: Cluster

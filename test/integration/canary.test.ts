@@ -4,7 +4,7 @@ import { startCluster } from '../../testbed/cluster.ts'
 import { defaultVersion, supportsZookeeper } from '../../testbed/distribution.ts'
 import type { Cluster } from '../../testbed/types.ts'
 import { startExporter, type ExporterProcess } from '../support/exporter-process.ts'
-import { series, value } from '../support/exposition.ts'
+import { series, value } from '../../testbed/scenes/exposition.ts'
 
 const { AclOperationTypes: operations, AclPermissionTypes: permissions, AclResourceTypes: resources } = kafkajs
 

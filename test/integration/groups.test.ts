@@ -5,7 +5,7 @@ import { offsetsPartitionOf, offsetsTopic } from '../../src/model/groups.ts'
 import { startCluster } from '../../testbed/cluster.ts'
 import type { Cluster } from '../../testbed/types.ts'
 import { startExporter, type ExporterProcess } from '../support/exporter-process.ts'
-import { series, value } from '../support/exposition.ts'
+import { series, value } from '../../testbed/scenes/exposition.ts'
 
 const topic = 'orders'
 const soon = { timeout: 25_000, interval: 250 }

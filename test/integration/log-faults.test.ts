@@ -19,7 +19,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { eventually, startExporter, type ExporterProcess } from '../support/exporter-process.ts'
-import { series } from '../support/exposition.ts'
+import { series } from '../../testbed/scenes/exposition.ts'
 
 // These tests cause real disk and permission errors. They mount file systems and switch users, so they fail without root.
 const nobody = { uid: 65_534, gid: 65_534 }

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { LogComponent } from '../../src/model/log-event.ts'
 import { createParser } from '../../src/logs/parse/line-parser.ts'
 import { eventually, startExporter, type ExporterProcess } from '../support/exporter-process.ts'
-import { series } from '../support/exposition.ts'
+import { series } from '../../testbed/scenes/exposition.ts'
 
 const fixtures = new URL('../fixtures/logs/ha-test/', import.meta.url)
 const noBroker = '--kafka.server=127.0.0.1:1'

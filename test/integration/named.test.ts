@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { startCluster } from '../../testbed/cluster.ts'
 import type { Cluster, Unit } from '../../testbed/types.ts'
 import { eventually, startExporter, type ExporterProcess } from '../support/exporter-process.ts'
-import { series, value } from '../support/exposition.ts'
+import { series, value } from '../../testbed/scenes/exposition.ts'
 
 const address = ({ host, port }: { readonly host: string; readonly port: number }): string => `${host}:${port}`
 const up = 'kafka_ha_controller_up'

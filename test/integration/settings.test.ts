@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { startCluster } from '../../testbed/cluster.ts'
 import type { Cluster } from '../../testbed/types.ts'
 import { startExporter, type ExporterProcess } from '../support/exporter-process.ts'
-import { series, value } from '../support/exposition.ts'
+import { series, value } from '../../testbed/scenes/exposition.ts'
 
 /** Topic configs and ACL metrics on real brokers. The cases share one cluster and use separate topics. */
 describe.each(['2.6.0', '4.4.0'])('configs on Kafka %s', (kafka) => {

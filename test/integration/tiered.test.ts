@@ -8,7 +8,7 @@ import { unitDirectoryOf } from '../../testbed/layout.ts'
 import { run } from '../../testbed/run.ts'
 import { startTieredCluster, type TieredCluster } from '../../testbed/tiered/cluster.ts'
 import { startExporter, type ExporterProcess } from '../support/exporter-process.ts'
-import { series } from '../support/exposition.ts'
+import { series } from '../../testbed/scenes/exposition.ts'
 import { kafkaShell } from '../support/kafka-scripts.ts'
 
 const kafka = process.env['TIERED_KAFKA'] ?? '4.4.0'

@@ -15,10 +15,10 @@ import {
   notLeader,
   replica,
   znodes,
-} from '../support/coordinators.ts'
+} from '../../testbed/scenes/coordinators.ts'
 import { server } from '../support/synced-server.ts'
-import { TestStore } from '../support/state.ts'
-import { down, liveness, topology, up } from '../support/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
+import { down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import type { Znodes } from '../../src/model/znodes.ts'
 
 const unreachable = (reason: FailureReason, detail: string): EnsembleServer => ({

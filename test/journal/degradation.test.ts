@@ -3,7 +3,7 @@ import { DegradationJournal } from '../../src/journal/degradation.ts'
 import type { State } from '../../src/state/store.ts'
 import type { CanaryVerdict } from '../../src/verdicts/canary/canary.ts'
 import type { Judgement } from '../../src/verdicts/judgement.ts'
-import { down, layoutOf } from '../support/facts.ts'
+import { down, layoutOf } from '../../testbed/scenes/facts.ts'
 import { ReplicatingCluster } from '../support/replicating-cluster.ts'
 
 function logged(states: readonly State[]): readonly object[] {

@@ -1,8 +1,17 @@
 import { describe, expect, it } from 'vitest'
 import { LoggedState } from '../../src/journal/logged-state.ts'
 import { addressEntries, Journal } from '../../src/journal/journal.ts'
-import { brokerView, configs, down, liveness, offsets, topology, up, type PartitionSpec } from '../support/facts.ts'
-import { TestStore } from '../support/state.ts'
+import {
+  brokerView,
+  configs,
+  down,
+  liveness,
+  offsets,
+  topology,
+  up,
+  type PartitionSpec,
+} from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const ledBy = (leader: number): PartitionSpec => ({ leader, replicas: [1, 2] })
 const cluster = topology({ brokers: [1, 2], topics: { t: [ledBy(1), ledBy(2)] } })

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { LogsJournal } from '../../src/journal/logs.ts'
 import type { Logs } from '../../src/model/logs.ts'
-import { znodes } from '../support/coordinators.ts'
-import { logEvent, logFile, logsOf } from '../support/logs.ts'
-import { startedAt, TestStore } from '../support/state.ts'
+import { znodes } from '../../testbed/scenes/coordinators.ts'
+import { logEvent, logFile, logsOf } from '../../testbed/scenes/logs.ts'
+import { startedAt, TestStore } from '../../testbed/scenes/state.ts'
 
 /** The log lines that each poll produces, with polls `everyMs` apart. */
 function linesOf(polls: readonly Logs[], everyMs = 1_000): readonly (readonly string[])[] {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { MemberJournal } from '../../src/journal/members.ts'
 import { pageText } from '../../src/journal/kinds.ts'
-import { topology, type PartitionSpec, type TopologySpec } from '../support/facts.ts'
-import { TestStore } from '../support/state.ts'
+import { topology, type PartitionSpec, type TopologySpec } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const on = (...replicas: readonly number[]): PartitionSpec[] => [{ leader: replicas[0] ?? 1, replicas }]
 const topics = (...names: readonly string[]) => Object.fromEntries(names.map((name) => [name, on(1, 2)]))

@@ -3,7 +3,7 @@ import { Connection } from '../../src/kafka/connection.ts'
 import { BrokerIdentity } from '../../src/kafka/broker-identity.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { longTimeoutMs, plain } from '../support/connections.ts'
-import { silent } from '../support/fake-behaviours.ts'
+import { silent } from '../../testbed/fake-kafka/behaviours.ts'
 import { valueOf } from '../support/results.ts'
 
 const startBroker = useFakeBrokers()

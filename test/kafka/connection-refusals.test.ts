@@ -5,7 +5,7 @@ import { networkFailure } from '../../src/net/network-failure.ts'
 import { waitUntil } from '../../testbed/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { askMetadata, opened, openHandles, longTimeoutMs, plain, EventLog } from '../support/connections.ts'
-import { http, reset, silent, wrongId } from '../support/fake-behaviours.ts'
+import { http, reset, silent, wrongId } from '../../testbed/fake-kafka/behaviours.ts'
 import { failureOf } from '../support/results.ts'
 
 const startBroker = useFakeBrokers()

@@ -5,7 +5,7 @@ import { Connection, type ConnectionOptions } from '../../src/kafka/connection.t
 import { waitUntil } from '../../testbed/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { askMetadata, opened, longTimeoutMs, plain, EventLog } from '../support/connections.ts'
-import { close } from '../support/fake-behaviours.ts'
+import { close } from '../../testbed/fake-kafka/behaviours.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 import { makeTlsMaterial } from '../web/tls-material.ts'
 

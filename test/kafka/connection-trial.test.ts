@@ -9,7 +9,7 @@ import { readBrokerView } from '../../src/sources/liveness.ts'
 import { waitUntil } from '../../testbed/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { longTimeoutMs, plain } from '../support/connections.ts'
-import { silent } from '../support/fake-behaviours.ts'
+import { silent } from '../../testbed/fake-kafka/behaviours.ts'
 
 const startBroker = useFakeBrokers()
 const ignore = (): void => undefined

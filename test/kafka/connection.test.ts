@@ -4,7 +4,7 @@ import { apiVersionsCall } from '../../src/kafka/api-versions.ts'
 import { waitUntil } from '../../testbed/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { askMetadata, opened, longTimeoutMs, plain, EventLog } from '../support/connections.ts'
-import { answer, type Behaviour } from '../support/fake-broker.ts'
+import { answer, type Behaviour } from '../../testbed/fake-kafka/broker.ts'
 import {
   announces,
   close,
@@ -17,8 +17,8 @@ import {
   trickle,
   twice,
   wrongId,
-} from '../support/fake-behaviours.ts'
-import { frameOf } from '../support/replies.ts'
+} from '../../testbed/fake-kafka/behaviours.ts'
+import { frameOf } from '../../testbed/fake-kafka/protocol/replies.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 
 const startBroker = useFakeBrokers()

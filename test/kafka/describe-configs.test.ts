@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { apiKeys } from '../../src/kafka/api.ts'
 import { decodeDescribeConfigs, describeConfigsCall } from '../../src/kafka/describe-configs.ts'
-import { describeConfigsBody, unknownTags } from '../support/replies.ts'
-import { requestedConfigs } from '../support/requests.ts'
+import { describeConfigsBody, unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'
+import { requestedConfigs } from '../../testbed/fake-kafka/protocol/requests.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 
 const versions = [1, 2, 3, 4]

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { apiKeys } from '../../src/kafka/api.ts'
 import { decodeDescribeGroups, describeGroupsCall } from '../../src/kafka/describe-groups.ts'
-import { describeGroupsBody } from '../support/group-replies.ts'
+import { describeGroupsBody } from '../../testbed/fake-kafka/protocol/group-replies.ts'
 import { expectRejectsBadLengths } from '../support/hostile.ts'
-import { noTags, unknownTags } from '../support/replies.ts'
+import { noTags, unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 
 const known = [

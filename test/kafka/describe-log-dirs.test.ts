@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { apiKeys } from '../../src/kafka/api.ts'
 import { decodeDescribeLogDirs, describeLogDirsCall } from '../../src/kafka/describe-log-dirs.ts'
-import { describeLogDirsBody } from '../support/group-replies.ts'
+import { describeLogDirsBody } from '../../testbed/fake-kafka/protocol/group-replies.ts'
 import { expectRejectsBadLengths } from '../support/hostile.ts'
-import { unknownTags } from '../support/replies.ts'
+import { unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'
 import { valueOf } from '../support/results.ts'
 
 const supports = (min: number, max: number) => new Map([[apiKeys.DescribeLogDirs, { min, max }]])

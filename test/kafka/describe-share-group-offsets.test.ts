@@ -4,9 +4,9 @@ import {
   decodeDescribeShareGroupOffsets,
   describeShareGroupOffsetsCall,
 } from '../../src/kafka/describe-share-group-offsets.ts'
-import { shareGroupOffsetsBody } from '../support/group-replies.ts'
+import { shareGroupOffsetsBody } from '../../testbed/fake-kafka/protocol/group-replies.ts'
 import { expectRejectsBadLengths } from '../support/hostile.ts'
-import { unknownTags } from '../support/replies.ts'
+import { unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 
 const groups = [

@@ -7,7 +7,7 @@ import { waitUntil } from '../../testbed/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { allUp, livenessOf, knownBrokersOf } from '../support/clusters.ts'
 import { longTimeoutMs, plain, timed } from '../support/connections.ts'
-import type { Behaviour, FakeBroker } from '../support/fake-broker.ts'
+import type { Behaviour, FakeBroker } from '../../testbed/fake-kafka/broker.ts'
 import {
   announces,
   wrongBody,
@@ -19,7 +19,7 @@ import {
   silent,
   tinyFrames,
   wrongId,
-} from '../support/fake-behaviours.ts'
+} from '../../testbed/fake-kafka/behaviours.ts'
 import { pollOf, TestCounters, paceOf } from '../support/counters.ts'
 import { seen, topologyOf, upWith, viewOf } from '../support/views.ts'
 

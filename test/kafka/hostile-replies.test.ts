@@ -6,8 +6,8 @@ import { decodeListOffsets, listOffsetsCall } from '../../src/kafka/list-offsets
 import { decodeMetadata } from '../../src/kafka/metadata.ts'
 import { readRecording, type Exchange } from '../fixtures/kafka/recording.ts'
 import { randomBytes, seeded } from '../support/random.ts'
-import { metadataBody, listOffsetsBody, noTags, unknownTags } from '../support/replies.ts'
-import { parseRequest } from '../support/requests.ts'
+import { metadataBody, listOffsetsBody, noTags, unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'
+import { parseRequest } from '../../testbed/fake-kafka/protocol/requests.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 import { layoutOf } from '../support/views.ts'
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { apiKeys } from '../../src/kafka/api.ts'
 import { decodeListGroups, listGroupsCall } from '../../src/kafka/list-groups.ts'
-import { listGroupsBody } from '../support/group-replies.ts'
+import { listGroupsBody } from '../../testbed/fake-kafka/protocol/group-replies.ts'
 import { expectRejectsBadLengths } from '../support/hostile.ts'
-import { unknownTags } from '../support/replies.ts'
+import { unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 
 const versions = [0, 1, 2, 3, 4, 5]

@@ -9,8 +9,8 @@ import {
   listOffsetsVersion,
   newestTimestamp,
 } from '../../src/kafka/list-offsets.ts'
-import { apiVersionsBody, listOffsetsBody, noTags, unknownTags } from '../support/replies.ts'
-import { requestedOffsets } from '../support/requests.ts'
+import { apiVersionsBody, listOffsetsBody, noTags, unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'
+import { requestedOffsets } from '../../testbed/fake-kafka/protocol/requests.ts'
 import { topicsOf } from '../support/listed-offsets.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 import { layoutOf } from '../support/views.ts'

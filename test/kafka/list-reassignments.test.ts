@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { apiKeys } from '../../src/kafka/api.ts'
 import { decodeListReassignments, listReassignmentsCall } from '../../src/kafka/list-reassignments.ts'
-import { listReassignmentsBody, unknownTags } from '../support/replies.ts'
+import { listReassignmentsBody, unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 
 const listed = [

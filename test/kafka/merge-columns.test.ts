@@ -3,7 +3,7 @@ import { listOf } from '../../src/model/int-lists.ts'
 import type { Partitions } from '../../src/model/topology.ts'
 import { type MetadataResponse } from '../../src/sources/merge-metadata.ts'
 import { mergeMetadata } from '../../src/sources/merge-metadata.ts'
-import { Prng, seeds } from '../support/prng.ts'
+import { Prng, seeds } from '../../testbed/prng.ts'
 import { metadataOf, type PartitionFacts } from '../support/views.ts'
 
 /** One partition as plain values. */

@@ -1,8 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { listOf } from '../../src/model/int-lists.ts'
 import { decodeMetadata } from '../../src/kafka/metadata.ts'
-import { Prng, seeds } from '../support/prng.ts'
-import { metadataBody, noTags, unknownTags, type FakePartition, type FakeTopic } from '../support/replies.ts'
+import { Prng, seeds } from '../../testbed/prng.ts'
+import {
+  metadataBody,
+  noTags,
+  unknownTags,
+  type FakePartition,
+  type FakeTopic,
+} from '../../testbed/fake-kafka/protocol/replies.ts'
 import { valueOf } from '../support/results.ts'
 
 /**

@@ -11,7 +11,7 @@ import {
   type FakeMetadata,
   type FakePartition,
   type FakeTopic,
-} from '../support/replies.ts'
+} from '../../testbed/fake-kafka/protocol/replies.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 
 const versions = [4, 5, 6, 7, 8, 9, 10, 11, 12]

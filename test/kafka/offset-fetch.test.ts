@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { apiKeys } from '../../src/kafka/api.ts'
 import { canFetchMany, decodeOffsetFetch, offsetFetchCall } from '../../src/kafka/offset-fetch.ts'
-import { offsetFetchBody } from '../support/group-replies.ts'
+import { offsetFetchBody } from '../../testbed/fake-kafka/protocol/group-replies.ts'
 import { expectRejectsBadLengths } from '../support/hostile.ts'
-import { noTags, unknownTags } from '../support/replies.ts'
+import { noTags, unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 
 const versions = [2, 3, 4, 5, 6, 7, 8, 9]

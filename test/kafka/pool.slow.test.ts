@@ -6,8 +6,8 @@ import { Pool } from '../../src/kafka/pool.ts'
 import { waitUntil } from '../../testbed/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { openHandles, longTimeoutMs, plain, timed } from '../support/connections.ts'
-import { answer, type FakeBroker } from '../support/fake-broker.ts'
-import { close, Held, http, reset, silent } from '../support/fake-behaviours.ts'
+import { answer, type FakeBroker } from '../../testbed/fake-kafka/broker.ts'
+import { close, Held, http, reset, silent } from '../../testbed/fake-kafka/behaviours.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 
 const startBroker = useFakeBrokers()

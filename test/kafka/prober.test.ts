@@ -3,8 +3,8 @@ import { Connection } from '../../src/kafka/connection.ts'
 import { waitUntil } from '../../testbed/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { openHandles, longTimeoutMs } from '../support/connections.ts'
-import { answer, type Behaviour } from '../support/fake-broker.ts'
-import { close, http, reset, silent } from '../support/fake-behaviours.ts'
+import { answer, type Behaviour } from '../../testbed/fake-kafka/broker.ts'
+import { close, http, reset, silent } from '../../testbed/fake-kafka/behaviours.ts'
 import { TestProber } from '../support/probers.ts'
 
 const startBroker = useFakeBrokers()

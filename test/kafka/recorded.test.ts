@@ -7,7 +7,7 @@ import { Framer } from '../../src/net/framer.ts'
 import { decodeListOffsets } from '../../src/kafka/list-offsets.ts'
 import { decodeMetadata } from '../../src/kafka/metadata.ts'
 import { readRecording, type Exchange, type Stage } from '../fixtures/kafka/recording.ts'
-import { requestedOffsets, parseRequest, requestedTopicCount } from '../support/requests.ts'
+import { requestedOffsets, parseRequest, requestedTopicCount } from '../../testbed/fake-kafka/protocol/requests.ts'
 import { valueOf } from '../support/results.ts'
 import { topicsOf } from '../support/listed-offsets.ts'
 

@@ -4,10 +4,10 @@ import { TopologySource } from '../../src/sources/topology.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { allUp, livenessOf, knownBrokersOf } from '../support/clusters.ts'
 import { longTimeoutMs, plain } from '../support/connections.ts'
-import { answer, type FakeBroker } from '../support/fake-broker.ts'
+import { answer, type FakeBroker } from '../../testbed/fake-kafka/broker.ts'
 import { pollOf, TestCounters, paceOf } from '../support/counters.ts'
-import { frameOf, metadataBody } from '../support/replies.ts'
-import { requestedTopicCount } from '../support/requests.ts'
+import { frameOf, metadataBody } from '../../testbed/fake-kafka/protocol/replies.ts'
+import { requestedTopicCount } from '../../testbed/fake-kafka/protocol/requests.ts'
 import { seen, upWith, viewOf } from '../support/views.ts'
 
 const startBroker = useFakeBrokers()

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest'
 import { apiKeys } from '../../src/kafka/api.ts'
 import { decodeDescribeProducers, describeProducersCall } from '../../src/kafka/describe-producers.ts'
 import { decodeListTransactions, listTransactionsCall } from '../../src/kafka/list-transactions.ts'
-import { unknownTags } from '../support/replies.ts'
+import { unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'
 import { failureOf, valueOf } from '../support/results.ts'
-import { describeProducersBody, listTransactionsBody } from '../support/transaction-replies.ts'
+import { describeProducersBody, listTransactionsBody } from '../../testbed/fake-kafka/protocol/transaction-replies.ts'
 
 const offered = new Map([
   [apiKeys.DescribeProducers, { min: 0, max: 0 }],

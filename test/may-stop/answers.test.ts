@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { stoppableBrokers } from '../../src/may-stop/may-stop.ts'
 import type { Configs } from '../../src/model/configs.ts'
-import { groupsOf } from '../support/consumer-groups.ts'
+import { groupsOf } from '../../testbed/scenes/consumer-groups.ts'
 import type { KraftQuorum } from '../../src/model/kraft.ts'
 import type { EnsembleServer } from '../../src/model/zookeeper.ts'
 import { runsServer } from '../../src/may-stop/server-names.ts'
@@ -19,12 +19,21 @@ import {
   replica,
   silent,
   threeSites,
-} from '../support/coordinators.ts'
-import { addressOf, configs, down, liveness, replicaEnds, topology, up, type PartitionSpec } from '../support/facts.ts'
-import { beforeAnything, kraft, totalOutage } from '../support/scenes.ts'
-import { answerTo, ask, cluster, everywhere, on, outcome, take } from '../support/stops.ts'
-import type { TestStore } from '../support/state.ts'
-import { turnFor } from '../support/turns.ts'
+} from '../../testbed/scenes/coordinators.ts'
+import {
+  addressOf,
+  configs,
+  down,
+  liveness,
+  replicaEnds,
+  topology,
+  up,
+  type PartitionSpec,
+} from '../../testbed/scenes/facts.ts'
+import { beforeAnything, kraft, totalOutage } from '../../testbed/scenes/scenes.ts'
+import { answerTo, ask, cluster, everywhere, on, outcome, take } from '../../testbed/scenes/stops.ts'
+import type { TestStore } from '../../testbed/scenes/state.ts'
+import { turnFor } from '../../testbed/scenes/turns.ts'
 import { wordingOf } from '../support/wording.ts'
 import { grantAdvice } from '../../src/model/acl-advice.ts'
 

@@ -1,10 +1,10 @@
 /** A yes needs a controller that responds, and no open fault that puts the stop in doubt. */
 import { describe, expect, it } from 'vitest'
 import { findingsOf, headlineOf } from '../../src/status/findings.ts'
-import { described, kraftQuorum, notLeader, replica, silent, znodes } from '../support/coordinators.ts'
-import { addressOf, configs, down, liveness, replicaEnds, offsets, topology, up } from '../support/facts.ts'
-import type { TestStore } from '../support/state.ts'
-import { answerTo, ask, cluster, everywhere, on, outcome, take } from '../support/stops.ts'
+import { described, kraftQuorum, notLeader, replica, silent, znodes } from '../../testbed/scenes/coordinators.ts'
+import { addressOf, configs, down, liveness, replicaEnds, offsets, topology, up } from '../../testbed/scenes/facts.ts'
+import type { TestStore } from '../../testbed/scenes/state.ts'
+import { answerTo, ask, cluster, everywhere, on, outcome, take } from '../../testbed/scenes/stops.ts'
 
 const topics = { orders: [everywhere(1), everywhere(2)] }
 const healthy = liveness({ 1: up(), 2: up(), 3: up() })

@@ -2,10 +2,10 @@ import { expect, it } from 'vitest'
 import { judgeStop, stoppableBrokers } from '../../src/may-stop/may-stop.ts'
 import { noServers } from '../../src/verdicts/what-if/processes.ts'
 import { coordinatorRoles } from '../../src/model/coordinators.ts'
-import { down, liveness, topology, up, type PartitionSpec } from '../support/facts.ts'
-import { Prng, seeds } from '../support/prng.ts'
-import { cluster, everywhere, outcome, take } from '../support/stops.ts'
-import { turnFor } from '../support/turns.ts'
+import { down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
+import { Prng, seeds } from '../../testbed/prng.ts'
+import { cluster, everywhere, outcome, take } from '../../testbed/scenes/stops.ts'
+import { turnFor } from '../../testbed/scenes/turns.ts'
 
 const ids = [1, 2, 3, 4, 5]
 

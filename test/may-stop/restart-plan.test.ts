@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 import { restartPlanOf } from '../../src/may-stop/answers.ts'
-import { described, kraftQuorum, replica } from '../support/coordinators.ts'
-import { addressOf, down, liveness, up, type PartitionSpec } from '../support/facts.ts'
-import { beforeAnything } from '../support/scenes.ts'
-import { cluster, everywhere, on, outcome } from '../support/stops.ts'
-import { turnFor } from '../support/turns.ts'
+import { described, kraftQuorum, replica } from '../../testbed/scenes/coordinators.ts'
+import { addressOf, down, liveness, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
+import { beforeAnything } from '../../testbed/scenes/scenes.ts'
+import { cluster, everywhere, on, outcome } from '../../testbed/scenes/stops.ts'
+import { turnFor } from '../../testbed/scenes/turns.ts'
 
 const ids = [1, 2, 3, 4, 5, 6]
 

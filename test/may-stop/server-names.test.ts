@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { hostsOfPod } from '../../src/may-stop/server-names.ts'
-import { topology } from '../support/facts.ts'
-import { TestStore } from '../support/state.ts'
+import { topology } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 it.each([
   ['kafka-1.kafka-headless.production.svc.cluster.local', ['production']],

@@ -3,9 +3,9 @@ import { stopOf, type ServerName } from '../../src/model/turns.ts'
 import type { State } from '../../src/state/store.ts'
 import { takeTurn } from '../../src/state/turns.ts'
 import { SharedTurns } from '../../src/may-stop/shared-turns.ts'
-import { ensemble, leads } from '../support/coordinators.ts'
-import { liveness, topology, up } from '../support/facts.ts'
-import { TestStore } from '../support/state.ts'
+import { ensemble, leads } from '../../testbed/scenes/coordinators.ts'
+import { liveness, topology, up } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const zookeeper = (host: string): ServerName => ({ kind: 'zookeeper', id: `${host}:2181` })
 const broker = (id: number): ServerName => ({ kind: 'broker', id: String(id) })

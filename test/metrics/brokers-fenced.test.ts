@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 import type { KraftQuorum } from '../../src/model/kraft.ts'
-import { described, kraftQuorum, replica } from '../support/coordinators.ts'
-import { liveness, topology, up } from '../support/facts.ts'
-import { exposition, series } from '../support/exposition.ts'
-import { TestStore } from '../support/state.ts'
+import { described, kraftQuorum, replica } from '../../testbed/scenes/coordinators.ts'
+import { liveness, topology, up } from '../../testbed/scenes/facts.ts'
+import { exposition, series } from '../../testbed/scenes/exposition.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const cluster = topology({ brokers: [1, 2], topics: { t: [{ leader: 1, replicas: [1, 2, 3] }] } })
 const fenced = (ids: KraftQuorum['fenced'], ms = 0) => {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { CanaryScene, only } from '../support/canary-scene.ts'
-import { exposition, series } from '../support/exposition.ts'
-import { healthy } from '../support/scenes.ts'
+import { exposition, series } from '../../testbed/scenes/exposition.ts'
+import { healthy } from '../../testbed/scenes/scenes.ts'
 
 const family = ({ state }: CanaryScene, name: string) => series(exposition(state), `kafka_ha_canary_${name}`)
 const failures = (scene: CanaryScene) =>

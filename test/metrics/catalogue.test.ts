@@ -3,8 +3,8 @@ import { catalogue } from '../../src/metrics/catalogue.ts'
 import type { Family } from '../../src/metrics/family.ts'
 import { parseExposition } from '../../testbed/drills/exposition.ts'
 import { contract } from '../support/contract.ts'
-import { catalogueOptions, exposition } from '../support/exposition.ts'
-import { scenes } from '../support/scenes.ts'
+import { catalogueOptions, exposition } from '../../testbed/scenes/exposition.ts'
+import { scenes } from '../../testbed/scenes/scenes.ts'
 
 const families = catalogue(catalogueOptions)
 const line = ({ name, type, labels }: Pick<Family, 'name' | 'type' | 'labels'>): string =>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { conditionFamilies } from '../../src/metrics/conditions.ts'
-import { configs, down, liveness, topology, up } from '../support/facts.ts'
-import { TestStore } from '../support/state.ts'
+import { configs, down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const topics = {
   t: [

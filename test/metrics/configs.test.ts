@@ -4,10 +4,10 @@ import { loadConfig } from '../../src/config/load.ts'
 import type { Logger } from '../../src/journal/logger.ts'
 import type { BrokerConfig } from '../../src/model/configs.ts'
 import { hiddenLeader } from '../../src/model/topology.ts'
-import { configs, liveness, topology, up } from '../support/facts.ts'
-import { FakeBroker } from '../support/fake-broker.ts'
-import { build, exposition, series, value } from '../support/exposition.ts'
-import { TestStore } from '../support/state.ts'
+import { configs, liveness, topology, up } from '../../testbed/scenes/facts.ts'
+import { FakeBroker } from '../../testbed/fake-kafka/broker.ts'
+import { build, exposition, series, value } from '../../testbed/scenes/exposition.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const allUp = liveness({ 1: up(), 2: up(), 3: up() })
 

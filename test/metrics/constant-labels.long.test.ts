@@ -13,9 +13,9 @@ import { mntrFamilies } from '../../src/metrics/zookeeper.ts'
 import type { State } from '../../src/state/store.ts'
 import { parseExposition } from '../../testbed/drills/exposition.ts'
 import { lagExportersFile, ruleFile, rulesIn } from '../alerts/rules.ts'
-import { build, catalogueOptions, exposition } from '../support/exposition.ts'
+import { build, catalogueOptions, exposition } from '../../testbed/scenes/exposition.ts'
 import { describeWithPromtool, promtool } from '../support/promtool.ts'
-import { healthy, leaderless, scenes } from '../support/scenes.ts'
+import { healthy, leaderless, scenes } from '../../testbed/scenes/scenes.ts'
 
 const states = Object.values(scenes).map((scene) => scene().state)
 const families = catalogue(catalogueOptions)

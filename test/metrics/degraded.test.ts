@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { degradedFamilies } from '../../src/metrics/degraded.ts'
-import { configs } from '../support/facts.ts'
+import { configs } from '../../testbed/scenes/facts.ts'
 import { ReplicatingCluster } from '../support/replicating-cluster.ts'
 
 const seriesOf = ({ store }: ReplicatingCluster): readonly string[] =>

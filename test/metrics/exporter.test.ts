@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { topology } from '../support/facts.ts'
-import { startedAt, TestStore } from '../support/state.ts'
+import { topology } from '../../testbed/scenes/facts.ts'
+import { startedAt, TestStore } from '../../testbed/scenes/state.ts'
 
 const cluster = topology({ topics: { t: [{ leader: 1, replicas: [1] }] } })
 

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { parseExposition } from '../../testbed/drills/exposition.ts'
-import { exposition } from '../support/exposition.ts'
-import { scenes } from '../support/scenes.ts'
+import { exposition } from '../../testbed/scenes/exposition.ts'
+import { scenes } from '../../testbed/scenes/scenes.ts'
 
 const update = process.env['UPDATE_GOLDEN'] === '1'
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import type { Groups } from '../../src/model/groups.ts'
-import { configs, down, liveness, topology, up, type PartitionSpec } from '../support/facts.ts'
-import { exposition, series, value } from '../support/exposition.ts'
-import { startedAt, TestStore } from '../support/state.ts'
+import { configs, down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
+import { exposition, series, value } from '../../testbed/scenes/exposition.ts'
+import { startedAt, TestStore } from '../../testbed/scenes/state.ts'
 
 const led = (leader: number): PartitionSpec => ({ leader, replicas: [1, 2] })
 const cluster = topology({ topics: { __consumer_offsets: [led(1), led(2)], t: [led(1), led(2)], u: [led(2)] } })

@@ -3,7 +3,7 @@ import { histogram } from '../../src/metrics/family.ts'
 import { render } from '../../src/metrics/render.ts'
 import { emptyHistogram, observe } from '../../src/model/histogram.ts'
 import { promtool, describeWithPromtool } from '../support/promtool.ts'
-import { TestStore } from '../support/state.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const took = observe(observe(emptyHistogram([0.5, 10]), [0.2, 0.5, 3]), [11, 10])
 const { state } = new TestStore()

@@ -4,10 +4,10 @@ import { labelText } from '../../src/metrics/family.ts'
 import { processMetrics } from '../../src/metrics/process.ts'
 import { render } from '../../src/metrics/render.ts'
 import { parseExposition } from '../../testbed/drills/exposition.ts'
-import { liveness, topology, up } from '../support/facts.ts'
-import { exposition, series } from '../support/exposition.ts'
-import { scenes } from '../support/scenes.ts'
-import { TestStore } from '../support/state.ts'
+import { liveness, topology, up } from '../../testbed/scenes/facts.ts'
+import { exposition, series } from '../../testbed/scenes/exposition.ts'
+import { scenes } from '../../testbed/scenes/scenes.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const nasty = [
   ['a quote', 'a"b', 'a\\"b'],

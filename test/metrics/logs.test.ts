@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import type { LogFile } from '../../src/model/logs.ts'
-import { logFile, logsOf } from '../support/logs.ts'
-import { exposition, series } from '../support/exposition.ts'
-import { TestStore } from '../support/state.ts'
+import { logFile, logsOf } from '../../testbed/scenes/logs.ts'
+import { exposition, series } from '../../testbed/scenes/exposition.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const logs = logsOf({
   files: [logFile('/logs/server.log', { bytes: 900, lagBytes: 100 })],

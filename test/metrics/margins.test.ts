@@ -1,8 +1,16 @@
 import { describe, expect, it } from 'vitest'
 import type { Reassignments } from '../../src/model/topology.ts'
-import { configs, down, liveness, topology, up, type PartitionSpec, type TopologySpec } from '../support/facts.ts'
-import { exposition, series, value } from '../support/exposition.ts'
-import { TestStore } from '../support/state.ts'
+import {
+  configs,
+  down,
+  liveness,
+  topology,
+  up,
+  type PartitionSpec,
+  type TopologySpec,
+} from '../../testbed/scenes/facts.ts'
+import { exposition, series, value } from '../../testbed/scenes/exposition.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const allUp = liveness({ 1: up(), 2: up(), 3: up() })
 const none: Reassignments = { access: 'granted', partitions: [] }

@@ -5,10 +5,10 @@ import { webServers } from '../../src/app.ts'
 import { viewOf } from '../../src/cluster.ts'
 import type { WebServer } from '../../src/web/server.ts'
 import { parseExposition } from '../../testbed/drills/exposition.ts'
-import { down, liveness, offsets, topology, type PartitionSpec } from '../support/facts.ts'
-import { build, series, value } from '../support/exposition.ts'
-import { beforeAnything, healthy } from '../support/scenes.ts'
-import type { TestStore } from '../support/state.ts'
+import { down, liveness, offsets, topology, type PartitionSpec } from '../../testbed/scenes/facts.ts'
+import { build, series, value } from '../../testbed/scenes/exposition.ts'
+import { beforeAnything, healthy } from '../../testbed/scenes/scenes.ts'
+import type { TestStore } from '../../testbed/scenes/state.ts'
 
 const logger = createLogger({ level: 'error', format: 'json' })
 let web: Pick<WebServer, 'start' | 'stop'> | undefined

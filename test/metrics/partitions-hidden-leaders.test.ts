@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import type { TargetState } from '../../src/model/liveness.ts'
 import { hiddenLeader } from '../../src/model/topology.ts'
-import { down, liveness, topology, up } from '../support/facts.ts'
-import { exposition, series, value } from '../support/exposition.ts'
-import { TestStore } from '../support/state.ts'
+import { down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
+import { exposition, series, value } from '../../testbed/scenes/exposition.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 describe('a leader that is never judged, because it lacks the exporter’s listener', () => {
   const led = (leader: number) => ({ leader, replicas: [1, 2, 3] })

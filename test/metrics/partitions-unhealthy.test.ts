@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { down, liveness, topology, up, type PartitionSpec } from '../support/facts.ts'
-import { exposition, series, value } from '../support/exposition.ts'
-import { TestStore } from '../support/state.ts'
+import { down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
+import { exposition, series, value } from '../../testbed/scenes/exposition.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const unhealthySince = 'kafka_ha_partition_unhealthy_since_timestamp_seconds'
 const led = (leader: number, count: number): PartitionSpec[] =>

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { worstRows } from '../../src/metrics/partitions.ts'
 import { type PartitionHealth } from '../../src/verdicts/partitions/health.ts'
 import { health } from '../../src/verdicts/partitions/health.ts'
-import { layoutOf } from '../support/facts.ts'
+import { layoutOf } from '../../testbed/scenes/facts.ts'
 
 /** `[state, since]` of each row. */
 function judged(rows: readonly (readonly [number, number])[]): PartitionHealth {

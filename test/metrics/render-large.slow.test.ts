@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { catalogue } from '../../src/metrics/catalogue.ts'
 import { render } from '../../src/metrics/render.ts'
-import { liveness, offsets, topology, up, type PartitionSpec } from '../support/facts.ts'
-import { catalogueOptions } from '../support/exposition.ts'
-import { TestStore } from '../support/state.ts'
+import { liveness, offsets, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
+import { catalogueOptions } from '../../testbed/scenes/exposition.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const chunkLength = 128 * 1024
 const newline = 0x0a

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { Journal } from '../../src/journal/journal.ts'
 import type { Facts } from '../../src/model/view.ts'
-import { down, liveness, topology, up } from '../support/facts.ts'
+import { down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import { server } from '../support/synced-server.ts'
-import { exposition, series } from '../support/exposition.ts'
-import { kafkaSources, TestStore } from '../support/state.ts'
+import { exposition, series } from '../../testbed/scenes/exposition.ts'
+import { kafkaSources, TestStore } from '../../testbed/scenes/state.ts'
 
 const family = (store: TestStore, name: string) => series(exposition(store.state), `kafka_ha_${name}`)
 const zookeeper: Facts['zookeeper'] = {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import type { TargetState } from '../../src/model/liveness.ts'
-import { addressOf, down, liveness, topology, up, type PartitionSpec } from '../support/facts.ts'
-import { exposition, series, value } from '../support/exposition.ts'
-import { healthy, totalOutage } from '../support/scenes.ts'
-import { TestStore } from '../support/state.ts'
+import { addressOf, down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
+import { exposition, series, value } from '../../testbed/scenes/exposition.ts'
+import { healthy, totalOutage } from '../../testbed/scenes/scenes.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const rf3 = (leader: number): PartitionSpec => ({ leader, replicas: [1, 2, 3] })
 const three = topology({ topics: { t: [rf3(1), rf3(2), rf3(3)] } })

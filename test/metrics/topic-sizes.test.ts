@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { SizeSums } from '../../src/sources/size-sums.ts'
 import { partitionSizes } from '../../src/verdicts/partitions/sizes.ts'
-import { exposition, series } from '../support/exposition.ts'
-import { topology } from '../support/facts.ts'
+import { exposition, series } from '../../testbed/scenes/exposition.ts'
+import { topology } from '../../testbed/scenes/facts.ts'
 import { answering, running } from '../support/outages.ts'
 
 const topics = { a: [{ leader: 1, replicas: [1, 2] }], b: [{ leader: 2, replicas: [2, 3] }] }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { down, liveness, offsets, textOf, topology, up, type PartitionSpec } from '../support/facts.ts'
-import { exposition, series } from '../support/exposition.ts'
-import { TestStore } from '../support/state.ts'
+import { down, liveness, offsets, textOf, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
+import { exposition, series } from '../../testbed/scenes/exposition.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const rf2 = (leader: number): PartitionSpec => ({ leader, replicas: [1, 2] })
 const before = topology({ topics: { t: [rf2(1), rf2(2), rf2(-1)] } })

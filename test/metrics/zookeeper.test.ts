@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest'
 import { serverStates, type Ensemble, type EnsembleServer } from '../../src/model/zookeeper.ts'
 import { parseMntr } from '../../src/zookeeper/server-report.ts'
 import { parseExposition } from '../../testbed/drills/exposition.ts'
-import { server } from '../support/coordinators.ts'
-import { exposition, series } from '../support/exposition.ts'
-import { TestStore } from '../support/state.ts'
+import { server } from '../../testbed/scenes/coordinators.ts'
+import { exposition, series } from '../../testbed/scenes/exposition.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 import { recorded } from '../fixtures/zookeeper/texts.ts'
 
 const silent = server('unreachable', { failure: { reason: 'refused', detail: '' }, id: 1 })

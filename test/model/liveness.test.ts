@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { prevailingCluster, sameView, type BrokerView } from '../../src/model/liveness.ts'
 import { addressText } from '../../src/model/address.ts'
-import { brokerView, down, liveness, up } from '../support/facts.ts'
+import { brokerView, down, liveness, up } from '../../testbed/scenes/facts.ts'
 
 describe('prevailingCluster', () => {
   it.each([

@@ -1,8 +1,8 @@
 /** Plays the simulator's stories of `npm run test:long`, and prints the first violation, if any. */
-import { fixedStories } from '../simulator/fixed-stories.ts'
-import { play } from '../simulator/play.ts'
-import { search } from '../simulator/search.ts'
-import { batches } from '../simulator/suite.ts'
+import { fixedStories } from '../../testbed/simulator/fixed-stories.ts'
+import { play } from '../../testbed/simulator/play.ts'
+import { search } from '../../testbed/simulator/search.ts'
+import { batches } from '../../testbed/simulator/suite.ts'
 
 async function* violations(): AsyncIterable<string> {
   // The newest stories are the ones about may-stop, so most runs end early.

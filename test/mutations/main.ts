@@ -8,7 +8,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { bundle } from '../simulator/bundle.ts'
+import { bundle } from '../../testbed/simulator/bundle.ts'
 import { plants, type Plant } from './plants.ts'
 
 /** Runs tests in the copy, and returns the first failure. It throws if they could not run. */

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { addressesOf } from '../../src/net/lookup.ts'
 import { openSocket } from '../../src/net/socket.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
-import type { FakeBroker } from '../support/fake-broker.ts'
+import type { FakeBroker } from '../../testbed/fake-kafka/broker.ts'
 import { openHandles, longTimeoutMs } from '../support/connections.ts'
 import { FullBacklog } from '../support/full-backlog.ts'
 import { failureOf, valueOf } from '../support/results.ts'

@@ -9,7 +9,7 @@ import type { AddressInfo } from 'node:net'
 import { fileURLToPath } from 'node:url'
 import { testAlert } from '../../src/cli/test-alert.ts'
 import { routes } from '../../src/web/routes.ts'
-import { depsWith, STATUS } from '../web/deps.ts'
+import { depsWith, STATUS } from '../../testbed/scenes/web-deps.ts'
 
 export type Run = (name: string, argv: readonly string[], input?: string) => Promise<{ readonly code?: number }>
 

@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
 import { expect, onTestFinished } from 'vitest'
-import { FakeCluster } from '../../bench/fake-cluster/cluster.ts'
-import { run, type Command } from '../../bench/fake-cluster/commands.ts'
+import { FakeCluster } from '../../testbed/fake-kafka/cluster/cluster.ts'
+import { run, type Command } from '../../testbed/fake-kafka/cluster/commands.ts'
 import { createApp } from '../../src/app.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { ConfigFiles } from '../../src/reload/config-files.ts'
 import type { Status } from '../../src/status/status-json.ts'
 import type { StopAnswer } from '../../src/may-stop/answers.ts'
-import { build } from '../support/exposition.ts'
+import { build } from '../../testbed/scenes/exposition.ts'
 
 export function temporaryDirectory(): string {
   const directory = mkdtempSync(join(tmpdir(), 'reload-'))

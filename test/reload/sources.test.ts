@@ -7,7 +7,7 @@ import { factNames, sources } from '../../src/model/sources.ts'
 import { Access, settingsOf } from '../../src/sources/create.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { longTimeoutMs } from '../support/connections.ts'
-import { plainServer, requireSasl } from '../support/fake-sasl.ts'
+import { plainServer, requireSasl } from '../../testbed/fake-kafka/sasl.ts'
 
 const startBroker = useFakeBrokers()
 

@@ -7,10 +7,10 @@ import type { BrokerConfig } from '../../src/model/configs.ts'
 import type { Reassignments } from '../../src/model/topology.ts'
 import { riskReportOf, type ReviewOptions, type RiskReport } from '../../src/risks/report.ts'
 import { risksView } from '../../src/web/risks-view.ts'
-import { addressOf, configs, down, liveness, topology, up, type PartitionSpec } from '../support/facts.ts'
+import { addressOf, configs, down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { offlineDir } from '../support/outages.ts'
 import { stallOffsets } from '../support/stalls.ts'
-import { TestStore } from '../support/state.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 import { wordingOf } from '../support/wording.ts'
 
 interface Setup {

@@ -5,8 +5,8 @@ import { placeReplicas, reassignmentJson, type Move } from '../../src/risks/repl
 import { maxMovesInPlan, maxTopicsInCommand, topicFixes } from '../../src/risks/topic-fixes.ts'
 import { countIds } from '../../src/model/int-lists.ts'
 import type { Racks } from '../../src/verdicts/brokers/racks.ts'
-import { cpuMsOf, isCheap } from '../support/cpu.ts'
-import { topology } from '../support/facts.ts'
+import { cpuMsOf, isCheap } from '../../testbed/cpu.ts'
+import { topology } from '../../testbed/scenes/facts.ts'
 
 type Replicas = readonly number[]
 /** Topic -> the replicas of each partition. */

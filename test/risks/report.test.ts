@@ -5,9 +5,9 @@ import { highRiskSentence } from '../../src/risks/risk-text.ts'
 import { riskReportOf } from '../../src/risks/report.ts'
 import { riskKinds } from '../../src/verdicts/risks/kinds.ts'
 import { highRisk } from '../../src/verdicts/risks/risks.ts'
-import { replicaEnds, topology, type PartitionSpec } from '../support/facts.ts'
+import { replicaEnds, topology, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { onlyAnswering, rf3, running, statusIn, type Settings } from '../support/outages.ts'
-import { healthy, totalOutage } from '../support/scenes.ts'
+import { healthy, totalOutage } from '../../testbed/scenes/scenes.ts'
 
 describe('risks', () => {
   it.each<[string, readonly PartitionSpec[], Settings, readonly string[]]>([

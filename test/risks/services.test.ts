@@ -4,9 +4,9 @@ import type { TopicConfig } from '../../src/model/configs.ts'
 import { serviceNames, serviceTraits, type ServiceName } from '../../src/model/service.ts'
 import { riskReportOf } from '../../src/risks/report.ts'
 import { statusOf } from '../../src/status/status.ts'
-import { configs, down, liveness, topology, up } from '../support/facts.ts'
-import { kafkaSources, TestStore } from '../support/state.ts'
-import { answerTo, on, outcome } from '../support/stops.ts'
+import { configs, down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
+import { kafkaSources, TestStore } from '../../testbed/scenes/state.ts'
+import { answerTo, on, outcome } from '../../testbed/scenes/stops.ts'
 
 const weak = {
   'default.replication.factor': '1',

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { parseExposition } from '../../testbed/drills/exposition.ts'
-import { lag, recordsPerSecond } from './mock.ts'
+import { lag, recordsPerSecond } from '../../testbed/fake-kafka/services/mock.ts'
 import { ruleFailures } from './rules.ts'
-import type { Service } from './service.ts'
-import { services } from './services.ts'
+import type { Service } from '../../testbed/fake-kafka/services/service.ts'
+import { services } from '../../testbed/fake-kafka/services/services.ts'
 import { watch } from './watch.ts'
 
 /** `npm run test:services` waits for the slow alerts, and evaluates Prometheus' rules too. */

@@ -11,10 +11,10 @@ import { setImmediate as nextIteration } from 'node:timers/promises'
 import { pino } from 'pino'
 import { onTestFinished, vi } from 'vitest'
 import type { CheckResult } from '../../src/check/check-json.ts'
-import { bundle } from '../simulator/bundle.ts'
+import { bundle } from '../../testbed/simulator/bundle.ts'
 import type * as Exporter from './exporter.ts'
-import { ServiceMock } from './mock.ts'
-import type { Service } from './service.ts'
+import { ServiceMock } from '../../testbed/fake-kafka/services/mock.ts'
+import type { Service } from '../../testbed/fake-kafka/services/service.ts'
 
 export const scrapeSeconds = 15
 /** A round trip on the loopback interface takes two iterations of the event loop, and a poll's slices a few more. */
@@ -31,7 +31,7 @@ async function bundledExporter(): Promise<typeof Exporter> {
   try {
     // Vitest leaves a file under node_modules to Node, and does not transform it.
     const file = join(folder, 'node_modules/exporter.mjs')
-    await bundle('../services/exporter.ts', file)
+    await bundle(join(import.meta.dirname, 'exporter.ts'), file)
     return (await import(file)) as typeof Exporter
   } finally {
     await rm(folder, { recursive: true })

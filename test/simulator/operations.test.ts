@@ -1,10 +1,10 @@
 /** An impossible operation does nothing, so these tests show that the possible ones have their effect. */
 import { expect, it } from 'vitest'
-import { brokerOf, createCluster, type Cluster } from './kafka/cluster.ts'
-import { heal } from './kafka/faults.ts'
-import { isOperation, isPlanned, operate } from './kafka/operations.ts'
-import { step } from './kafka/step.ts'
-import { drawLife } from './life.ts'
+import { brokerOf, createCluster, type Cluster } from '../../testbed/simulator/kafka/cluster.ts'
+import { heal } from '../../testbed/simulator/kafka/faults.ts'
+import { isOperation, isPlanned, operate } from '../../testbed/simulator/kafka/operations.ts'
+import { step } from '../../testbed/simulator/kafka/step.ts'
+import { drawLife } from '../../testbed/simulator/life.ts'
 
 function pass(cluster: Cluster, seconds: number): void {
   for (let left = seconds; left > 0; left--) step(cluster)

@@ -9,9 +9,9 @@ import { listOf } from '../../src/model/int-lists.ts'
 import type { Liveness } from '../../src/model/liveness.ts'
 import { isBehind, type Elr, type Offsets, type Topology } from '../../src/model/topology.ts'
 import type { Input } from '../../testbed/recordings/recording.ts'
-import { bounds } from './bounds.ts'
-import { heartbeatMsOf } from './kafka/cluster.ts'
-import { changeIsr, reconcile, writeTo, type Leadership } from './kafka/partition.ts'
+import { bounds } from '../../testbed/simulator/bounds.ts'
+import { heartbeatMsOf } from '../../testbed/simulator/kafka/cluster.ts'
+import { changeIsr, reconcile, writeTo, type Leadership } from '../../testbed/simulator/kafka/partition.ts'
 
 export type Rule = 'election' | 'offline' | 'elr' | 'session' | 'shrink' | 'write'
 

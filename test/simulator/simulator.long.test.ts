@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { drawStory } from './draw.ts'
-import { fixedStories } from './fixed-stories.ts'
-import { play } from './play.ts'
-import { describeFinding, search } from './search.ts'
-import { shrink } from './shrink.ts'
-import { storyText, type Story } from './story.ts'
-import { batches } from './suite.ts'
+import { drawStory } from '../../testbed/simulator/draw.ts'
+import { fixedStories } from '../../testbed/simulator/fixed-stories.ts'
+import { play } from '../../testbed/simulator/play.ts'
+import { describeFinding, search } from '../../testbed/simulator/search.ts'
+import { shrink } from '../../testbed/simulator/shrink.ts'
+import { storyText, type Story } from '../../testbed/simulator/story.ts'
+import { batches } from '../../testbed/simulator/suite.ts'
 
 describe('the exporter on a simulated cluster', () => {
   it.each(Object.entries(fixedStories))('keeps every invariant in the story %s', async (_, story) => {

@@ -15,8 +15,8 @@ import { certificatesOf } from '../../src/verdicts/servers/certificates.ts'
 import { noServers } from '../../src/verdicts/what-if/processes.ts'
 import { dayMs } from '../support/certificates.ts'
 import { pollOf, TestCounters } from '../support/counters.ts'
-import { down, liveness, topology, up } from '../support/facts.ts'
-import { startedAt } from '../support/state.ts'
+import { down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
+import { startedAt } from '../../testbed/scenes/state.ts'
 import { onePartition, threeBrokers } from '../support/three-brokers.ts'
 
 function certificate(lifeDays: number, leftDays: number, name = 'kafka'): Certificate {

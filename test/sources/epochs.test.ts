@@ -8,7 +8,7 @@ import { useFakeBrokers } from '../support/brokers.ts'
 import { allUp, knownBrokersOf } from '../support/clusters.ts'
 import { plain } from '../support/connections.ts'
 import { paceOf, pollOf, TestCounters } from '../support/counters.ts'
-import type { RequestBody } from '../support/requests.ts'
+import type { RequestBody } from '../../testbed/fake-kafka/protocol/requests.ts'
 import { seen, topologyOf, viewOf } from '../support/views.ts'
 
 const startBroker = useFakeBrokers()

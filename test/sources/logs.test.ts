@@ -8,7 +8,7 @@ import { LogsSource, type LogsOptions } from '../../src/sources/logs.ts'
 import { createParser } from '../../src/logs/parse/line-parser.ts'
 import type { LogParser, ParserOptions, ParserSink } from '../../src/logs/parse/parser.ts'
 import { judgeExitCauses } from '../../src/verdicts/brokers/exit-causes.ts'
-import { logEvent, logFile } from '../support/logs.ts'
+import { logEvent, logFile } from '../../testbed/scenes/logs.ts'
 import { pollOf, TestCounters, paceOf } from '../support/counters.ts'
 
 const stream = (id: number, path = '/logs/server.log'): LogStream => ({ id, path, component: 'kafka' })

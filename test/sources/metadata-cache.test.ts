@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { decodeMetadata } from '../../src/kafka/metadata.ts'
 import { MetadataCache } from '../../src/sources/metadata-cache.ts'
-import { metadataBody } from '../support/replies.ts'
+import { metadataBody } from '../../testbed/fake-kafka/protocol/replies.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 
 function bodyOf(leader: number): Buffer {

@@ -5,9 +5,9 @@ import type { BrokerView } from '../../src/model/liveness.ts'
 import { failed, success } from '../../src/model/result.ts'
 import { MigratingBrokers } from '../../src/sources/migration/brokers.ts'
 import { listedControllers, MigrationControllers } from '../../src/sources/migration/controllers.ts'
-import { liveness, up } from '../support/facts.ts'
+import { liveness, up } from '../../testbed/scenes/facts.ts'
 import { valueOf } from '../support/results.ts'
-import { cluster } from '../support/stops.ts'
+import { cluster } from '../../testbed/scenes/stops.ts'
 
 it.each([
   [

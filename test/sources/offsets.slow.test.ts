@@ -6,10 +6,10 @@ import { OffsetsSource } from '../../src/sources/offsets.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { allBut, allUp, livenessOf, knownBrokersOf } from '../support/clusters.ts'
 import { plain, timed } from '../support/connections.ts'
-import type { FakeBroker } from '../support/fake-broker.ts'
-import { close, sends, silent } from '../support/fake-behaviours.ts'
+import type { FakeBroker } from '../../testbed/fake-kafka/broker.ts'
+import { close, sends, silent } from '../../testbed/fake-kafka/behaviours.ts'
 import { pollOf, TestCounters, paceOf } from '../support/counters.ts'
-import { frameOf, listOffsetsBody } from '../support/replies.ts'
+import { frameOf, listOffsetsBody } from '../../testbed/fake-kafka/protocol/replies.ts'
 import { seen, topologyOf, upWith, viewOf } from '../support/views.ts'
 
 const startBroker = useFakeBrokers()

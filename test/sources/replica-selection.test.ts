@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import type { Canary, CanaryError } from '../../src/model/canary.ts'
 import type { View } from '../../src/model/view.ts'
 import { ReplicaSelection } from '../../src/sources/replica-selection.ts'
-import { topology } from '../support/facts.ts'
+import { topology } from '../../testbed/scenes/facts.ts'
 import { offsetsWith, type Look } from '../support/stalls.ts'
 import { seen, viewOf } from '../support/views.ts'
 

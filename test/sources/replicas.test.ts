@@ -5,7 +5,7 @@ import { ReplicasSource } from '../../src/sources/replicas.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { allUp, knownBrokersOf } from '../support/clusters.ts'
 import { plain } from '../support/connections.ts'
-import type { FakeBroker } from '../support/fake-broker.ts'
+import type { FakeBroker } from '../../testbed/fake-kafka/broker.ts'
 import { paceOf, pollOf, TestCounters } from '../support/counters.ts'
 import { seen, topologyOf, viewOf } from '../support/views.ts'
 

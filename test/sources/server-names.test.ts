@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { failed, success } from '../../src/model/result.ts'
 import { ServerNames } from '../../src/sources/server-names.ts'
-import { ensemble, follows, leads } from '../support/coordinators.ts'
-import { configs } from '../support/facts.ts'
+import { ensemble, follows, leads } from '../../testbed/scenes/coordinators.ts'
+import { configs } from '../../testbed/scenes/facts.ts'
 import { seen, viewOf } from '../support/views.ts'
 
 function resolver(lookupMs = 0) {

@@ -6,9 +6,9 @@ import { plainKafka } from '../../src/model/service.ts'
 import { answeringBrokers } from '../../src/sources/answering-brokers.ts'
 import { RemoteReads } from '../../src/sources/groups/remote-reads.ts'
 import { UploadWatch } from '../../src/sources/uploads.ts'
-import { configs, knownBrokersOf, liveness, topology, up } from '../support/facts.ts'
-import { listOffsetsBody } from '../support/replies.ts'
-import { requestedOffsets } from '../support/requests.ts'
+import { configs, knownBrokersOf, liveness, topology, up } from '../../testbed/scenes/facts.ts'
+import { listOffsetsBody } from '../../testbed/fake-kafka/protocol/replies.ts'
+import { requestedOffsets } from '../../testbed/fake-kafka/protocol/requests.ts'
 import { seen, viewOf } from '../support/views.ts'
 
 function leader(offsets: Readonly<Record<number, number>>, max = 9): Pick<Pool, 'request'> {

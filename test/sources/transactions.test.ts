@@ -6,15 +6,15 @@ import { TransactionsSource } from '../../src/sources/transactions.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { allUp, knownBrokersOf } from '../support/clusters.ts'
 import { plain } from '../support/connections.ts'
-import { announces, close, sends } from '../support/fake-behaviours.ts'
-import type { FakeBroker } from '../support/fake-broker.ts'
+import { announces, close, sends } from '../../testbed/fake-kafka/behaviours.ts'
+import type { FakeBroker } from '../../testbed/fake-kafka/broker.ts'
 import { pollOf, paceOf, TestCounters } from '../support/counters.ts'
 import {
   describeProducersBody,
   listTransactionsBody,
   type FakeProducers,
   type FakeTransaction,
-} from '../support/transaction-replies.ts'
+} from '../../testbed/fake-kafka/protocol/transaction-replies.ts'
 import { layoutOf, seen, viewOf } from '../support/views.ts'
 
 const startBroker = useFakeBrokers()

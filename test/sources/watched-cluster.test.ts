@@ -7,7 +7,7 @@ import {
   WatchedCluster,
   watchedCluster,
 } from '../../src/sources/watched-cluster.ts'
-import { down, liveness, knownBrokersOf, up } from '../support/facts.ts'
+import { down, liveness, knownBrokersOf, up } from '../../testbed/scenes/facts.ts'
 
 describe('watchedCluster', () => {
   const seeds = ['s1:1', 's2:1', 's3:1']

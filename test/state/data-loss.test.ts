@@ -5,11 +5,11 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { dataLossSection } from '../../src/state/data-loss.ts'
 import { StateFile } from '../../src/state/file.ts'
 import { outageSection } from '../../src/state/snapshot.ts'
-import { topology } from '../support/facts.ts'
+import { topology } from '../../testbed/scenes/facts.ts'
 import { rf3 } from '../support/outages.ts'
 import { divergedLogs, ReplicatedLog, twoReplicas } from '../support/replicated-log.ts'
 import { withoutDiskDeadlines } from '../support/slow-disk.ts'
-import { TestStore } from '../support/state.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 withoutDiskDeadlines()
 

@@ -8,13 +8,13 @@ import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { StateFile } from '../../src/state/file.ts'
 import { turnSection } from '../../src/state/turns-section.ts'
-import { down, liveness, textOf } from '../support/facts.ts'
+import { down, liveness, textOf } from '../../testbed/scenes/facts.ts'
 import { divergedLogs } from '../support/replicated-log.ts'
 import { Restarts } from '../support/restarts.ts'
-import { scenes } from '../support/scenes.ts'
+import { scenes } from '../../testbed/scenes/scenes.ts'
 import { withoutDiskDeadlines } from '../support/slow-disk.ts'
 import { stateFileOf } from '../support/state-file.ts'
-import { TestStore } from '../support/state.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 withoutDiskDeadlines()
 

@@ -12,9 +12,9 @@ import { incidentSection } from '../../src/state/incidents-section.ts'
 import { outageSection } from '../../src/state/snapshot.ts'
 import { turnSection } from '../../src/state/turns-section.ts'
 import { failoversOf } from '../../src/status/failovers.ts'
-import { down, liveness } from '../support/facts.ts'
+import { down, liveness } from '../../testbed/scenes/facts.ts'
 import { withoutDiskDeadlines } from '../support/slow-disk.ts'
-import { kafkaSources, TestStore } from '../support/state.ts'
+import { kafkaSources, TestStore } from '../../testbed/scenes/state.ts'
 
 withoutDiskDeadlines()
 

@@ -8,12 +8,12 @@ import { sources, type FactName, type Facts } from '../../src/model/sources.ts'
 import { IncidentLog } from '../../src/state/incident-log.ts'
 import { Store, tickMs } from '../../src/state/store.ts'
 import { triggered } from '../../src/verdicts/pace.ts'
-import { dead, described, ensemble, follows, kraftQuorum, leads, notLeader } from '../support/coordinators.ts'
-import { notServing, replica, silent } from '../support/coordinators.ts'
-import { configs, down, liveness, offsets, topology, up } from '../support/facts.ts'
-import { Prng } from '../support/prng.ts'
-import { startedAt } from '../support/state.ts'
-import { turnFor } from '../support/turns.ts'
+import { dead, described, ensemble, follows, kraftQuorum, leads, notLeader } from '../../testbed/scenes/coordinators.ts'
+import { notServing, replica, silent } from '../../testbed/scenes/coordinators.ts'
+import { configs, down, liveness, offsets, topology, up } from '../../testbed/scenes/facts.ts'
+import { Prng } from '../../testbed/prng.ts'
+import { startedAt } from '../../testbed/scenes/state.ts'
+import { turnFor } from '../../testbed/scenes/turns.ts'
 
 const ids = [1, 2, 3]
 const stepMs = 50

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { isFiring, nextAlerts, type Alert } from '../../src/incidents/alerts.ts'
 import { IncidentLog } from '../../src/state/incident-log.ts'
-import { dead, ensemble, follows, leads, notServing } from '../support/coordinators.ts'
+import { dead, ensemble, follows, leads, notServing } from '../../testbed/scenes/coordinators.ts'
 import { running } from '../support/restarts.ts'
 
 it('without the ZooKeeper servers, their failover, incident and alert end', () => {

@@ -9,12 +9,12 @@ import { StateFile } from '../../src/state/file.ts'
 import { adviceOf } from '../../src/advice/step-text.ts'
 import { nextSteps } from '../../src/advice/next-steps.ts'
 import { sessionStateOf } from '../../src/verdicts/brokers/session-state.ts'
-import { dead, ensemble, follows, leads } from '../support/coordinators.ts'
-import { configs, down, liveness, topology, up } from '../support/facts.ts'
+import { dead, ensemble, follows, leads } from '../../testbed/scenes/coordinators.ts'
+import { configs, down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import { all, answering, allDown, onlyAnswering, rf3, running, statusIn, stepsIn } from '../support/outages.ts'
-import { healthy, leaderless, scenes, totalOutage } from '../support/scenes.ts'
+import { healthy, leaderless, scenes, totalOutage } from '../../testbed/scenes/scenes.ts'
 import { withoutDiskDeadlines } from '../support/slow-disk.ts'
-import { TestStore } from '../support/state.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 withoutDiskDeadlines()
 

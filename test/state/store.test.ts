@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { State } from '../../src/state/store.ts'
-import { down, liveness, offsets, topology, up } from '../support/facts.ts'
-import { startedAt, TestStore, kafkaSources } from '../support/state.ts'
+import { down, liveness, offsets, topology, up } from '../../testbed/scenes/facts.ts'
+import { startedAt, TestStore, kafkaSources } from '../../testbed/scenes/state.ts'
 
 const cluster = topology({
   topics: {

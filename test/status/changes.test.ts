@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { countedEvents } from '../../src/logs/rules/all.ts'
 import { entry, pageText } from '../../src/journal/kinds.ts'
 import { ChangeLog, lastChanges, notableEvents } from '../../src/status/changes.ts'
-import { logEvent } from '../support/logs.ts'
+import { logEvent } from '../../testbed/scenes/logs.ts'
 import { wordingOf } from '../support/wording.ts'
 
 const answers = (broker: number) => entry('broker_answers', { broker })

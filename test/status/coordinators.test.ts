@@ -3,10 +3,10 @@ import type { CoordinatorLoad } from '../../src/model/coordinators.ts'
 import { failoversOf } from '../../src/status/failovers.ts'
 import { noticesOf } from '../../src/status/notice-text.ts'
 import type { StalledGroup } from '../../src/verdicts/groups/stalled-groups.ts'
-import { configs, topology } from '../support/facts.ts'
+import { configs, topology } from '../../testbed/scenes/facts.ts'
 import { withJudgement } from '../support/judgement.ts'
 import { all, answering, rf3, statusIn } from '../support/outages.ts'
-import { TestStore } from '../support/state.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 /** Only the brokers in `ids` are running. The first of them leads `__consumer_offsets`. */
 function withBrokers(store: TestStore, ids: readonly number[]): TestStore {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { maxSeries } from '../../src/metrics/family.ts'
-import { down, liveness, offsets, replicaEnds, topology, up, type PartitionSpec } from '../support/facts.ts'
-import { exposition, series } from '../support/exposition.ts'
+import { down, liveness, offsets, replicaEnds, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
+import { exposition, series } from '../../testbed/scenes/exposition.ts'
 import { statusIn } from '../support/outages.ts'
-import { TestStore } from '../support/state.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 import { wordingOf } from '../support/wording.ts'
 
 interface Spec {

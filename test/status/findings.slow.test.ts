@@ -20,8 +20,17 @@ import {
   replica,
   silent,
   znodes,
-} from '../support/coordinators.ts'
-import { configs, down, liveness, replicaEnds, textOf, topology, up, type PartitionSpec } from '../support/facts.ts'
+} from '../../testbed/scenes/coordinators.ts'
+import {
+  configs,
+  down,
+  liveness,
+  replicaEnds,
+  textOf,
+  topology,
+  up,
+  type PartitionSpec,
+} from '../../testbed/scenes/facts.ts'
 import {
   beforeAnything,
   healthy,
@@ -31,8 +40,8 @@ import {
   rightAfterTheKill,
   scenes,
   totalOutage,
-} from '../support/scenes.ts'
-import { TestStore } from '../support/state.ts'
+} from '../../testbed/scenes/scenes.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 import type { State } from '../../src/state/store.ts'
 
 const headlineIn = (store: TestStore): string => {

@@ -3,9 +3,9 @@ import { groupDetailOf, groupListOf, wordingOf as groupWording } from '../../src
 import { keptSamples, LagHistory, maxTrackedGroups, sampleIntervalMs, trendOf } from '../../src/status/lag-history.ts'
 import { groupsBehind } from '../../src/verdicts/groups/consumer-lag.ts'
 import { find } from '../alerts/watched.ts'
-import { withGroups, type GroupSpec } from '../support/consumer-groups.ts'
-import { healthy, rightAfterTheKill } from '../support/scenes.ts'
-import { startedAt, TestStore } from '../support/state.ts'
+import { withGroups, type GroupSpec } from '../../testbed/scenes/consumer-groups.ts'
+import { healthy, rightAfterTheKill } from '../../testbed/scenes/scenes.ts'
+import { startedAt, TestStore } from '../../testbed/scenes/state.ts'
 import { wordingOf } from '../support/wording.ts'
 
 const longAgo = startedAt.mono - 600_000

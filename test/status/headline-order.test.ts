@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { configs, topology, type PartitionSpec } from '../support/facts.ts'
+import { configs, topology, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { answering, rf3, statusIn } from '../support/outages.ts'
-import { TestStore } from '../support/state.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 /** Broker 3 has died. `orders` needs all three replicas, and only broker 3 can lead `test`. */
 function afterTheCrash(orders: number, testReplicas: readonly number[], tests = 1) {

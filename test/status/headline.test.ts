@@ -4,8 +4,17 @@ import type { Turn } from '../../src/model/turns.ts'
 import { findingsOfAlert } from '../../src/alerts/alert-text.ts'
 import { headlineOf } from '../../src/status/findings.ts'
 import { verdictLine } from '../../src/status/text.ts'
-import { dead, described, ensemble, follows, notServing, kraftQuorum, leads, replica } from '../support/coordinators.ts'
-import { configs, liveness, topology, up, type PartitionSpec } from '../support/facts.ts'
+import {
+  dead,
+  described,
+  ensemble,
+  follows,
+  notServing,
+  kraftQuorum,
+  leads,
+  replica,
+} from '../../testbed/scenes/coordinators.ts'
+import { configs, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import {
   all,
   allDown,
@@ -17,8 +26,8 @@ import {
   statusIn,
   stepsIn,
 } from '../support/outages.ts'
-import { TestStore } from '../support/state.ts'
-import { turnFor } from '../support/turns.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
+import { turnFor } from '../../testbed/scenes/turns.ts'
 
 const lineOf = (store: TestStore): string => verdictLine(statusIn(store))
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { headlineOf } from '../../src/status/findings.ts'
 import { toleratedFailures } from '../../src/verdicts/what-if/tolerance.ts'
 import { watchedCluster } from '../incidents/watched-cluster.ts'
-import { liveness, up } from '../support/facts.ts'
+import { liveness, up } from '../../testbed/scenes/facts.ts'
 
 it('is a warning while a broker has returned since the ISRs were read', () => {
   const cluster = watchedCluster()

@@ -6,9 +6,9 @@ import { riskReportOf } from '../../src/risks/report.ts'
 import { findingsOf, headlineOf } from '../../src/status/findings.ts'
 import { alertingKinds } from '../../src/verdicts/faults/alerts.ts'
 import { faultsOf } from '../../src/verdicts/faults/faults.ts'
-import { described, kraftQuorum, replica } from '../support/coordinators.ts'
-import { configs, down, liveness, topology, up, type PartitionSpec } from '../support/facts.ts'
-import { TestStore } from '../support/state.ts'
+import { described, kraftQuorum, replica } from '../../testbed/scenes/coordinators.ts'
+import { configs, down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 interface Stage {
   readonly topics: Readonly<Record<string, readonly PartitionSpec[]>>

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { statusOf } from '../../src/status/status.ts'
-import { down, liveness, topology, up } from '../support/facts.ts'
-import { TestStore } from '../support/state.ts'
+import { down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 it('partitions count as broken from when their leader stopped answering, not from when its session expired', () => {
   const led = (leader: number, brokers: number[]) =>

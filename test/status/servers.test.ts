@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { nodesOf } from '../../src/status/servers.ts'
 import { statusText } from '../../src/status/text.ts'
-import { described, kraftQuorum, notLeader, replica } from '../support/coordinators.ts'
-import { configs } from '../support/facts.ts'
+import { described, kraftQuorum, notLeader, replica } from '../../testbed/scenes/coordinators.ts'
+import { configs } from '../../testbed/scenes/facts.ts'
 import { statusIn } from '../support/outages.ts'
 import { threeBrokers } from '../support/three-brokers.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { allDown, onlyAnswering, rf3, running, statusIn } from '../support/outages.ts'
-import { scenes } from '../support/scenes.ts'
+import { scenes } from '../../testbed/scenes/scenes.ts'
 import { wordingOf } from '../support/wording.ts'
 
 const withUncleanElections = () => allDown(onlyAnswering(running([rf3(1)], { unclean: true }), [1], [rf3(1, [1])]))

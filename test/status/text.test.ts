@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { statusOf } from '../../src/status/status.ts'
 import { statusText } from '../../src/status/text.ts'
 import { allDown, onlyAnswering, rf3, running, statusIn } from '../support/outages.ts'
-import { TestStore } from '../support/state.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 it('the terminal names a followed log that is not read, and why', () => {
   const status = statusOf(new TestStore().state, { version: 'test', name: undefined, changes: [] })

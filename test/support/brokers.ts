@@ -1,5 +1,5 @@
 import { afterEach } from 'vitest'
-import { FakeBroker, type FakeBrokerOptions } from './fake-broker.ts'
+import { FakeBroker, type FakeBrokerOptions } from '../../testbed/fake-kafka/broker.ts'
 import { useSteppedClock } from './stepped-clock.ts'
 
 /**

@@ -2,8 +2,8 @@
 import type { Canary, CanaryAttempt, CanaryBroker } from '../../src/model/canary.ts'
 import type { Instant } from '../../src/model/instant.ts'
 import type { TargetState } from '../../src/model/liveness.ts'
-import { liveness, topology, up, type PartitionSpec } from './facts.ts'
-import { TestStore } from './state.ts'
+import { liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 /** What happens to one write. `hangs`: it fails at its deadline and stays unanswered. `none`: no write is sent. */
 export type Outcome = Partial<CanaryAttempt> | 'hangs' | 'none'

@@ -1,5 +1,5 @@
 import type { Liveness, KnownBrokers, TargetState } from '../../src/model/liveness.ts'
-import type { FakeBroker } from './fake-broker.ts'
+import type { FakeBroker } from '../../testbed/fake-kafka/broker.ts'
 import { refused, upWith } from './views.ts'
 
 /** Assigns broker ids by position in the list, starting at 1. */

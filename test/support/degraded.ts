@@ -9,7 +9,7 @@ import type { CanaryCause, CanaryVerdict } from '../../src/verdicts/canary/canar
 import { writeStates } from '../../src/verdicts/partitions/health.ts'
 import { judgeMargins } from '../../src/verdicts/what-if/margins.ts'
 import { judgeReplicas } from '../../src/verdicts/what-if/replicas.ts'
-import type { TestStore } from './state.ts'
+import type { TestStore } from '../../testbed/scenes/state.ts'
 
 export interface Symptoms extends Partial<Omit<Degradation, 'brokers'>> {
   /** The rows of the stalled partitions. */

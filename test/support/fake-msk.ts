@@ -2,8 +2,8 @@ import { ConnectionLimiter } from '../../src/kafka/connection-limiter.ts'
 import type { ConnectionOptions, Authenticator } from '../../src/kafka/connection.ts'
 import { saslAuthenticator } from '../../src/kafka/sasl.ts'
 import { plain } from './connections.ts'
-import type { FakeBroker } from './fake-broker.ts'
-import { requireSasl } from './fake-sasl.ts'
+import type { FakeBroker } from '../../testbed/fake-kafka/broker.ts'
+import { requireSasl } from '../../testbed/fake-kafka/sasl.ts'
 
 /** Makes a fake broker limit authentications as Amazon MSK does with IAM. It accepts every token. */
 export class MskLimit {

@@ -6,7 +6,7 @@ import type { LeaseAccess, LeaseFailure, LeaseResult, StoredLease } from '../../
 import { freshSince } from '../../src/model/refresh.ts'
 import { LeasedTurns } from '../../src/state/leased-turns.ts'
 import { Restarts } from './restarts.ts'
-import { startedAt } from './state.ts'
+import { startedAt } from '../../testbed/scenes/state.ts'
 
 type Look = NonNullable<Parameters<Restarts['poll']>[1]>
 type Fault = 'unreachable' | 'denied' | 'read-only' | 'lost-response'

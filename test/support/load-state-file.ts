@@ -2,9 +2,9 @@
  * Loads the state file named in the argument and prints the outcome. It is a separate process so that a test can limit
  * its heap.
  */
-import { down, liveness } from './facts.ts'
+import { down, liveness } from '../../testbed/scenes/facts.ts'
 import { stateFileOf } from './state-file.ts'
-import { TestStore } from './state.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const store = new TestStore()
 const file = stateFileOf(store, process.argv[2] ?? '')

@@ -7,9 +7,9 @@ import type { LogDir } from '../../src/model/disks.ts'
 import type { Znodes } from '../../src/model/znodes.ts'
 import { statusOf } from '../../src/status/status.ts'
 import { type Status } from '../../src/status/status-json.ts'
-import { znodes } from './coordinators.ts'
-import { configs, down, liveness, topology, up, type PartitionSpec } from './facts.ts'
-import { TestStore } from './state.ts'
+import { znodes } from '../../testbed/scenes/coordinators.ts'
+import { configs, down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 export const all = [1, 2, 3]
 

@@ -1,8 +1,8 @@
 /** Simulates Kafka's replication of one partition, with leader epochs and truncation, and feeds it to a test store. */
 import type { EpochEnd, EpochQuery } from '../../src/model/epochs.ts'
 import { electionLosses } from '../../src/verdicts/data-loss/election-loss.ts'
-import { down, liveness, replicaEnds, topology, up } from './facts.ts'
-import { TestStore } from './state.ts'
+import { down, liveness, replicaEnds, topology, up } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 /** A log lists the leader epoch of each record. Two records with the same offset and epoch are identical. */
 type Log = readonly number[]

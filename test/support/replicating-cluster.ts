@@ -4,8 +4,16 @@ import type { TargetState } from '../../src/model/liveness.ts'
 import type { Reassignments } from '../../src/model/topology.ts'
 import type { State } from '../../src/state/store.ts'
 import type { Degradation } from '../../src/verdicts/brokers/degraded.ts'
-import { configs, liveness, offsets, replicaEnds, topology, up, type PartitionSpec } from './facts.ts'
-import { TestStore } from './state.ts'
+import {
+  configs,
+  liveness,
+  offsets,
+  replicaEnds,
+  topology,
+  up,
+  type PartitionSpec,
+} from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 const pollMs = 2_000
 const recordsPerPoll = 100

@@ -3,8 +3,8 @@ import type { FailureReason } from '../../src/model/result.ts'
 import { takeTurn } from '../../src/state/turns.ts'
 import { stopOf, type ServerName } from '../../src/model/turns.ts'
 import { serversInMaintenance } from '../../src/verdicts/turn-phases.ts'
-import { configs, down, liveness, offsets, topology, up, type PartitionSpec } from './facts.ts'
-import { TestStore } from './state.ts'
+import { configs, down, liveness, offsets, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 interface Observation {
   /** Brokers that do not answer the exporter. */

@@ -1,7 +1,7 @@
 /** Builds offsets in which high watermarks are behind the leaders' log end offsets. */
 import type { Offsets, Topology } from '../../src/model/topology.ts'
-import { offsets } from './facts.ts'
-import type { TestStore } from './state.ts'
+import { offsets } from '../../testbed/scenes/facts.ts'
+import type { TestStore } from '../../testbed/scenes/state.ts'
 
 /** What a leader reported in one poll. */
 export interface Look {

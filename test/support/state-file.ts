@@ -2,7 +2,7 @@ import { failoverSection } from '../../src/state/failovers-section.ts'
 import { outageSection } from '../../src/state/snapshot.ts'
 import { dataLossSection } from '../../src/state/data-loss.ts'
 import { StateFile } from '../../src/state/file.ts'
-import type { TestStore } from './state.ts'
+import type { TestStore } from '../../testbed/scenes/state.ts'
 
 /** A state file for this store, with the sections for the outage, failovers and data loss. */
 export function stateFileOf(store: TestStore, path: string, maxHeapBytes?: number): StateFile {

@@ -1,5 +1,5 @@
 import type { EnsembleServer, ServerState } from '../../src/model/zookeeper.ts'
-import { server as anyServer } from './coordinators.ts'
+import { server as anyServer } from '../../testbed/scenes/coordinators.ts'
 
 /** A ZooKeeper server in the given state, with the first zxid of epoch 1. */
 export function server(state: ServerState, more: Partial<EnsembleServer> = {}): EnsembleServer {

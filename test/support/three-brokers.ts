@@ -1,7 +1,7 @@
 /** A test store that watches a healthy cluster of three brokers with one partition, in either metadata mode. */
 import type { Liveness } from '../../src/model/liveness.ts'
-import { liveness, topology, up } from './facts.ts'
-import { TestStore } from './state.ts'
+import { liveness, topology, up } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 export type MetadataMode = 'zookeeper' | 'kraft'
 

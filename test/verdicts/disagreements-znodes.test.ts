@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import type { Registration, Znodes } from '../../src/model/znodes.ts'
 import type { DisagreementKind } from '../../src/verdicts/disagreements.ts'
-import { liveness, textOf, topology, up, type TopologySpec } from '../support/facts.ts'
-import { TestStore } from '../support/state.ts'
+import { liveness, textOf, topology, up, type TopologySpec } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 
 interface Responses {
   readonly znodes: Partial<Znodes>

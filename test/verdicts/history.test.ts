@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { emptyView, type FactName, type Facts, type View } from '../../src/model/view.ts'
 import { firstHistory, applyNewFact, type History } from '../../src/verdicts/history.ts'
 import { triggered } from '../../src/verdicts/pace.ts'
-import { addressOf, brokerView, down, liveness, topology, up } from '../support/facts.ts'
-import { Prng } from '../support/prng.ts'
+import { addressOf, brokerView, down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
+import { Prng } from '../../testbed/prng.ts'
 
 const led = (leader: number) => topology({ topics: { t: [{ leader, replicas: [1, 2, 3] }] } })
 const allUp = liveness({ 1: up(), 2: up(), 3: up() })

@@ -12,9 +12,9 @@ import {
   replica,
   silent,
   znodes,
-} from '../support/coordinators.ts'
-import { liveness, up } from '../support/facts.ts'
-import { TestStore } from '../support/state.ts'
+} from '../../testbed/scenes/coordinators.ts'
+import { liveness, up } from '../../testbed/scenes/facts.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 import { onePartition } from '../support/three-brokers.ts'
 
 const ofZookeeper = znodes({ controller: { id: 1, kraft: false } })

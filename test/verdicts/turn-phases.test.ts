@@ -12,9 +12,9 @@ import {
   notLeader,
   replica,
   silent,
-} from '../support/coordinators.ts'
-import { down, liveness, topology, up } from '../support/facts.ts'
-import { logsOf } from '../support/logs.ts'
+} from '../../testbed/scenes/coordinators.ts'
+import { down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
+import { logsOf } from '../../testbed/scenes/logs.ts'
 import { killed, Restarts, running, stopped } from '../support/restarts.ts'
 
 const held = (cluster: Restarts): readonly number[] => [...heldServers(cluster.state.turns).brokers]

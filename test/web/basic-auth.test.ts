@@ -4,7 +4,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { routes } from '../../src/web/routes.ts'
 import { basicAuth } from '../../src/web/basic-auth.ts'
 import { type Comparer, startComparer } from '../../src/web/bcrypt.ts'
-import { depsWith } from './deps.ts'
+import { depsWith } from '../../testbed/scenes/web-deps.ts'
 
 const header = (user: string, password: string) => `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
 

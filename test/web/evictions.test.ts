@@ -13,9 +13,9 @@ import { loadConfig } from '../../src/config/load.ts'
 import { createLogger } from '../../src/journal/logger.ts'
 import { evictionWebhook, type EvictionDeps } from '../../src/web/evictions.ts'
 import { freePorts } from '../../testbed/ports.ts'
-import { build } from '../support/exposition.ts'
+import { build } from '../../testbed/scenes/exposition.ts'
 import { running, stopped } from '../support/restarts.ts'
-import { depsWith } from './deps.ts'
+import { depsWith } from '../../testbed/scenes/web-deps.ts'
 import { makeTlsMaterial } from './tls-material.ts'
 
 /** The request that the API server of Kubernetes 1.34 sent for `kubectl drain`. */

@@ -8,9 +8,9 @@ import { hostsOfPod, runsServer } from '../../src/may-stop/server-names.ts'
 import { turnsOf } from '../../src/status/turns.ts'
 import { fleetEvictionWebhook } from '../../src/web/evictions.ts'
 import type { FleetCluster } from '../../src/web/fleet-contract.ts'
-import { fleetOf, member, throwing } from '../support/fleet-scenes.ts'
+import { fleetOf, member, throwing } from '../../testbed/scenes/fleet-scenes.ts'
 import { running } from '../support/restarts.ts'
-import { TestStore } from '../support/state.ts'
+import { TestStore } from '../../testbed/scenes/state.ts'
 import { judge } from '../../src/verdicts/judgement.ts'
 
 const recorded = readFileSync('test/fixtures/kubernetes/eviction.json', 'utf8')

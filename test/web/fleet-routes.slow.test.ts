@@ -8,8 +8,8 @@ import { fleetRoutes } from '../../src/web/fleet-routes.ts'
 import { clusterPages, routes } from '../../src/web/routes.ts'
 import { createWebServer } from '../../src/web/server.ts'
 import type { TargetGroup } from '../../src/web/service-discovery.ts'
-import { fleetOf, member, mixedFleet, playedMember, throwing } from '../support/fleet-scenes.ts'
-import { depsWith } from './deps.ts'
+import { fleetOf, member, mixedFleet, playedMember, throwing } from '../../testbed/scenes/fleet-scenes.ts'
+import { depsWith } from '../../testbed/scenes/web-deps.ts'
 
 const named = (name: string) =>
   member(name, {

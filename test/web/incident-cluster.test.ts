@@ -5,9 +5,9 @@ import type { Status } from '../../src/status/status-json.ts'
 import { fleetRoutes } from '../../src/web/fleet-routes.ts'
 import { routes } from '../../src/web/routes.ts'
 import { watchedCluster } from '../incidents/watched-cluster.ts'
-import { fleetOf, playedMember } from '../support/fleet-scenes.ts'
+import { fleetOf, playedMember } from '../../testbed/scenes/fleet-scenes.ts'
 import { totalOutage } from '../support/sample-incidents.ts'
-import { depsWith, STATUS } from './deps.ts'
+import { depsWith, STATUS } from '../../testbed/scenes/web-deps.ts'
 
 it('an incident in a fleet names its cluster', async () => {
   const payments = playedMember('payments', 'two-crashes')

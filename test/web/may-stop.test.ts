@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { routes } from '../../src/web/routes.ts'
 import { running } from '../support/restarts.ts'
 import { serve } from '../support/serve.ts'
-import { depsWith } from './deps.ts'
+import { depsWith } from '../../testbed/scenes/web-deps.ts'
 
 const path = '/api/v1/may-stop'
 

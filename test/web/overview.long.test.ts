@@ -4,11 +4,11 @@ import { describe, expect, it } from 'vitest'
 import { partsOfWhy, type Status } from '../../src/status/status-json.ts'
 import type { WebDeps } from '../../src/web/contract.ts'
 import { routes } from '../../src/web/routes.ts'
-import { depsOf, hugeOutage, pageScenes, played } from '../support/page-scenes.ts'
+import { depsOf, hugeOutage, pageScenes, played } from '../../testbed/scenes/page-scenes.ts'
 import { sampleIncident } from '../support/sample-incidents.ts'
-import { scenes } from '../support/scenes.ts'
-import { SimulatedCluster } from '../support/simulated-cluster.ts'
-import { depsWith, STATUS } from './deps.ts'
+import { scenes } from '../../testbed/scenes/scenes.ts'
+import { SimulatedCluster } from '../../testbed/scenes/simulated-cluster.ts'
+import { depsWith, STATUS } from '../../testbed/scenes/web-deps.ts'
 
 const get = async (deps: WebDeps, path = '/'): Promise<string> => (await request(routes(deps)).get(path)).text
 const withStatus = (changes: Partial<Status>): Promise<string> =>

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { refreshScript } from '../../src/web/refresh.ts'
 import { routes } from '../../src/web/routes.ts'
 import { totalOutage } from '../support/sample-incidents.ts'
-import { CONTENT_TYPE, depsWith, STATUS } from './deps.ts'
+import { CONTENT_TYPE, depsWith, STATUS } from '../../testbed/scenes/web-deps.ts'
 
 describe('the pages', () => {
   const app = routes(depsWith())

@@ -6,11 +6,11 @@ import { restartPlanOf } from '../../src/may-stop/answers.ts'
 import { ClusterPods } from '../../src/may-stop/cluster-pods.ts'
 import { hostsOfPod, runsServer } from '../../src/may-stop/server-names.ts'
 import { evictionWebhook, type EvictionDeps } from '../../src/web/evictions.ts'
-import { topology } from '../support/facts.ts'
+import { topology } from '../../testbed/scenes/facts.ts'
 import { FakePods, pod } from '../support/pods.ts'
 import { Restarts } from '../support/restarts.ts'
-import { outcome } from '../support/stops.ts'
-import { depsWith } from './deps.ts'
+import { outcome } from '../../testbed/scenes/stops.ts'
+import { depsWith } from '../../testbed/scenes/web-deps.ts'
 
 const recorded = JSON.parse(readFileSync('test/fixtures/kubernetes/eviction.json', 'utf8')) as { request: object }
 

@@ -15,7 +15,7 @@ import { routes } from '../../src/web/routes.ts'
 import { createWebServer } from '../../src/web/server.ts'
 import { fakeKafka, runningApp, temporaryDirectory } from '../reload/running-app.ts'
 import { serve } from '../support/serve.ts'
-import { depsWith } from './deps.ts'
+import { depsWith } from '../../testbed/scenes/web-deps.ts'
 import { makeTlsMaterial } from './tls-material.ts'
 
 const material = makeTlsMaterial()

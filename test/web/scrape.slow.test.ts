@@ -7,7 +7,7 @@ import request from 'supertest'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { routes } from '../../src/web/routes.ts'
 import type { WebDeps } from '../../src/web/contract.ts'
-import { depsWith } from './deps.ts'
+import { depsWith } from '../../testbed/scenes/web-deps.ts'
 import { useSteppedClock } from '../support/stepped-clock.ts'
 
 useSteppedClock()

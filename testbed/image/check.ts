@@ -8,7 +8,7 @@ import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { FakeCluster } from '../../bench/fake-cluster/cluster.ts'
+import { FakeCluster } from '../fake-kafka/cluster/cluster.ts'
 
 interface ImageConfig {
   readonly Labels: Readonly<Record<string, string>>

@@ -1,7 +1,7 @@
 /** The benches' fake cluster behind a StatefulSet: a broker starts, catches up and shuts down with its pod. */
 import { once } from 'node:events'
-import { FakeCluster } from '../../bench/fake-cluster/cluster.ts'
-import type { PartitionState } from '../../bench/fake-cluster/state.ts'
+import { FakeCluster } from '../fake-kafka/cluster/cluster.ts'
+import type { PartitionState } from '../fake-kafka/cluster/state.ts'
 import { unsafeEvictions, type BrokerRun, type UnsafeEviction } from './judge.ts'
 import { isReady, type Fields } from './objects.ts'
 import { pause, type PodProcess } from './pod-worker.ts'

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { Browser } from 'playwright-core'
 import { fleetRoutes } from '../../src/web/fleet-routes.ts'
-import { fleetOf, mixedFleet } from '../../test/support/fleet-scenes.ts'
+import { fleetOf, mixedFleet } from '../scenes/fleet-scenes.ts'
 import { screens, visit } from './scenes.ts'
 
 export async function drawFleetPicture(browser: Browser, folder: string): Promise<void> {

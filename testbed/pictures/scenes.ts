@@ -6,8 +6,8 @@ import type { WebDeps } from '../../src/web/contract.ts'
 import { fleetRoutes } from '../../src/web/fleet-routes.ts'
 import { routes } from '../../src/web/routes.ts'
 import { createWebServer } from '../../src/web/server.ts'
-import { fleetOf, mixedFleet } from '../../test/support/fleet-scenes.ts'
-import { hugeOutage, pageScenes, played } from '../../test/support/page-scenes.ts'
+import { fleetOf, mixedFleet } from '../scenes/fleet-scenes.ts'
+import { hugeOutage, pageScenes, played } from '../scenes/page-scenes.ts'
 
 /** The viewports, without the browser's toolbars. A laptop's picture is its first screen, a phone's the whole page. */
 export const screens = { laptop: { width: 1_440, height: 790 }, phone: { width: 390, height: 660 } } as const

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { Tallies } from '../../../src/logs/parse/tallies.ts'
-import { logEvent } from '../../support/logs.ts'
+import { logEvent } from '../../../testbed/scenes/logs.ts'
 
 const nowMs = Date.UTC(2026, 10, 27, 12)
 const hourMs = 3_600_000

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { LogTriggers } from '../../../src/logs/parse/triggers.ts'
-import { logEvent } from '../../support/logs.ts'
+import { logEvent } from '../../../testbed/scenes/logs.ts'
 
 const wall = Date.UTC(2026, 10, 27, 12)
 const second = 1_000

@@ -8,8 +8,8 @@ import { CanarySource, type CanarySetup } from '../../../src/sources/canary/cana
 import { waitUntil } from '../../../testbed/wait.ts'
 import { knownBrokersOf, livenessOf } from '../../support/clusters.ts'
 import { paceOf, pollOf, TestCounters } from '../../support/counters.ts'
-import { answer, type ReceivedRequest } from '../../support/fake-broker.ts'
-import { FakeCanaryBroker } from '../../support/fake-canary-broker.ts'
+import { answer, type ReceivedRequest } from '../../../testbed/fake-kafka/broker.ts'
+import { FakeCanaryBroker } from '../../../testbed/fake-kafka/canary-broker.ts'
 import { layoutOf, refused, seen, topologyOf, upWith, viewOf, type PartitionFacts } from '../../support/views.ts'
 
 /** Deadlines that a busy machine does not miss. Only the cases in which a write hangs use `impatient`. */

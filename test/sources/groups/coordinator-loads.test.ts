@@ -8,8 +8,8 @@ import { useFakeBrokers } from '../../support/brokers.ts'
 import { livenessOf } from '../../support/clusters.ts'
 import { longTimeoutMs, plain } from '../../support/connections.ts'
 import { paceOf, pollOf, TestCounters } from '../../support/counters.ts'
-import { listGroupsBody } from '../../support/group-replies.ts'
-import { listTransactionsBody } from '../../support/transaction-replies.ts'
+import { listGroupsBody } from '../../../testbed/fake-kafka/protocol/group-replies.ts'
+import { listTransactionsBody } from '../../../testbed/fake-kafka/protocol/transaction-replies.ts'
 import { seen, topologyOf, upWith, viewOf, type PartitionFacts } from '../../support/views.ts'
 
 const startBroker = useFakeBrokers()

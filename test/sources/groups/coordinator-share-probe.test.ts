@@ -5,7 +5,7 @@ import { coordinatorRoles, hiddenRoles } from '../../../src/model/coordinators.t
 import { offsetsPartitionOf } from '../../../src/model/groups.ts'
 import { failed } from '../../../src/model/result.ts'
 import { probeGroups, probeShareCoordinator } from '../../../src/sources/groups/coordinator-share-probe.ts'
-import { shareGroupOffsetsBody } from '../../support/group-replies.ts'
+import { shareGroupOffsetsBody } from '../../../testbed/fake-kafka/protocol/group-replies.ts'
 import { topologyOf } from '../../support/views.ts'
 
 const versions = new Map([[apiKeys.DescribeShareGroupOffsets, { min: 0, max: 1 }]])

@@ -7,8 +7,8 @@ import { GroupsSource, withinLimit } from '../../../src/sources/groups/groups.ts
 import { useFakeBrokers } from '../../support/brokers.ts'
 import { allBut, allUp, knownBrokersOf } from '../../support/clusters.ts'
 import { plain } from '../../support/connections.ts'
-import { silent } from '../../support/fake-behaviours.ts'
-import type { FakeBroker } from '../../support/fake-broker.ts'
+import { silent } from '../../../testbed/fake-kafka/behaviours.ts'
+import type { FakeBroker } from '../../../testbed/fake-kafka/broker.ts'
 import {
   describeGroupsBody,
   listGroupsBody,
@@ -17,9 +17,9 @@ import {
   type FakeDescribedGroup,
   type FakeGroupOffsets,
   type FakeListedGroup,
-} from '../../support/group-replies.ts'
-import { offsets as offsetsOf } from '../../support/facts.ts'
-import { fetchBody, type FakeBatch } from '../../support/fetch-replies.ts'
+} from '../../../testbed/fake-kafka/protocol/group-replies.ts'
+import { offsets as offsetsOf } from '../../../testbed/scenes/facts.ts'
+import { fetchBody, type FakeBatch } from '../../../testbed/fake-kafka/protocol/fetch-replies.ts'
 import { pollOf, TestCounters, paceOf } from '../../support/counters.ts'
 import { seen, topologyOf, viewOf } from '../../support/views.ts'
 

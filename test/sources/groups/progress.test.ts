@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { mapCommitRows, nextMoves, nextProgress, type Progress } from '../../../src/sources/groups/progress.ts'
-import { groupsOf, type GroupSpec } from '../../support/consumer-groups.ts'
+import { groupsOf, type GroupSpec } from '../../../testbed/scenes/consumer-groups.ts'
 
 const commitsOf = (now: number, ...specs: readonly GroupSpec[]) => groupsOf(specs, now).commits
 type Commits = ReturnType<typeof commitsOf>

@@ -5,7 +5,7 @@ import { connectionOf, timeoutOf, type Sessions } from '../../../src/model/sessi
 import { emptyView, type View } from '../../../src/model/view.ts'
 import { sources } from '../../../src/model/sources.ts'
 import { SessionsSource } from '../../../src/sources/zookeeper/sessions.ts'
-import { znodes } from '../../support/coordinators.ts'
+import { znodes } from '../../../testbed/scenes/coordinators.ts'
 import { server } from '../../support/synced-server.ts'
 import { seen } from '../../support/views.ts'
 

@@ -6,7 +6,7 @@ import { ZnodesSource, type ZnodesSetup } from '../../../src/sources/zookeeper/z
 import { waitUntil } from '../../../testbed/wait.ts'
 import { longTimeoutMs } from '../../support/connections.ts'
 import { FakeEnsemble, useFakeZookeepers, type FakeZookeeper } from '../../support/fake-zookeeper-session.ts'
-import { down, liveness, topology, up } from '../../support/facts.ts'
+import { down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { TestCounters, paceOf } from '../../support/counters.ts'
 import { seen } from '../../support/views.ts'
 

@@ -4,7 +4,7 @@ import { failed } from '../../../src/model/result.ts'
 import { throttled } from '../../../src/model/throttling.ts'
 import { findAddressProblems, nextAddressProblems, settledProblems } from '../../../src/verdicts/brokers/addresses.ts'
 import { judgeBrokers } from '../../../src/verdicts/brokers/brokers.ts'
-import { addressOf, down, liveness, knownBrokersOf, up } from '../../support/facts.ts'
+import { addressOf, down, liveness, knownBrokersOf, up } from '../../../testbed/scenes/facts.ts'
 import { failureOf } from '../../support/results.ts'
 
 const shared: KnownBrokers = new Map([1, 2, 3].map((id) => [id, { address: addressOf(1), lastListedAt: 0 }]))

@@ -7,7 +7,7 @@ import {
   type BrokerVerdict,
   type BrokerVerdicts,
 } from '../../../src/verdicts/brokers/brokers.ts'
-import { addressOf, down, liveness, knownBrokersOf, up } from '../../support/facts.ts'
+import { addressOf, down, liveness, knownBrokersOf, up } from '../../../testbed/scenes/facts.ts'
 
 describe('livenessChanged', () => {
   const both = (state: Parameters<typeof liveness>[0][string]): Liveness => liveness({ 1: up(), 2: state })

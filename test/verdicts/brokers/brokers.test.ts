@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { Liveness, KnownBrokers } from '../../../src/model/liveness.ts'
 import { failureReasons } from '../../../src/model/result.ts'
 import { judgeBrokers, type BrokerVerdict, type BrokerVerdicts } from '../../../src/verdicts/brokers/brokers.ts'
-import { addressOf, down, liveness, knownBrokersOf, up } from '../../support/facts.ts'
+import { addressOf, down, liveness, knownBrokersOf, up } from '../../../testbed/scenes/facts.ts'
 
 const isUp: BrokerVerdict = { state: 'up' }
 const unknown: BrokerVerdict = { state: 'unknown' }

@@ -4,7 +4,7 @@ import { adviceOf } from '../../../src/advice/step-text.ts'
 import type { Configs } from '../../../src/model/configs.ts'
 import { judgeDegradation, nextDegradationHistory } from '../../../src/verdicts/brokers/degraded.ts'
 import type { CanaryVerdict } from '../../../src/verdicts/canary/canary.ts'
-import { configs, down, topology } from '../../support/facts.ts'
+import { configs, down, topology } from '../../../testbed/scenes/facts.ts'
 import { ReplicatingCluster, type ReplicaRule } from '../../support/replicating-cluster.ts'
 
 const linksOf = ({ degradation }: ReplicatingCluster): string =>

@@ -4,7 +4,7 @@ import type { LogEvent } from '../../../src/model/log-event.ts'
 import type { BrokerVerdicts } from '../../../src/verdicts/brokers/brokers.ts'
 import { judgeDisks, nextDisks, noDisks, type DiskProblem } from '../../../src/verdicts/brokers/disks.ts'
 import { knownBrokersOf } from '../../support/clusters.ts'
-import { logEvent, logsOf } from '../../support/logs.ts'
+import { logEvent, logsOf } from '../../../testbed/scenes/logs.ts'
 import { viewOf } from '../../support/views.ts'
 
 const [mib, gib, tib] = [1024 ** 2, 1024 ** 3, 1024 ** 4]

@@ -4,7 +4,7 @@ import type { BrokerVerdict, BrokerVerdicts } from '../../../src/verdicts/broker
 import type { DiskProblem } from '../../../src/verdicts/brokers/disks.ts'
 import { judgeExitCauses } from '../../../src/verdicts/brokers/exit-causes.ts'
 import { parseText } from '../../logs/lines.ts'
-import { logsOf } from '../../support/logs.ts'
+import { logsOf } from '../../../testbed/scenes/logs.ts'
 
 const down = { state: 'down', reason: 'refused' } as const
 const brokers: BrokerVerdicts = new Map<number, BrokerVerdict>([

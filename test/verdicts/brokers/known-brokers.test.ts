@@ -3,7 +3,7 @@ import type { KnownBrokers } from '../../../src/model/liveness.ts'
 import { plainKafka, serviceTraits } from '../../../src/model/service.ts'
 import type { Topology } from '../../../src/model/topology.ts'
 import { nextKnownBrokers } from '../../../src/verdicts/brokers/brokers.ts'
-import { addressOf, knownBrokersOf, topology } from '../../support/facts.ts'
+import { addressOf, knownBrokersOf, topology } from '../../../testbed/scenes/facts.ts'
 
 const hour = 3_600_000
 const noBrokers: KnownBrokers = new Map()

@@ -1,10 +1,18 @@
 import { describe, expect, it } from 'vitest'
 import { presenceOf } from '../../../src/verdicts/brokers/presence.ts'
 import { sessionStateOf } from '../../../src/verdicts/brokers/session-state.ts'
-import { described, ensemble, follows, kraftQuorum, leads, replica, znodes } from '../../support/coordinators.ts'
-import { down, liveness, topology, up } from '../../support/facts.ts'
+import {
+  described,
+  ensemble,
+  follows,
+  kraftQuorum,
+  leads,
+  replica,
+  znodes,
+} from '../../../testbed/scenes/coordinators.ts'
+import { down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { all, onlyAnswering, rf3, running, statusIn, stepsIn } from '../../support/outages.ts'
-import { TestStore } from '../../support/state.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 /** Broker 2 refuses connections, and Kafka lists it as the only in-sync replica. */
 const t = [rf3(2, [2])]

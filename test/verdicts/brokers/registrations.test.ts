@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import type { Znodes } from '../../../src/model/znodes.ts'
-import { dead, ensemble, follows, notServing, leads, znodes } from '../../support/coordinators.ts'
-import { configs, down, liveness, topology, up } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
+import { dead, ensemble, follows, notServing, leads, znodes } from '../../../testbed/scenes/coordinators.ts'
+import { configs, down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 const topics = { t: [{ leader: 1, replicas: [1, 2, 3], isr: [1, 3] }] }
 const registered = (...ids: readonly number[]): Znodes =>

@@ -4,7 +4,7 @@ import { emptyView, type FactName, type View } from '../../../src/model/view.ts'
 import type { Ensemble, EnsembleServer } from '../../../src/model/zookeeper.ts'
 import type { BrokerVerdict, BrokerVerdicts } from '../../../src/verdicts/brokers/brokers.ts'
 import { nextSessions, noSessions, type SessionHistory } from '../../../src/verdicts/brokers/sessions.ts'
-import { Prng, seeds } from '../../support/prng.ts'
+import { Prng, seeds } from '../../../testbed/prng.ts'
 import { instant, SessionTracker } from '../../support/session-tracker.ts'
 import { server } from '../../support/synced-server.ts'
 

@@ -11,7 +11,7 @@ import {
   noSessions,
   type SessionHistory,
 } from '../../../src/verdicts/brokers/sessions.ts'
-import { logEvent } from '../../support/logs.ts'
+import { logEvent } from '../../../testbed/scenes/logs.ts'
 import { instant } from '../../support/session-tracker.ts'
 import { server } from '../../support/synced-server.ts'
 

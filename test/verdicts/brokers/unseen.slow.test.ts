@@ -5,10 +5,10 @@ import type { TargetState } from '../../../src/model/liveness.ts'
 import type { FailureReason } from '../../../src/model/result.ts'
 import { headlineOf } from '../../../src/status/findings.ts'
 import { unwritableSecondsOf } from '../../../src/verdicts/ledger/ledger.ts'
-import { described, kraftQuorum, replica, silent } from '../../support/coordinators.ts'
-import { configs, down, liveness, offsets, replicaEnds, textOf, topology, up } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
-import { outcome } from '../../support/stops.ts'
+import { described, kraftQuorum, replica, silent } from '../../../testbed/scenes/coordinators.ts'
+import { configs, down, liveness, offsets, replicaEnds, textOf, topology, up } from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
+import { outcome } from '../../../testbed/scenes/stops.ts'
 
 /** A KRaft cluster in which each broker leads one partition. The tests vary the last broker. */
 class Scene {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { degradedAdvice } from '../../../src/advice/replication-faults.ts'
 import { nextWithoutMetadata, type MetadataInputs } from '../../../src/verdicts/brokers/without-metadata.ts'
-import { down, knownBrokersOf, liveness, up } from '../../support/facts.ts'
+import { down, knownBrokersOf, liveness, up } from '../../../testbed/scenes/facts.ts'
 import { ReplicatingCluster } from '../../support/replicating-cluster.ts'
 
 const empty = up({ brokerIds: [], controllerId: -1 })

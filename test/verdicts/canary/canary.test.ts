@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import type { CanaryError } from '../../../src/model/canary.ts'
 import { Store } from '../../../src/state/store.ts'
 import { CanaryScene, only } from '../../support/canary-scene.ts'
-import { down, liveness, replicaEnds, topology, up } from '../../support/facts.ts'
-import { startedAt, TestStore } from '../../support/state.ts'
+import { down, liveness, replicaEnds, topology, up } from '../../../testbed/scenes/facts.ts'
+import { startedAt, TestStore } from '../../../testbed/scenes/state.ts'
 
 const healthy = (): CanaryScene => new CanaryScene().play(3)
 const causes = ({ verdict }: CanaryScene) => [...(verdict?.failing ?? [])].map(([id, { cause }]) => `${id} ${cause}`)

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { electionLosses } from '../../../src/verdicts/data-loss/election-loss.ts'
-import { replicaEnds, topology, type PartitionSpec, type TopologySpec } from '../../support/facts.ts'
+import { replicaEnds, topology, type PartitionSpec, type TopologySpec } from '../../../testbed/scenes/facts.ts'
 import { divergedLogs, ReplicatedLog, twoReplicas } from '../../support/replicated-log.ts'
-import { TestStore } from '../../support/state.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 /** A partition of brokers 1, 2 and 3. */
 const led = (leader: number, epoch: number, isr = [1]): PartitionSpec => ({ leader, replicas: [1, 2, 3], isr, epoch })

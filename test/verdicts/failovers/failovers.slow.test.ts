@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest'
 import { labelText } from '../../../src/metrics/family.ts'
 import type { Failover } from '../../../src/verdicts/failovers/failovers.ts'
 import { withCauseOfProcess, type LossCause, type LostMember } from '../../../src/verdicts/failovers/server-loss.ts'
-import { dead, ensemble, follows, leads } from '../../support/coordinators.ts'
-import { down, liveness, topology, up, type PartitionSpec } from '../../support/facts.ts'
-import { scenes } from '../../support/scenes.ts'
-import { startedAt, TestStore } from '../../support/state.ts'
+import { dead, ensemble, follows, leads } from '../../../testbed/scenes/coordinators.ts'
+import { down, liveness, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import { scenes } from '../../../testbed/scenes/scenes.ts'
+import { startedAt, TestStore } from '../../../testbed/scenes/state.ts'
 
 const replicas = [1, 2, 3]
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { headlineOf } from '../../../src/status/findings.ts'
 import { watchedCluster, type WatchedCluster } from '../../incidents/watched-cluster.ts'
-import { outcome } from '../../support/stops.ts'
+import { outcome } from '../../../testbed/scenes/stops.ts'
 
 const crash = (cluster: WatchedCluster) => cluster.kill(3).pass(10).start(3).pass(25)
 const level = ({ store }: WatchedCluster) => headlineOf(store.state).level

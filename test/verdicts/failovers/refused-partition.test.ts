@@ -1,9 +1,9 @@
 /** After a topic id mismatch, Metadata names a leader that responds, but that refuses the partition. */
 import { expect, it } from 'vitest'
 import { IncidentLog } from '../../../src/state/incident-log.ts'
-import { configs, down, liveness, topology, up } from '../../support/facts.ts'
+import { configs, down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { offsetsWith } from '../../support/stalls.ts'
-import { TestStore } from '../../support/state.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 it('ends neither the failover nor the incident until the restarted leader serves its partition', () => {
   const store = new TestStore()

@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest'
 import type { FactName } from '../../../src/model/sources.ts'
 import { isRefutedByHealth, type AlertName } from '../../../src/verdicts/faults/alerts.ts'
-import { liveness, topology, up } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
+import { liveness, topology, up } from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 /** The sources in `stale` are enabled and have no fact. All other optional sources are disabled. */
 function isResolved(name: AlertName, broker: string, stale: readonly FactName[]): boolean {

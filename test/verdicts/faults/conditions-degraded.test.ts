@@ -5,8 +5,8 @@ import type { CanaryCause } from '../../../src/verdicts/canary/canary.ts'
 import { nextConditions, type ConditionName, type ConditionState } from '../../../src/verdicts/faults/conditions.ts'
 import type { Judgement } from '../../../src/verdicts/judgement.ts'
 import { withMaintenance } from '../../../src/verdicts/faults/maintenance.ts'
-import { down, liveness, offsets, topology, up, type PartitionSpec } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
+import { down, liveness, offsets, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 const inSync: PartitionSpec = { leader: 1, replicas: [1, 2, 3] }
 const without3: PartitionSpec = { ...inSync, isr: [1, 2] }

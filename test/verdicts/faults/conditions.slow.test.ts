@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest'
 import type { Groups } from '../../../src/model/groups.ts'
 import type { Ensemble } from '../../../src/model/zookeeper.ts'
 import { urgentParts } from '../../../src/verdicts/faults/conditions.ts'
-import { dead, ensemble, follows, notServing, leads } from '../../support/coordinators.ts'
-import { configs, down, liveness, topology, up, type PartitionSpec } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
+import { dead, ensemble, follows, notServing, leads } from '../../../testbed/scenes/coordinators.ts'
+import { configs, down, liveness, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 /** What the exporter observes in one second. Anything that is omitted is healthy. */
 interface Found {

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 import { conditionFamilies } from '../../../src/metrics/conditions.ts'
 import type { Ensemble } from '../../../src/model/zookeeper.ts'
-import { dead, ensemble, follows, leads, server } from '../../support/coordinators.ts'
-import { down, liveness, topology, up } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
-import { turnFor } from '../../support/turns.ts'
+import { dead, ensemble, follows, leads, server } from '../../../testbed/scenes/coordinators.ts'
+import { down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
+import { turnFor } from '../../../testbed/scenes/turns.ts'
 
 const stopped = { phase: 'down', exit: 'clean' } as const
 

@@ -3,10 +3,10 @@ import { entry } from '../../../src/journal/kinds.ts'
 import { StartupEntries } from '../../../src/journal/since-start.ts'
 import { headlineOf } from '../../../src/status/findings.ts'
 import { changeBlocker } from '../../../src/verdicts/risks/change-blockers.ts'
-import { dead, ensemble, follows, leads, notServing, server } from '../../support/coordinators.ts'
-import { configs, liveness, offsets, topology, up } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
-import { cluster, everywhere, on, outcome } from '../../support/stops.ts'
+import { dead, ensemble, follows, leads, notServing, server } from '../../../testbed/scenes/coordinators.ts'
+import { configs, liveness, offsets, topology, up } from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
+import { cluster, everywhere, on, outcome } from '../../../testbed/scenes/stops.ts'
 
 it.each([
   [false, 'ok', 'writes verified'],

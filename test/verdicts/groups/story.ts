@@ -6,8 +6,8 @@ import { Skips } from '../../../src/sources/groups/skips.ts'
 import { groupSection } from '../../../src/state/groups-section.ts'
 import { isWithinLimits, lagBreaches, lossBreaches } from '../../../src/verdicts/groups/breaches.ts'
 import { verdictOnGroup } from '../../../src/verdicts/groups/states.ts'
-import { layoutOf } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
+import { layoutOf } from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 /** Each partition gets one record a second. `reads` is in records a second too. */
 export const partition = (topic = 'orders', committed = 10_000) => ({

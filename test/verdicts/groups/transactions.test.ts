@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import type { BlockedPartition } from '../../../src/model/transactions.ts'
 import { hangingTransactions } from '../../../src/verdicts/groups/transactions.ts'
-import { configs, down, liveness, topology, up } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
+import { configs, down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 const minute = 60_000
 const held: BlockedPartition = {

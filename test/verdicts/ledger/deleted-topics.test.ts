@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { unwritableSecondsOf } from '../../../src/verdicts/ledger/ledger.ts'
-import { liveness, topology, up } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
+import { liveness, topology, up } from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 it.each([
   [23, true],

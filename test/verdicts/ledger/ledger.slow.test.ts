@@ -1,7 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { unwritableSecondsOf } from '../../../src/verdicts/ledger/ledger.ts'
-import { configs, down, liveness, topology, up, type PartitionSpec, type TopologySpec } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
+import {
+  configs,
+  down,
+  liveness,
+  topology,
+  up,
+  type PartitionSpec,
+  type TopologySpec,
+} from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 /** The cluster's state for some seconds. Brokers 1, 2 and 3 answer unless they are in `dead`. */
 interface Scene extends TopologySpec {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { down, liveness, topology, up, type PartitionSpec, type TopologySpec } from '../../support/facts.ts'
-import { Prng } from '../../support/prng.ts'
-import { TestStore } from '../../support/state.ts'
+import { down, liveness, topology, up, type PartitionSpec, type TopologySpec } from '../../../testbed/scenes/facts.ts'
+import { Prng } from '../../../testbed/prng.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 /** A script for what clients and brokers do, second by second. The outage begins at second 0. */
 interface Plot {

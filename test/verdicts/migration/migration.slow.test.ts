@@ -5,9 +5,9 @@ import { migrationStatusOf } from '../../../src/status/migration.ts'
 import { migrationOf } from '../../../src/verdicts/migration/phase.ts'
 import { problemsOfMigration } from '../../../src/verdicts/migration/problems.ts'
 import { readinessConditions } from '../../../src/verdicts/migration/readiness.ts'
-import { answerTo, ask } from '../../support/stops.ts'
+import { answerTo, ask } from '../../../testbed/scenes/stops.ts'
 import { all, Scene } from './scene.ts'
-import { kraftQuorum } from '../../support/coordinators.ts'
+import { kraftQuorum } from '../../../testbed/scenes/coordinators.ts'
 import { memoize } from '../../../src/model/memoize.ts'
 
 const before = (zookeeper: 'up' | 'unread' = 'up') => new Scene().set({ zookeeper })

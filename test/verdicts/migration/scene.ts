@@ -13,9 +13,9 @@ import {
   replica,
   silent,
   znodes,
-} from '../../support/coordinators.ts'
-import { configs, liveness, topology, up } from '../../support/facts.ts'
-import { cluster, everywhere } from '../../support/stops.ts'
+} from '../../../testbed/scenes/coordinators.ts'
+import { configs, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
+import { cluster, everywhere } from '../../../testbed/scenes/stops.ts'
 
 const topics = { orders: [everywhere(1), everywhere(2)] }
 const metadata = topology({ topics })

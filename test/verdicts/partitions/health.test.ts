@@ -3,8 +3,8 @@ import { hiddenLeader, mapRows, type Topology } from '../../../src/model/topolog
 import { reachOf, type BrokerVerdict, type BrokerVerdicts } from '../../../src/verdicts/brokers/brokers.ts'
 import { health, judgePartitions, writeStates, type PartitionHealth } from '../../../src/verdicts/partitions/health.ts'
 import { nextMinIsr, type MinIsr } from '../../../src/verdicts/partitions/min-isr.ts'
-import { configs, topology, type PartitionSpec } from '../../support/facts.ts'
-import { Prng, seeds } from '../../support/prng.ts'
+import { configs, topology, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import { Prng, seeds } from '../../../testbed/prng.ts'
 
 const verdicts: BrokerVerdicts = new Map<number, BrokerVerdict>([
   [1, { state: 'up' }],

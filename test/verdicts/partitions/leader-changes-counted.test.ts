@@ -3,7 +3,7 @@ import { mapRows } from '../../../src/model/topology.ts'
 import { noneEligible, type Eligible } from '../../../src/verdicts/partitions/elr.ts'
 import { countMovements, noMovements, type Movements } from '../../../src/verdicts/partitions/leader-changes.ts'
 import { nextPartitionMemory, type PartitionMemory } from '../../../src/verdicts/partitions/partition-memory.ts'
-import { topology, type PartitionSpec, type TopologySpec } from '../../support/facts.ts'
+import { topology, type PartitionSpec, type TopologySpec } from '../../../testbed/scenes/facts.ts'
 
 type Topics = NonNullable<TopologySpec['topics']>
 

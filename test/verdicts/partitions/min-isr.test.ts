@@ -9,7 +9,7 @@ import {
   effectiveMinIsr,
   type MinIsr,
 } from '../../../src/verdicts/partitions/min-isr.ts'
-import { configs, topology } from '../../support/facts.ts'
+import { configs, topology } from '../../../testbed/scenes/facts.ts'
 import { layoutOf } from '../../support/views.ts'
 
 const layout = (...names: readonly string[]) => layoutOf(Object.fromEntries(names.map((name) => [name, [0]])))

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import type { EligibleReplicas } from '../../../src/model/topology.ts'
 import { nextPartitionMemory } from '../../../src/verdicts/partitions/partition-memory.ts'
 import { judgeAwaited } from '../../../src/verdicts/partitions/partitions.ts'
-import { down, liveness, topology, up, type PartitionSpec } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
+import { down, liveness, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 /** The awaited brokers after consecutive polls of one topic. */
 function awaited(...polls: readonly (readonly PartitionSpec[])[]): Record<string, number> | undefined {

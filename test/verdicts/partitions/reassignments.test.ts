@@ -7,7 +7,7 @@ import {
   presumeAdded,
   type Adding,
 } from '../../../src/verdicts/partitions/reassignments.ts'
-import { topology, type PartitionSpec } from '../../support/facts.ts'
+import { topology, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
 
 const of = (specs: Readonly<Record<string, readonly PartitionSpec[]>>) => topology({ topics: specs }).partitions
 const rows = (adding: Adding) => Object.fromEntries(adding)

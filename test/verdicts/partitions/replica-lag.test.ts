@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { lagTrend, replicaLags, type LagTrend, type ReplicaLag } from '../../../src/verdicts/partitions/replica-lag.ts'
-import { replicaEnds, topology, type PartitionSpec } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
+import { replicaEnds, topology, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 const none = Number.NaN
 /** Broker 2 is out of sync. */

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { nextMinIsr } from '../../../src/verdicts/partitions/min-isr.ts'
 import { nothingAdded, type Adding } from '../../../src/verdicts/partitions/reassignments.ts'
 import { isPreferred, isUnderReplicated, judgeReplication } from '../../../src/verdicts/partitions/replication.ts'
-import { configs, topology, type PartitionSpec, type TopologySpec } from '../../support/facts.ts'
-import { Prng, seeds } from '../../support/prng.ts'
+import { configs, topology, type PartitionSpec, type TopologySpec } from '../../../testbed/scenes/facts.ts'
+import { Prng, seeds } from '../../../testbed/prng.ts'
 
 describe('one partition', () => {
   it.each<[why: string, PartitionSpec, { preferred: boolean; underReplicated: boolean }]>([

@@ -4,9 +4,17 @@ import { reachOf } from '../../../src/verdicts/brokers/brokers.ts'
 import { judgeStalledGroups } from '../../../src/verdicts/groups/stalled-groups.ts'
 import { judgePartitions, noWriteEvidence } from '../../../src/verdicts/partitions/health.ts'
 import { triggered } from '../../../src/verdicts/pace.ts'
-import { configs, down, liveness, replicaEnds, topology, up, type PartitionSpec } from '../../support/facts.ts'
+import {
+  configs,
+  down,
+  liveness,
+  replicaEnds,
+  topology,
+  up,
+  type PartitionSpec,
+} from '../../../testbed/scenes/facts.ts'
 import { offsetsWith, stallOffsets, type Look } from '../../support/stalls.ts'
-import { TestStore } from '../../support/state.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 const led = (leader: number, more: Partial<PartitionSpec> = {}): PartitionSpec => ({
   leader,

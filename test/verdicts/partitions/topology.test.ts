@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { compareTopology } from '../../../src/verdicts/partitions/topology.ts'
-import { topology, type TopologySpec } from '../../support/facts.ts'
+import { topology, type TopologySpec } from '../../../testbed/scenes/facts.ts'
 
 describe('compareTopology', () => {
   const base: TopologySpec = { topics: { t: [{ leader: 1, replicas: [1, 2, 3] }] } }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { BrokerEnds } from '../../../src/model/topology.ts'
-import { configs, down, liveness, offsets, topology, up, type PartitionSpec } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
+import { configs, down, liveness, offsets, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 const inSync: PartitionSpec = { leader: 1, replicas: [1, 2] }
 const alone: PartitionSpec = { leader: 1, replicas: [1, 2], isr: [1] }

@@ -2,9 +2,9 @@
 import { describe, expect, it } from 'vitest'
 import { statusOf } from '../../../src/status/status.ts'
 import { writeStates } from '../../../src/verdicts/partitions/health.ts'
-import { configs, down, liveness, topology, up } from '../../support/facts.ts'
+import { configs, down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { offsetsWith } from '../../support/stalls.ts'
-import { TestStore } from '../../support/state.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 const all = [1, 2, 3]
 

@@ -2,9 +2,17 @@ import { describe, expect, it } from 'vitest'
 import type { QuorumDescription } from '../../../src/model/kraft.ts'
 import type { Ensemble } from '../../../src/model/zookeeper.ts'
 import { cutOffBrokers } from '../../../src/verdicts/quorum/broker-servers.ts'
-import { dead, described, ensemble, follows, kraftQuorum, leads, replica } from '../../support/coordinators.ts'
-import { configs, liveness, topology, up } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
+import {
+  dead,
+  described,
+  ensemble,
+  follows,
+  kraftQuorum,
+  leads,
+  replica,
+} from '../../../testbed/scenes/coordinators.ts'
+import { configs, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 const none = { brokers: new Set<number>(), controllers: new Set<string>(), zookeepers: new Set<string>() }
 

@@ -3,7 +3,7 @@ import type { Liveness, KnownBrokers } from '../../../src/model/liveness.ts'
 import { judgeBrokers } from '../../../src/verdicts/brokers/brokers.ts'
 import { countViewDisagreements } from '../../../src/verdicts/disagreements.ts'
 import { judgeController, type Controller } from '../../../src/verdicts/quorum/controller.ts'
-import { down, liveness, knownBrokersOf, up } from '../../support/facts.ts'
+import { down, liveness, knownBrokersOf, up } from '../../../testbed/scenes/facts.ts'
 
 const three = knownBrokersOf(1, 2, 3)
 const reports = (controllerId: number) => up({ controllerId })

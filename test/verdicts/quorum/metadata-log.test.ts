@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { nextMetadataLog, type MetadataLog } from '../../../src/verdicts/quorum/metadata-log.ts'
-import { described, replica } from '../../support/coordinators.ts'
+import { described, replica } from '../../../testbed/scenes/coordinators.ts'
 
 /** Polls are a second apart, and follow epoch 7 at offset 5,000. Each is `epoch:high watermark:fetching broker:...`. */
 function isLostAfter(polls: string): boolean {

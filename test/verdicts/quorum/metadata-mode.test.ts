@@ -12,9 +12,9 @@ import {
   notLeader,
   replica,
   silent,
-} from '../../support/coordinators.ts'
-import { down, liveness, textOf, topology, up } from '../../support/facts.ts'
-import { startedAt, TestStore } from '../../support/state.ts'
+} from '../../../testbed/scenes/coordinators.ts'
+import { down, liveness, textOf, topology, up } from '../../../testbed/scenes/facts.ts'
+import { startedAt, TestStore } from '../../../testbed/scenes/state.ts'
 import { allBrokersUp, onePartition, threeBrokers, type MetadataMode } from '../../support/three-brokers.ts'
 
 const onZookeeper = (): TestStore => threeBrokers('zookeeper')

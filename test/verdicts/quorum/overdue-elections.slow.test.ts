@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest'
 import { problemsOf } from '../../../src/advice/next-steps.ts'
 import type { QuorumReplica } from '../../../src/model/kraft.ts'
 import type { Registration } from '../../../src/model/znodes.ts'
-import { kraftQuorum, znodes } from '../../support/coordinators.ts'
-import { configs, down, liveness, topology, up, type PartitionSpec } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
+import { kraftQuorum, znodes } from '../../../testbed/scenes/coordinators.ts'
+import { configs, down, liveness, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 const registered = (...ids: readonly number[]): ReadonlyMap<number, Registration> =>
   new Map(ids.map((id) => [id, { session: `0x${id}`, czxid: BigInt(id) }]))

@@ -13,9 +13,9 @@ import {
   notLeader,
   replica,
   silent,
-} from '../../support/coordinators.ts'
-import { configs, topology } from '../../support/facts.ts'
-import { startedAt } from '../../support/state.ts'
+} from '../../../testbed/scenes/coordinators.ts'
+import { configs, topology } from '../../../testbed/scenes/facts.ts'
+import { startedAt } from '../../../testbed/scenes/state.ts'
 import { threeBrokers } from '../../support/three-brokers.ts'
 
 const now = startedAt.mono

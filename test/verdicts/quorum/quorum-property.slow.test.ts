@@ -16,8 +16,8 @@ import {
   server,
   silent,
   zxid,
-} from '../../support/coordinators.ts'
-import { Prng, seeds } from '../../support/prng.ts'
+} from '../../../testbed/scenes/coordinators.ts'
+import { Prng, seeds } from '../../../testbed/prng.ts'
 
 /** The true state of the quorum at one moment. */
 interface Truth {

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 import { recoverQuorum } from '../../../src/advice/recovery.ts'
 import { weightedMargin, type WeightedVoter } from '../../../src/verdicts/quorum/weighted-quorum.ts'
-import { dead, ensemble, follows, notServing, leads, threeSites } from '../../support/coordinators.ts'
-import { Prng } from '../../support/prng.ts'
-import { TestStore } from '../../support/state.ts'
+import { dead, ensemble, follows, notServing, leads, threeSites } from '../../../testbed/scenes/coordinators.ts'
+import { Prng } from '../../../testbed/prng.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 /** ZooKeeper's definition of a hierarchical quorum. `present` has one bit for each voter id. */
 function isQuorum(voters: readonly WeightedVoter[], present: number): boolean {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Ensemble, EnsembleMember, Membership } from '../../../src/model/zookeeper.ts'
 import { nextVoters, type Voters } from '../../../src/verdicts/quorum/zookeeper-voters.ts'
-import { dead, ensemble, follows, leads, membership, server, znodes } from '../../support/coordinators.ts'
+import { dead, ensemble, follows, leads, membership, server, znodes } from '../../../testbed/scenes/coordinators.ts'
 
 const three = ensemble(leads(2), follows(), follows())
 const conf = (found: Ensemble, ...memberships: readonly Membership[]): Ensemble => ({

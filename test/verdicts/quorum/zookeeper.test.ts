@@ -14,7 +14,7 @@ import {
   threeSites,
   znodes,
   zxid,
-} from '../../support/coordinators.ts'
+} from '../../../testbed/scenes/coordinators.ts'
 
 /** A sequence of polls of an ensemble, one second apart. */
 class Watch {

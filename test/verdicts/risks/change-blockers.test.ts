@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { changeBlocker } from '../../../src/verdicts/risks/change-blockers.ts'
-import { described, kraftQuorum, replica } from '../../support/coordinators.ts'
-import { kraft } from '../../support/scenes.ts'
+import { described, kraftQuorum, replica } from '../../../testbed/scenes/coordinators.ts'
+import { kraft } from '../../../testbed/scenes/scenes.ts'
 
 describe('a change of replicas or configs', () => {
   it('waits for a broker that the controller has fenced, and that the metadata still lists', () => {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { plainKafka } from '../../../src/model/service.ts'
 import type { Configs } from '../../../src/model/configs.ts'
 import { judgeConfigRisks } from '../../../src/verdicts/risks/config-risks.ts'
-import { addressOf, configs, topology, type TopologySpec } from '../../support/facts.ts'
+import { addressOf, configs, topology, type TopologySpec } from '../../../testbed/scenes/facts.ts'
 
 function risks(spec: TopologySpec, known?: Configs): string[] {
   const { brokers, partitions } = topology(spec)

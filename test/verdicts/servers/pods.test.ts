@@ -1,11 +1,19 @@
 import { expect, it } from 'vitest'
 import type { Pod } from '../../../src/model/pods.ts'
 import { placeServers } from '../../../src/verdicts/servers/pods.ts'
-import { described, ensemble, follows, kraftQuorum, leads, notLeader, replica } from '../../support/coordinators.ts'
-import { down, liveness, topology, up } from '../../support/facts.ts'
+import {
+  described,
+  ensemble,
+  follows,
+  kraftQuorum,
+  leads,
+  notLeader,
+  replica,
+} from '../../../testbed/scenes/coordinators.ts'
+import { down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { FakePods, pod } from '../../support/pods.ts'
-import { TestStore } from '../../support/state.ts'
-import { cluster, outcome } from '../../support/stops.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
+import { cluster, outcome } from '../../../testbed/scenes/stops.ts'
 
 const brokerAt = (host: string, port = 9092) =>
   new TestStore().receives('topology', topology({ brokers: [{ id: 1, host, port }] }))

@@ -17,8 +17,8 @@ import {
   up,
   type PartitionSpec,
   type TopologySpec,
-} from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
+} from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 type Values = Readonly<Record<string, string>>
 

@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest'
 import { nextSteps } from '../../../src/advice/next-steps.ts'
 import { marginSuffix } from '../../../src/status/margin-text.ts'
 import { decideStop, restartPlanOf } from '../../../src/may-stop/answers.ts'
-import { described, kraftQuorum, replica } from '../../support/coordinators.ts'
+import { described, kraftQuorum, replica } from '../../../testbed/scenes/coordinators.ts'
 import { withSymptoms } from '../../support/degraded.ts'
-import { configs, down, liveness, replicaEnds, up } from '../../support/facts.ts'
+import { configs, down, liveness, replicaEnds, up } from '../../../testbed/scenes/facts.ts'
 import { ReplicatingCluster } from '../../support/replicating-cluster.ts'
-import { cluster, everywhere, on, outcome } from '../../support/stops.ts'
+import { cluster, everywhere, on, outcome } from '../../../testbed/scenes/stops.ts'
 
 const dir = (path: string, isOnline = true) => {
   return { path, isOnline, sizeBytes: undefined, totalBytes: undefined, usableBytes: undefined }

@@ -1,9 +1,9 @@
 /** Stops that a count of the running in-sync replicas or voters would allow. */
 import { expect, it } from 'vitest'
 import { faultyPeer } from '../../../src/verdicts/what-if/shared-isrs.ts'
-import { ensemble, follows, leads } from '../../support/coordinators.ts'
-import { cluster, everywhere, outcome } from '../../support/stops.ts'
-import { turnFor } from '../../support/turns.ts'
+import { ensemble, follows, leads } from '../../../testbed/scenes/coordinators.ts'
+import { cluster, everywhere, outcome } from '../../../testbed/scenes/stops.ts'
+import { turnFor } from '../../../testbed/scenes/turns.ts'
 
 it('a replica outside the ISR must stay while the only complete copy is on a failed disk', () => {
   const store = cluster({ orders: [{ leader: -1, replicas: [1, 2], isr: [1], offline: [1] }] })

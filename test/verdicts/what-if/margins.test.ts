@@ -7,8 +7,8 @@ import { judgeMargins, type Margins } from '../../../src/verdicts/what-if/margin
 import { nextMinIsr, type MinIsr } from '../../../src/verdicts/partitions/min-isr.ts'
 import { nothingAdded } from '../../../src/verdicts/partitions/reassignments.ts'
 import { reliability } from '../../../src/verdicts/what-if/replicas.ts'
-import { configs, topology, type PartitionSpec } from '../../support/facts.ts'
-import { Prng, seeds } from '../../support/prng.ts'
+import { configs, topology, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import { Prng, seeds } from '../../../testbed/prng.ts'
 
 const brokers = [1, 2, 3, 4]
 

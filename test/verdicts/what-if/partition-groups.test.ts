@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { groupPartitions } from '../../../src/verdicts/what-if/partition-groups.ts'
-import { configs } from '../../support/facts.ts'
-import type { TestStore } from '../../support/state.ts'
-import { ask, cluster, everywhere, on } from '../../support/stops.ts'
+import { configs } from '../../../testbed/scenes/facts.ts'
+import type { TestStore } from '../../../testbed/scenes/state.ts'
+import { ask, cluster, everywhere, on } from '../../../testbed/scenes/stops.ts'
 
 function countsIn({ state }: TestStore): readonly number[] | undefined {
   const { partitions } = state.judgement

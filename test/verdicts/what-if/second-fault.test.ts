@@ -1,11 +1,11 @@
 /** One fault must not change the answers about another that has nothing to do with it. */
 import { describe, expect, it } from 'vitest'
 import { nextSteps } from '../../../src/advice/next-steps.ts'
-import { configs, down, liveness, topology, up } from '../../support/facts.ts'
+import { configs, down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { ReplicatingCluster } from '../../support/replicating-cluster.ts'
 import { offsetsWith } from '../../support/stalls.ts'
-import { TestStore } from '../../support/state.ts'
-import { outcome } from '../../support/stops.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
+import { outcome } from '../../../testbed/scenes/stops.ts'
 
 const all = [1, 2, 3]
 const sizes = { sizeBytes: 0, totalBytes: undefined, usableBytes: undefined }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { worstFailures } from '../../../src/verdicts/what-if/worst-failures.ts'
-import { addressOf, configs, down, liveness, topology, up, type PartitionSpec } from '../../support/facts.ts'
-import { TestStore } from '../../support/state.ts'
+import { addressOf, configs, down, liveness, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
 
 const ids = [1, 2, 3, 4, 5, 6]
 const states = (gone: readonly number[] = []) =>

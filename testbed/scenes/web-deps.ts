@@ -1,0 +1,83 @@
+import type { WebDeps } from '../../src/web/contract.ts'
+import type { Status } from '../../src/status/status-json.ts'
+import type { StopAnswer } from '../../src/may-stop/answers.ts'
+import type { EvictionDeps } from '../../src/web/evictions.ts'
+import { LagHistory } from '../../src/status/lag-history.ts'
+import { healthy } from './scenes.ts'
+
+type Deps = WebDeps & EvictionDeps
+
+export const STATUS: Status = {
+  level: 'ok',
+  summary: 'Serving. One more broker may fail.',
+  advice: '',
+  findings: [],
+  nextSteps: [],
+  time: '2025-01-02T03:04:05.000Z',
+  version: '1.2.3',
+  cluster: { name: 'orders-prod', id: 'abc', mode: 'zookeeper', reachable: true },
+  nodes: [
+    {
+      name: 'broker 1',
+      servers: [{ kind: 'broker', name: 'broker 1', address: 'kafka1:9092', state: 'up', text: 'answers' }],
+    },
+  ],
+  moreNodes: 0,
+  partitions: {
+    total: 12,
+    unavailable: 0,
+    leaderless: 0,
+    unreachableLeader: 0,
+    unreachableIsr: 0,
+    stalled: 0,
+    underMinIsr: 0,
+    underReplicated: 0,
+  },
+  broken: [],
+  moreBrokenTopics: 0,
+  failovers: [],
+  changes: [],
+  margin: { leader: 1, acksAll: 1 },
+  quorums: [],
+  sources: [{ name: 'topology', lastSuccess: '2025-01-02T03:04:02.500Z', up: true }],
+}
+
+export const CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
+
+/** The web server's dependencies for a healthy cluster. `errors` collects the calls of `onError`. */
+export function depsWith(changes: Partial<Deps> = {}): Deps & { readonly errors: string[] } {
+  const errors: string[] = []
+  const { mayStop = (): StopAnswer => ({ answer: 'yes', text: 'Yes.', reasons: [] }) } = changes
+  return {
+    telemetryPath: '/metrics',
+    contentType: CONTENT_TYPE,
+    render: () => ['# HELP a b\n', 'a 1\n'],
+    readiness: () => ({ ready: true, waitingFor: [] }),
+    atOneInstant: (read) => read(),
+    status: () => STATUS,
+    mayStop,
+    takeTurn: (query) => Promise.resolve(mayStop(query)),
+    releaseTurn: () => Promise.resolve({ answer: 'none', text: 'No turn.', released: [] }),
+    runsServer: () => true,
+    hostsOfPod: (pod) => [pod],
+    pods: () => undefined,
+    endEviction: () => Promise.resolve(),
+    sharesTurns: () => false,
+    turns: () => [],
+    restartPlan: () => Promise.resolve({ rounds: [[1], [2]] }),
+    failovers: () => [],
+    failoverTests: { start: () => Promise.resolve(undefined), progress: () => undefined, end: () => undefined },
+    incidents: () => [],
+    incident: () => undefined,
+    availability: () => undefined,
+    lanes: () => [],
+    lagSamples: () => new LagHistory(),
+    outputs: () => ({}),
+    recordedSince: () => Date.parse(STATUS.time),
+    now: () => Date.parse(STATUS.time),
+    state: () => healthy().state,
+    onError: (what, error) => errors.push(`${what}: ${error instanceof Error ? error.message : String(error)}`),
+    ...changes,
+    errors,
+  }
+}

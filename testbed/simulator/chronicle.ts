@@ -1,0 +1,104 @@
+/** Keeps the faults of a story and each partition's failures. It reads the cluster, because an act may have no effect. */
+import type { Period } from '../nights/oracle/periods.ts'
+import type { Injection } from '../story/truth.ts'
+import { bounds } from './bounds.ts'
+import {
+  canFailOver,
+  isAlive,
+  isOnFailedDisk,
+  stepMs,
+  type Broker,
+  type Cluster,
+  type Partition,
+} from './kafka/cluster.ts'
+
+type Mutable<T> = { -readonly [Key in keyof T]: T[Key] }
+/** `showsInMs` is undefined while the fault has no symptom. */
+type Fault = readonly [type: Injection['type'], servers: readonly string[], showsInMs?: number | undefined]
+
+export class Chronicle {
+  readonly injections: Mutable<Injection>[] = []
+  readonly failures: (Mutable<Period> & { readonly partition: Partition })[] = []
+  readonly #turns = new Set<string>()
+  #active = new Map<string, Mutable<Injection>>()
+
+  /** The next stop of this broker has a turn. */
+  noteTurn(broker: number): void {
+    this.#turns.add(`broker ${broker}`)
+  }
+
+  observe(cluster: Cluster): void {
+    const { now } = cluster
+    const active = new Map<string, Mutable<Injection>>()
+    for (const [type, servers, showsInMs] of faultsOf(cluster)) {
+      const key = `${type} ${servers.join()}`
+      const injection = this.#active.get(key) ?? this.#begin(type, servers, now)
+      injection.until = now + stepMs
+      if (injection.shownBy >= now)
+        injection.shownBy =
+          showsInMs === undefined ? Infinity : Math.min(injection.shownBy, now + showsInMs + bounds.togetherMs)
+      active.set(key, injection)
+    }
+    this.#active = active
+    this.#turns.clear()
+    for (const partition of cluster.partitions.filter(({ write }) => write !== 'ok')) {
+      const last = this.failures.findLast((failure) => failure.partition === partition)
+      if (last?.until === now) last.until += stepMs
+      else this.failures.push({ partition, from: now, until: now + stepMs })
+    }
+  }
+
+  #begin(type: Injection['type'], servers: readonly string[], from: number): Mutable<Injection> {
+    const hasTurn = type === 'stop' && servers.some((server) => this.#turns.has(server))
+    const injection = { type, servers, from, until: from, shownBy: Infinity, hasTurn }
+    this.injections.push(injection)
+    return injection
+  }
+}
+
+function* faultsOf(cluster: Cluster): Iterable<Fault> {
+  for (const broker of cluster.brokers) {
+    yield* faultsOfProcess(cluster, broker)
+    yield* impairmentsOf(cluster, broker)
+  }
+  if (cluster.setup.combined !== true)
+    for (const [index, { isUp }] of cluster.voters.entries())
+      if (!isUp) yield ['kill', [`voter ${index + 1}`], bounds.voterMs]
+  if (cluster.partitions.some(({ minIsr, replicas }) => minIsr > replicas.length)) yield ['min ISR', []]
+}
+
+const isVoter = ({ setup }: Cluster, id: number): boolean => setup.combined === true && id <= 3
+
+const namesOf = (cluster: Cluster, id: number): string[] => [
+  `broker ${id}`,
+  ...(isVoter(cluster, id) ? [`voter ${id}`] : []),
+]
+
+function* faultsOfProcess(cluster: Cluster, broker: Broker): Iterable<Fault> {
+  const { id, process, wasKilled, membership, hiddenSince } = broker
+  if (membership === 'unregistered' || (membership === 'future' && !isVoter(cluster, id))) return
+  const servers = namesOf(cluster, id)
+  const shows =
+    process !== 'stopping' &&
+    hiddenSince === undefined &&
+    cluster.partitions.some(({ replicas }) => replicas.includes(id))
+  if (hiddenSince !== undefined) yield ['hidden', servers]
+  if (process === 'paused') yield ['pause', servers, shows ? bounds.silenceMs : undefined]
+  else if (process !== 'running') yield [wasKilled ? 'kill' : 'stop', servers, shows ? bounds.exitMs : undefined]
+}
+
+function* impairmentsOf(cluster: Cluster, broker: Broker): Iterable<Fault> {
+  const { id, disk, blockedFrom, hiddenSince } = broker
+  const name = `broker ${id}`
+  const showsIf = (test: (partition: Partition) => boolean): number | undefined =>
+    isAlive(broker) && hiddenSince === undefined && canFailOver(cluster) && cluster.partitions.some(test)
+      ? bounds.stallMs
+      : undefined
+  const waitsForIt = ({ write, isr, topic }: Partition): boolean =>
+    write === 'stalled' && isr.includes(id) && cluster.setup.topics.some((each) => each.name === topic)
+  if (disk === 'hung') yield ['hung disk', namesOf(cluster, id), showsIf(waitsForIt)]
+  else if (disk !== 'ok')
+    yield ['failed disk', [name], showsIf((p) => p.replicas.includes(id) && isOnFailedDisk(broker, p))]
+  for (const leader of blockedFrom)
+    yield ['network', [name, `broker ${leader}`], showsIf((p) => p.leader === leader && waitsForIt(p))]
+}

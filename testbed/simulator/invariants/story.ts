@@ -1,0 +1,47 @@
+/** Invariant 9: an incident tells what was injected and what the client suffered, and a message links to its incident. */
+import { STORY_CHECKS } from '../../story/checks.ts'
+import { checkLink } from '../../story/links.ts'
+import type { StoryTruth, Told } from '../../story/truth.ts'
+import { bounds } from '../bounds.ts'
+import { storyTimeOf } from '../sources/world.ts'
+import { canaryTopic } from '../story.ts'
+import type { Truth } from '../truth.ts'
+import type { Moment, Objection } from './invariant.ts'
+
+function storyTruthOf({ chronicle: { injections, failures } }: Truth): StoryTruth {
+  const certain = failures
+    .filter(({ partition, from, until }) => partition.topic !== canaryTopic && until - from >= bounds.stallMs)
+    .map(({ from, until }) => ({ from: from + bounds.stallStartMs, until }))
+  return { injections, certain, possible: failures }
+}
+
+export function* incidentsTellWhatHappened({ truth, outputs }: Moment): Iterable<Objection> {
+  const periodOf = ({ from, until }: { from: number; until: number | undefined }) => ({
+    from: storyTimeOf(from),
+    until: until === undefined ? truth.cluster.now : storyTimeOf(until),
+  })
+  // As for the durations: the cost is compared only if the exporter could see each failure.
+  const sawAll = !truth.hadHiddenFailure && Math.max(truth.hiddenUntil, truth.staleConfigsUntil) < 0
+  const checks = STORY_CHECKS.filter(([name]) => sawAll || name === 'first cause' || name === 'maintenance')
+  for (const incident of outputs.exporter.incidents()) {
+    const { worst } = incident
+    const told: Told = { ...incident, ...periodOf(incident), worst: worst && { ...worst, ...periodOf(worst) } }
+    for (const [name, check] of checks) {
+      const verdict = check(told, storyTruthOf(truth))
+      if (verdict?.outcome === 'violated') yield [`wrong ${name}`, verdict.text]
+    }
+  }
+}
+
+export function* messagesLinkToTheirIncident({ outputs: { exporter } }: Moment): Iterable<Objection> {
+  const { messages } = exporter
+  if (messages.length === 0) return
+  const incidents = exporter
+    .incidents()
+    .map(({ id, from, until = Infinity }) => ({ id, from, until }))
+    .reverse()
+  for (const [index, message] of messages.entries()) {
+    const verdict = checkLink(message, messages.slice(0, index), incidents)
+    if (verdict?.outcome === 'violated') yield ['wrong link', verdict.text]
+  }
+}

@@ -1,0 +1,133 @@
+/** Plays a story against the exporter, one second at a time, and returns the violations. */
+import { Prng } from '../prng.ts'
+import { bounds } from './bounds.ts'
+import { Checker, type Violation } from './checker.ts'
+import { Exporter, type Status } from './exporter.ts'
+import { createCluster, nameOf, stepMs, type Cluster } from './kafka/cluster.ts'
+import { isPlanned } from './kafka/operations.ts'
+import { step } from './kafka/step.ts'
+import { Operator } from './operator.ts'
+import { Pollers } from './sources/pollers.ts'
+import { brokerAddress, instantAt, isBootstrapServer } from './sources/world.ts'
+import { canaryTopic, type Act, type Story } from './story.ts'
+import { Truth } from './truth.ts'
+
+export interface PlayOptions {
+  /** Skips polls and checks while nothing changes. A violation that this finds must be confirmed by an exact run. */
+  readonly isCoarse?: boolean
+  /** Ends the story at the first violation with this signature. */
+  readonly until?: string
+  /** Gets one line for each second. */
+  readonly trace?: (line: string) => void
+  /** Is called at the seconds that no run skips, so that two builds are sampled alike. */
+  readonly sample?: (truth: Truth, exporter: Exporter) => void
+}
+
+/** In quiet times, a coarse run shows the exporter only every fourth second. Its facts stay valid for five. */
+const coarseStepMs = 4_000
+
+/** The operator looks at the restart plan before these acts. */
+const repairs: readonly Act['do'][] = ['roll', 'follow-steps', 'heal']
+
+export async function play(story: Story, options: PlayOptions = {}): Promise<readonly Violation[]> {
+  const { isCoarse = false, until, trace, sample } = options
+  const cluster = createCluster(story)
+  const random = new Prng(story.setup.timing ?? 0)
+  const readAtMs = random.below(stepMs)
+  const pollers = new Pollers(cluster, random, isCoarse)
+  const startExporter = (hasCanary: boolean): Exporter => {
+    const started = new Exporter({
+      clock: () => instantAt(pollers.now),
+      bootstrapServers: cluster.brokers
+        .filter(({ id }) => isBootstrapServer(cluster, id))
+        .map(({ id }) => brokerAddress(id)),
+      canaryTopic: hasCanary ? canaryTopic : undefined,
+      refresh: () => pollers.refresh(),
+    })
+    pollers.exporters.push(started)
+    return started
+  }
+  const exporter = startExporter(cluster.isCanaryWriting)
+  // It has the settings of after the reload from its start, and gets the same facts.
+  const fresh = story.acts.some((act) => act.do === 'reload') ? startExporter(!cluster.isCanaryWriting) : undefined
+  const truth = new Truth(cluster)
+  const operator = new Operator(truth, pollers.exporters)
+  const checker = new Checker(truth, isCoarse)
+  const reload = (): void => {
+    cluster.isCanaryWriting = !cluster.isCanaryWriting
+    truth.canarySince = cluster.now + stepMs
+    pollers.setCanary(cluster.isCanaryWriting)
+    exporter.reload(cluster.isCanaryWriting ? canaryTopic : undefined)
+  }
+
+  const schedule = scheduleOf(story)
+  const endsAt = Math.max(0, ...schedule.keys())
+  // A plan makes the sources poll. Asking for one every second would hide their lag from the other invariants.
+  const asksForPlan = (): boolean =>
+    cluster.now === endsAt || (schedule.get(cluster.now + stepMs) ?? []).some((act) => repairs.includes(act.do))
+  let actedAt = -Infinity
+  try {
+    pollers.start()
+    while (cluster.now < endsAt) {
+      const acts = schedule.get(cluster.now + stepMs) ?? []
+      for (const act of acts) {
+        if (act.do === 'reload') reload()
+        else operator.perform(act, checker.status)
+        truth.isAllPlanned &&= isPlanned(act)
+        actedAt = cluster.now
+      }
+      operator.startStoppedBrokers()
+      step(cluster)
+      truth.observe(pollers.brokers.staleMinIsr)
+      pollers.beginSecond()
+      const isSkipped = isCoarse && !checker.isWaiting && !asksForPlan() && canSkip(truth, actedAt)
+      if (isSkipped) continue
+      pollers.pollUntil(cluster.now + readAtMs)
+      const isComparable = cluster.isCanaryWriting !== (story.setup.canary === true) && !operator.haveTurnsDiverged
+      const plans = asksForPlan() ? await Promise.all(pollers.exporters.map((each) => each.restartPlan())) : []
+      const check = (): void => {
+        checker.check(exporter, isComparable ? fresh : undefined, plans)
+        if (cluster.now % coarseStepMs === 0) sample?.(truth, exporter)
+      }
+      // Both exporters must judge at the same times.
+      exporter.atOneInstant(() => (fresh === undefined ? check() : fresh.atOneInstant(check)))
+      if (until !== undefined && checker.violations.has(until)) break
+      trace?.(traceLine(cluster, acts, checker.status))
+      if (operator.isBusy) await operator.requestTurns((question, answer) => checker.checkTurn(question, answer))
+      pollers.pollUntil(cluster.now + stepMs - 1)
+      for (const each of pollers.exporters) await each.tick()
+    }
+  } catch (error) {
+    checker.record('error', [String(error), error instanceof Error ? (error.stack ?? '') : ''])
+  }
+  return [...checker.violations.values()]
+}
+
+/** A failure needs the bound for a stall to show. Any other change shows in a few seconds. */
+export function canSkip({ cluster, writes }: Truth, actedAt: number): boolean {
+  const { now, changedAt } = cluster
+  const isShowing = writes.some(({ outcome, since }) => outcome !== 'ok' && now - since <= bounds.stallMs)
+  return !isShowing && now - Math.max(changedAt, actedAt + stepMs) > 2 * stepMs && now % coarseStepMs !== 0
+}
+
+/** Time -> the acts that take effect in the second that begins then. */
+export function scheduleOf({ acts }: Pick<Story, 'acts'>): ReadonlyMap<number, readonly Act[]> {
+  const schedule = new Map<number, readonly Act[]>()
+  let at = 0
+  for (const { after, ...act } of acts) {
+    at = Math.max(stepMs, at + after * stepMs)
+    schedule.set(at, [...(schedule.get(at) ?? []), act])
+  }
+  return schedule
+}
+
+function traceLine({ now, brokers, partitions, quorumLeader }: Cluster, acts: readonly Act[], status?: Status): string {
+  const processes = brokers.flatMap(({ id, process }) => (process === 'running' ? [] : [`${id} ${process}`]))
+  const unhealthy = partitions
+    .filter(({ write, isr, replicas }) => write !== 'ok' || isr.length < replicas.length)
+    .map((p) => `${nameOf(p)} ${p.leader}/${p.isr.join('')} ${p.write}`)
+  const kafka = [...(quorumLeader === undefined ? ['no quorum'] : []), ...processes, ...unhealthy].join(', ')
+  const steps = status?.nextSteps.map(({ action, targets, reason }) => `${action} ${targets.join()} (${reason})`) ?? []
+  const done = acts.map((act) => `${Object.values(act).join(' ')}! `).join('')
+  return `${now / stepMs} s: ${done}${kafka} | ${status?.level}: ${status?.summary} ${steps.join('; ')}`
+}
