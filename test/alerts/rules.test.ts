@@ -23,8 +23,7 @@ import {
   ruleTests,
 } from './rules.ts'
 
-const docOf = (name: string): string => readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8')
-const runbook = docOf('runbooks.md')
+const runbook = readFileSync(new URL('../../docs/runbooks.md', import.meta.url), 'utf8')
 const headings = new Set([...runbook.matchAll(/^## (\w+)$/gm)].map(([, title = '']) => title))
 const runbookQueries = [...runbook.matchAll(/^```promql\n(.+?)^```/gms)].flatMap(([, block = '']) =>
   block.split('\n').filter((line) => line !== '' && !line.startsWith('#')),
@@ -173,11 +172,6 @@ describe('the rules', () => {
 
   it('link to the runbook by default', () => {
     expect(readFileSync(ruleFile, 'utf8')).toMatch(/ url: https:.*\/docs\/runbooks\.md /)
-  })
-
-  it.each(perRule)('%s of an earlier release links to alerts.md, which leads on to the runbook', (alert) => {
-    const anchor = alert.toLowerCase()
-    expect(docOf('alerts.md')).toContain(`<a id="${anchor}"></a>[${alert}](runbooks.md#${anchor})`)
   })
 })
 

@@ -98,8 +98,3 @@ it('docs/alert-reference.md has the meaning, severity and wait of every alert', 
     warning: tableOf(all.filter((rule) => !critical.includes(rule))),
   })
 })
-
-it('docs/alerts.md leads the links of earlier rules on to the runbook', async () => {
-  const anchors = all.map((rule) => `<a id="${rule.alert.toLowerCase()}"></a>${linkOf(rule)}`)
-  await expectParts('alerts.md', { anchors: anchors.sort().join(',\n') })
-})

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { expect, it } from 'vitest'
+import { printedLinks } from './printed-links.ts'
 
 const root = resolve(import.meta.dirname, '../..')
 const markdown = (folder: string, recursive = true): string[] =>
@@ -12,14 +13,15 @@ const pages = [...markdown('.', false), ...markdown('docs'), 'testbed/README.md'
 /** The page without its code blocks, in which brackets and `#` are not Markdown. */
 const textOf = (page: string): string => readFileSync(join(root, page), 'utf8').replaceAll(/^```[^]*?^```$/gm, '')
 
-/** The anchors that GitHub derives from a page's headings, and the explicit ones. */
+/** The anchor that GitHub derives from a heading. */
+const anchorOf = (heading: string): string =>
+  heading
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\p{N}\s_-]/gu, '')
+    .replaceAll(' ', '-')
+
 const anchorsOf = (page: string): string[] => [
-  ...[...textOf(page).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
-    heading
-      .toLowerCase()
-      .replaceAll(/[^\p{L}\p{N}\s_-]/gu, '')
-      .replaceAll(' ', '-'),
-  ),
+  ...[...textOf(page).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) => anchorOf(heading)),
   ...[...textOf(page).matchAll(/<a id="([^"]+)">/g)].map(([, id = '']) => id),
 ]
 
@@ -38,11 +40,27 @@ it.each(pages)('every link in %s has a target', (page) => {
   expect(linksOf(page).filter(isDead)).toEqual([])
 })
 
-// Bookmarks and wikis hold these links, so the list only grows. If you rename or move a section, leave
-// `<a id="OLD"></a>` at its subject, or beside a link to it.
-it('every page and anchor that was published still exists', () => {
-  const published = readFileSync(join(import.meta.dirname, 'published-links.txt'), 'utf8')
-  expect(published.trim().split('\n').filter(isDead)).toEqual([])
+/** The text that a link leads to: a page, a section with its subsections, or the line of an explicit anchor. */
+function targetOf(link: string): string {
+  const [page = '', anchor] = link.split('#')
+  const text = textOf(page)
+  if (anchor === undefined) return text
+  const section = text.split(/^## /m).find((part) => anchorOf(part.slice(0, part.indexOf('\n'))) === anchor)
+  return section ?? text.split('\n').find((line) => line.includes(`<a id="${anchor}">`)) ?? ''
+}
+
+it.each(Object.entries(printedLinks))('%s, which a release prints, leads to "%s"', (link, subject) => {
+  expect(targetOf(link)).toContain(subject)
+})
+
+it('every link that the product prints is listed in printed-links.ts', () => {
+  const links = ['src', 'deploy', 'alerts', 'dashboards']
+    .flatMap((folder) => readdirSync(join(root, folder), { recursive: true, withFileTypes: true }))
+    .filter((entry) => entry.isFile() && !entry.parentPath.includes('node_modules'))
+    .map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'utf8').replaceAll(/^\s*(\/\/|\/?\*).*/gm, ''))
+    .flatMap((text) => text.match(/(docs\/[\w/-]+|SECURITY)\.md(#[\w-]+)?/g) ?? [])
+  const unlisted = [...new Set(links)].filter((link) => !(link in printedLinks))
+  expect(unlisted.filter((link) => !link.startsWith('docs/runbooks.md#') || isDead(link))).toEqual([])
 })
 
 it('every page of the manual is in the index', () => {

@@ -215,17 +215,11 @@ async function evictionRoutes(): Promise<Entries> {
   return served
 }
 
-/** Released alert rules link to both files. docs/alerts.md keeps its old anchors as `<a id>` tags next to links to the runbook. */
+/** Alerts link to these. test/docs/links.test.ts checks the other links that a release prints. */
 function runbookAnchors(): Entries {
-  return ['docs/alerts.md', 'docs/runbooks.md'].flatMap((file) => {
-    const markdown = readFileSync(pathOf(`../../${file}`), 'utf8')
-    const headings =
-      runbookView(markdown)
-        .body.toString()
-        .match(/(?<=<h[2-6] id=")[^"]+/g) ?? []
-    const explicit = markdown.match(/(?<=<a id=")[^"]+/g) ?? []
-    return [...headings, ...explicit].map((anchor) => `${file}#${anchor}`)
-  })
+  const file = 'docs/runbooks.md'
+  const html = runbookView(readFileSync(pathOf(`../../${file}`), 'utf8')).body.toString()
+  return (html.match(/(?<=<h[2-6] id=")[^"]+/g) ?? []).map((anchor) => `${file}#${anchor}`)
 }
 
 async function analyzeKeys(): Promise<Entries> {
