@@ -1,4 +1,4 @@
-/** `npm run bench:calm`: the requests and the CPU time that the exporter needs while nothing fails, by number of partitions. */
+/** `npm run bench -- calm`: the requests and the CPU time that the exporter needs while nothing fails, by number of partitions. */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
@@ -12,7 +12,7 @@ import { MeasuredExporter } from './peers/cluster.ts'
 const help = `Requests and CPU time of the built exporter at calm pace, on a healthy fake cluster with three replicas. Scraped every
 15 s. Each build has its own cluster, and all builds run at the same time.
 
-  npm run bench:calm -- [--partitions N[,N...]] [--traffic idle,busy] [--brokers N] [--seconds N] [--beside DIR]...
+  npm run bench -- calm [--partitions N[,N...]] [--traffic idle,busy] [--brokers N] [--seconds N] [--beside DIR]...
 
   --partitions LIST  default 100,100000
   --traffic LIST     idle: no offset moves. busy: every partition is written to, and its log end is always ahead of its

@@ -1,4 +1,4 @@
-/** `npm run bench:commands`: the CPU time of the short commands, which scripts and probes run often. */
+/** `npm run bench -- commands`: the CPU time of the short commands, which scripts and probes run often. */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -11,7 +11,7 @@ import { formatSpread, formatTable, spreadOf } from './peers/report.ts'
 const help = `CPU time (user and system) of status, may-stop and --help, against an exporter on a healthy fake cluster. The commands
 run without NODE_EXTRA_CA_CERTS, with which Node 20 parses all CA certificates before any script starts. Needs bash.
 
-  npm run bench:commands -- [--node PATH] [--beside DIR]...
+  npm run bench -- commands [--node PATH] [--beside DIR]...
 
   --node PATH   the Node.js binary that runs the commands
   --beside DIR  another built checkout to compare with`

@@ -1,4 +1,4 @@
-/** `npm run bench:fleet`: memory, CPU and detection time of one exporter for many small clusters. */
+/** `npm run bench -- fleet`: memory, CPU and detection time of one exporter for many small clusters. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
@@ -16,7 +16,7 @@ import { clusterName, clustersAt, FleetExporter, mebibyte, memoryOf, smallCluste
 const help = `One exporter on many fake clusters (3 brokers, 60 partitions and 5 groups each, with moving offsets), each scraped every
 15 s: memory and CPU at calm pace, and the time until a killed broker is shown.
 
-  npm run bench:fleet -- [--clusters N[,N...]] [--seconds N] [--peer PATH] [--command 'NODE MAIN']
+  npm run bench -- fleet [--clusters N[,N...]] [--seconds N] [--peer PATH] [--command 'NODE MAIN']
 
   --clusters LIST        default 20,100
   --seconds N            length of the calm measurement, default 60

@@ -1,4 +1,4 @@
-/** `npm run bench:groups`: the cost of many consumer groups, compared with kafka_exporter and klag-exporter. */
+/** `npm run bench -- groups`: the cost of many consumer groups, compared with kafka_exporter and klag-exporter. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ import { spreadOf } from './peers/report.ts'
 const HELP = `Many consumer groups on one real cluster (three ZooKeeper servers, three brokers): how long it takes until a commit shows, CPU and
 memory, compared with kafka_exporter and klag-exporter. Takes about five minutes.
 
-  npm run bench:groups -- [--peer PATH] [--klag PATH] [--kafka VERSION] [--groups N] [--partitions N] [--rounds N]
+  npm run bench -- groups [--peer PATH] [--klag PATH] [--kafka VERSION] [--groups N] [--partitions N] [--rounds N]
 
   --peer PATH     a kafka_exporter binary; without --peer and --klag only this exporter is measured
   --klag PATH     a klag-exporter binary (cargo install klag-exporter); it polls as often as ours, by partition
@@ -26,11 +26,11 @@ memory, compared with kafka_exporter and klag-exporter. Takes about five minutes
   --partitions    each group has a commit for every one, default 50
   --rounds        scrapes of each, one every 30 s, default 4
 
-  npm run bench:groups -- --fake [--groups N]
+  npm run bench -- groups --fake [--groups N]
 
 The cost of one poll of N groups, and of ten times as many, on a fake cluster.
 
-  npm run bench:groups -- --against DIR [--groups N] [--partitions N] [--entries N] [--rounds N]
+  npm run bench -- groups --against DIR [--groups N] [--partitions N] [--entries N] [--rounds N]
 
 This build with --entries in group.limits (default 200), beside the built checkout in DIR without any: ratios of CPU, memory,
 requests and series. Each build has a fake cluster whose groups have members and keep committing. Takes 65 s, and 30 s a round.`

@@ -1,4 +1,4 @@
-/** `npm run bench:idle`: the exporter's start-up time, CPU and memory on a healthy cluster of three brokers. */
+/** `npm run bench -- idle`: the exporter's start-up time, CPU and memory on a healthy cluster of three brokers. */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
@@ -15,7 +15,7 @@ import { usageOf } from './peers/measure.ts'
 const help = `CPU and memory that the exporter takes on three real brokers, at alert pace (the first minute) and at calm pace, and how
 long it takes to start. CPU is also given as a multiple of a bare Node process that sends the same probes.
 
-  npm run bench:idle -- [--kafka VERSION] [--seconds N] [--peer PATH] [--beside 'NODE MAIN']... [--logs N]
+  npm run bench -- idle [--kafka VERSION] [--seconds N] [--peer PATH] [--beside 'NODE MAIN']... [--logs N]
 
   --kafka VERSION       default 3.9.1
   --seconds N           length of the calm measurement, default 120

@@ -1,4 +1,4 @@
-/** `npm run bench:isolation`: whether one misbehaving cluster delays or falsifies the verdicts on the others. */
+/** `npm run bench -- isolation`: whether one misbehaving cluster delays or falsifies the verdicts on the others. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ const help = `One exporter watches a troubled cluster and three others. While th
 and again, the second stays healthy, and the third is added by a reload, under host names that were never resolved before.
 Runs in a network and a mount namespace of its own (unshare and ip, on Linux).
 
-  npm run bench:isolation -- [--check] [--cases NAME[,NAME...]] [--seconds N] [--command 'NODE MAIN']
+  npm run bench -- isolation [--check] [--cases NAME[,NAME...]] [--seconds N] [--command 'NODE MAIN']
 
   --check                exits with 1 if a kill is shown after more than 1 s, or a healthy cluster does not look healthy
   --cases LIST           default: ${cases.map(({ name }) => name).join(',')}

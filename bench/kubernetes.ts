@@ -1,4 +1,4 @@
-/** `npm run bench:kubernetes`: what the Lease and the watch on pods cost in calm times. */
+/** `npm run bench -- kubernetes`: what the Lease and the watch on pods cost in calm times. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { fetchText } from '../testbed/fetch-text.ts'
@@ -12,7 +12,7 @@ const help = `Memory, CPU and requests to a real API server in calm times. Relea
 the rights for the Lease and the pods. Each has two replicas, the webhook and a fake cluster, and is scraped every 15 s.
 Figures are the mean of the two replicas. Needs root on Linux.
 
-  npm run bench:kubernetes -- [--seconds N] [--pods N]
+  npm run bench -- kubernetes [--seconds N] [--pods N]
 
   --seconds N   length of the measurement, after a minute of warm-up; default 300
   --pods N      other pods in the brokers' namespace of the third release, default 1000`

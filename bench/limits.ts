@@ -1,4 +1,4 @@
-/** `npm run bench:limits`: whether one very large cluster gets whole scrapes, a known verdict and timely news of a kill. */
+/** `npm run bench -- limits`: whether one very large cluster gets whole scrapes, a known verdict and timely news of a kill. */
 import { mkdtempSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ const help = `The built exporter on one fake cluster of 30 brokers: healthy, whi
 Asks for the status every second, and scrapes every 5 s. A scrape is whole if it has both offsets of every partition.
 Offsets are absent until a new leader has reported them, so each state also prints when its first whole scrape began.
 
-  npm run bench:limits -- [--partitions N] [--fleet] [--seconds N] [--check] [--command 'NODE MAIN']
+  npm run bench -- limits [--partitions N] [--fleet] [--seconds N] [--check] [--command 'NODE MAIN']
 
   --partitions N         default ${maxTimelyPartitions}
   --fleet                as a member of a fleet, beside 9 small clusters

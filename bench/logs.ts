@@ -1,4 +1,4 @@
-/** `npm run bench:logs`: the throughput of the log parser on recorded logs. */
+/** `npm run bench -- logs`: the throughput of the log parser on recorded logs. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { gunzipSync } from 'node:zlib'
@@ -8,7 +8,7 @@ import { allRules } from '../src/logs/rules/all.ts'
 
 const help = `Log parser throughput: recorded logs of real brokers and ZooKeeper servers, with all rules, on one core.
 
-  npm run bench:logs -- [--megabytes N] [--runs N] [--check]
+  npm run bench -- logs [--megabytes N] [--runs N] [--check]
 
   --megabytes N   text per run; the recorded logs are repeated; default 100
   --runs N        default 7; the first is not counted

@@ -1,4 +1,4 @@
-/** `npm run bench:memory`: the exporter's resident memory by number of partitions, while a broker fails and returns. */
+/** `npm run bench -- memory`: the exporter's resident memory by number of partitions, while a broker fails and returns. */
 import { parseArgs } from 'node:util'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fetchText } from '../testbed/fetch-text.ts'
@@ -10,7 +10,7 @@ import { usageOf } from './peers/measure.ts'
 const help = `Memory of the built exporter on a fake cluster of 12 brokers with three replicas: healthy, while a broker is dead and
 its partitions are led by others, and after it has come back. Scraped every 5 s.
 
-  npm run bench:memory -- [--partitions N[,N...]] [--groups N] [--seconds N] [--rounds N] [--node PATH] [--cgroup DIRECTORY]
+  npm run bench -- memory [--partitions N[,N...]] [--groups N] [--seconds N] [--rounds N] [--node PATH] [--cgroup DIRECTORY]
 
   --partitions LIST    default 1000,10000,50000,100000
   --groups N           consumer groups with 50 commits each, default 0

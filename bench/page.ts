@@ -1,4 +1,4 @@
-/** `npm run bench:page`: the time and size of each page for 100 brokers and 100,000 partitions. */
+/** `npm run bench -- page`: the time and size of each page for 100 brokers and 100,000 partitions. */
 import type { RequestListener } from 'node:http'
 import { parseArgs } from 'node:util'
 import type { Groups } from '../src/model/groups.ts'
@@ -11,7 +11,7 @@ import { brokersOfAThird, hugeCluster } from '../testbed/scenes/page-scenes.ts'
 const help = `The server's CPU time and the size of each page for a simulated cluster of 100 brokers and 100,000
 partitions: when it is calm, with one broker down, and with a third of the partitions offline.
 
-  npm run bench:page -- [--topics N] [--groups N] [--requests N] [--check]
+  npm run bench -- page [--topics N] [--groups N] [--requests N] [--check]
 
   --topics N     must divide 100000, default 2000
   --groups N     consumer groups with 5 committed offsets each, default 20000

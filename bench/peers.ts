@@ -1,4 +1,4 @@
-/** `npm run bench:peers`: this exporter and kafka_exporter on one real cluster, healthy and during an outage. */
+/** `npm run bench -- peers`: this exporter and kafka_exporter on one real cluster, healthy and during an outage. */
 import { writeFileSync } from 'node:fs'
 import { startCluster } from '../testbed/cluster.ts'
 import { exitWithNpm } from '../testbed/parent.ts'

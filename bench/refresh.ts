@@ -1,4 +1,4 @@
-/** `npm run bench:refresh`: the cost of polling the topology and the offsets of a large fake cluster. */
+/** `npm run bench -- refresh`: the cost of polling the topology and the offsets of a large fake cluster. */
 import { execFile } from 'node:child_process'
 import { parseArgs, promisify } from 'node:util'
 import { measure, type Refresh, type Row } from './refresh/measure.ts'
@@ -7,7 +7,7 @@ import { scenarios, type Scenario } from './refresh/scenarios.ts'
 const help = `What a refresh of topology and offsets costs: the built exporter's own sources and store against a fake cluster in a
 separate process. Each row runs in a new process, so that rows do not affect each other.
 
-  npm run bench:refresh -- [--partitions N[,N...]] [--brokers N] [--versions 2.6|3.9] [--scenario NAME] [--rounds N] [--check]
+  npm run bench -- refresh [--partitions N[,N...]] [--brokers N] [--versions 2.6|3.9] [--scenario NAME] [--rounds N] [--check]
 
   --partitions LIST   default 100000,200000
   --brokers N         default 12

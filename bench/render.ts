@@ -1,4 +1,4 @@
-/** `npm run bench:render`: the cost of serving /metrics for a large cluster, compared with prom-client. */
+/** `npm run bench -- render`: the cost of serving /metrics for a large cluster, compared with prom-client. */
 import { parseArgs } from 'node:util'
 import { MeasuredProcess } from './render/measured.ts'
 import { Reader, type Scrape } from './render/reader.ts'
@@ -6,7 +6,7 @@ import { Report } from './render/report.ts'
 
 const help = `Cost of /metrics for a large cluster: this exporter's web server on synthetic data, compared with prom-client.
 
-  npm run bench:render -- [--partitions N] [--scrapes N] [--clients N] [--peer-scrapes N] [--check]
+  npm run bench -- render [--partitions N] [--scrapes N] [--clients N] [--peer-scrapes N] [--check]
 
   --partitions N    default 100000
   --scrapes N       sequential scrapes while the cluster changes, default 1000

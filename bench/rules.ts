@@ -1,4 +1,4 @@
-/** `node --import tsx bench/rules.ts`: the size of the rules, and the time that a real Prometheus spends on them. */
+/** `npm run bench -- rules`: the size of the rules, and the time that a real Prometheus spends on them. */
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'

@@ -1,4 +1,4 @@
-/** `npm run bench:soak`: whether one exporter stays correct and flat through faults, reloads and churn in 20 clusters. */
+/** `npm run bench -- soak`: whether one exporter stays correct and flat through faults, reloads and churn in 20 clusters. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,10 +10,10 @@ import { soak } from './soak/run.ts'
 const help = `Runs the built exporter on 20 fake clusters, with faults, reloads, churn of topics and groups, scrapes, page requests,
 direct alerts and state files. Exits with 1 if a healthy cluster looked broken, a fault was missed, or heap, handles or state
 files grew. The clusters with faults start with a full list of incidents. Deleted topics are still being added after two hours:
-bench:month runs until they expire. The machine must be quiet: an exporter without CPU time reports "unknown".
+bench/month.ts runs until they expire. The machine must be quiet: an exporter without CPU time reports "unknown".
 
-  npm run bench:soak -- [--minutes N] [--directory DIRECTORY]
-  npm run bench:soak -- --judge DIRECTORY
+  npm run bench -- soak [--minutes N] [--directory DIRECTORY]
+  npm run bench -- soak --judge DIRECTORY
 
   --minutes N            default 120
   --directory DIRECTORY  for records.jsonl, the exporter's log and its state files; default: a new temporary one

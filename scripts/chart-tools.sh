@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs helm, kubeconform, actionlint and the Kubernetes schemas for the chart tests (npm run test:chart). Requires
+# Installs helm, kubeconform, actionlint and the Kubernetes schemas for the chart tests (npm run suite -- chart). Requires
 # pip. Without micromamba it builds helm, which takes minutes. Prints the variables to set: eval "$(scripts/chart-tools.sh)"
 set -euo pipefail
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/kafka-ha-exporter/chart-tools

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the Dockerfile with buildah, runs the image and checks it (npm run test:image). Requires root on Debian,
+# Builds the Dockerfile with buildah, runs the image and checks it (npm run suite -- image). Requires root on Debian,
 # micromamba and `npm ci`, but neither Docker nor an image registry. SOURCE overrides the label of that name.
 #
 # The two base images are stand-ins under the names that the Dockerfile uses: Debian from debootstrap, and Node from

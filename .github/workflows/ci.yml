@@ -29,7 +29,7 @@ jobs:
       - run: sudo apt-get update -q && sudo RUNLEVEL=1 apt-get install -y -q --no-install-recommends prometheus prometheus-alertmanager
       - run: npm ci
       - run: npm test
-      - run: npm run test:long
+      - run: npm run suite -- long
 
   chart:
     runs-on: ubuntu-24.04

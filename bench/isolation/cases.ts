@@ -1,4 +1,4 @@
-/** The ways in which one cluster of a fleet misbehaves in bench:isolation. */
+/** The ways in which one cluster of a fleet misbehaves in bench/isolation.ts. */
 import { appendFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'

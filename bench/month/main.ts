@@ -1,4 +1,4 @@
-/** The command line of bench:month. Needs --expose-gc. */
+/** The command line of bench/month.ts. Needs --expose-gc. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,9 +16,9 @@ handles, series or the state file grow in the last sixth of the run.
 
 The faults, the restarts and the first ${calmSeconds} s of every second hour are played, about 11 minutes a day; while nothing changes in a fault or
 a restart, the exporter sees every fourth second. Then both clocks jump ahead, which the exporter records as time not
-observed. The sources are simulated, so handles are only timers and file requests: bench:soak covers sockets.
+observed. The sources are simulated, so handles are only timers and file requests: bench/soak.ts covers sockets.
 
-  npm run bench:month -- [--days N] [--mode zookeeper|kraft|elr]
+  npm run bench -- month [--days N] [--mode zookeeper|kraft|elr]
 
   --days N     default 48: incidents and availability fill for 30 days, and only the days after that can be flat
   --mode MODE  default elr`

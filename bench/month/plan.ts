@@ -1,4 +1,4 @@
-/** The cluster of bench:month, and what happens to it each day. */
+/** The cluster of bench/month.ts, and what happens to it each day. */
 import type { Setup, TimedAct, TopicSetup } from '../../testbed/simulator/story.ts'
 
 export function setupOf(mode: Setup['mode']): Setup {

@@ -1,4 +1,4 @@
-/** The topics of `bench:peers`, and the exporter processes that benchmarks measure. */
+/** The topics of bench/peers.ts, and the exporter processes that benchmarks measure. */
 import { Kafka, logLevel, type Admin } from 'kafkajs'
 import type { Cluster } from '../../testbed/types.ts'
 import { withDeadline } from '../../testbed/wait.ts'

@@ -1,10 +1,10 @@
-/** The command line of `npm run bench:peers`. */
+/** The command line of `npm run bench -- peers`. */
 import { parseArgs } from 'node:util'
 
 export const HELP = `kafka-ha-exporter and kafka_exporter side by side on one real cluster (three ZooKeeper servers, three brokers, RF 2): time,
 requests, CPU and memory, healthy and with two of three brokers killed. Takes about seven minutes.
 
-  npm run bench:peers -- --peer PATH [options]
+  npm run bench -- peers --peer PATH [options]
 
   --peer PATH         the kafka_exporter binary
   --node PATH         the Node.js binary that runs this exporter, default: the one that runs the bench

@@ -1,4 +1,4 @@
-/** The statistics, budgets and tables of `npm run bench:peers`. */
+/** The statistics, budgets and tables of `npm run bench -- peers`. */
 import type { PaceCost, PhaseResult, Refreshes } from './measure.ts'
 import type { Second } from './outage.ts'
 

@@ -1,4 +1,4 @@
-/** The cluster states that `bench:refresh` measures. */
+/** The cluster states that bench/refresh.ts measures. */
 import type { Command } from '../../testbed/fake-kafka/cluster/commands.ts'
 
 /** A state of the cluster, and the requests that one refresh may send in that state. */

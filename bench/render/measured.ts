@@ -1,4 +1,4 @@
-/** Both sides of the IPC channel between `bench:render` and the server process that it measures. */
+/** Both sides of the IPC channel between bench/render.ts and the server process that it measures. */
 import { readFileSync } from 'node:fs'
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'

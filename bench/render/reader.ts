@@ -1,4 +1,4 @@
-/** The HTTP client of `bench:render`. */
+/** The HTTP client of bench/render.ts. */
 import { Agent, get, type IncomingMessage } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 

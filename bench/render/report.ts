@@ -1,4 +1,4 @@
-/** The table and the budgets of `bench:render`. */
+/** The table and the budgets of bench/render.ts. */
 import type { Reading, Rendering } from './measured.ts'
 import type { Scrape } from './reader.ts'
 

@@ -17,7 +17,7 @@ import { stateSizesOf } from './state-sizes.ts'
 const scrapeEveryMs = 15_000
 /** Long and short faults alternate. A long one lasts until its alerts fire. */
 const faultLastsMs = [8_000, 50_000]
-/** Generous, because bench:fleet measures how soon a fault is shown. */
+/** Generous, because bench/fleet.ts measures how soon a fault is shown. */
 const shownWithinMs = 20_000
 const recoveredWithinMs = 120_000
 /** How long a cluster may be unknown after a reload has started or restarted it. */

@@ -1,5 +1,5 @@
 /**
- * Judges whether a measure is flat, for bench:soak and bench:month. Compiled code and bounded histories grow at first and
+ * Judges whether a measure is flat, for bench/soak.ts and bench/month.ts. Compiled code and bounded histories grow at first and
  * then level off, while a leak goes on. So the run is cut into parts, and only the growth between the last two is
  * judged. Medians ignore what a fault holds for a moment.
  */

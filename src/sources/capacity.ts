@@ -9,7 +9,7 @@ import type { FrameBudget } from '../net/framer.ts'
 import { thousands } from '../model/text.ts'
 import { aclCaution } from '../model/acl-advice.ts'
 
-/** The verdicts on one change are computed in one piece. bench:isolation measures how that delays other clusters. */
+/** The verdicts on one change are computed in one piece. bench/isolation.ts measures how that delays other clusters. */
 export const maxPartitionsOfMember = 300_000
 /** A larger cluster gets only spare room. So it never displaces a cluster that fitted in 1.0.0, which had this limit. */
 const maxPartitionsWithPriority = 100_000
@@ -20,10 +20,10 @@ const maxPartitionsOfFleet = 500_000
 /** Leaves room for one cluster of the largest size, however many small ones there are. */
 const maxReserved = maxPartitionsOfFleet - maxPartitionsOfMember
 
-/** The memory that a process needs without partitions, and for each partition at its peak: see bench:memory. */
+/** The memory that a process needs without partitions, and for each partition at its peak: see bench/memory.ts. */
 const baseBytes = 128 * 2 ** 20
 const bytesPerPartition = 3_500
-/** A small cluster, with its connections: see bench:fleet. */
+/** A small cluster, with its connections: see bench/fleet.ts. */
 const bytesPerCluster = 1.5 * 2 ** 20
 /** Even with a memory limit that is too low by these figures, a few small clusters fit. */
 const minClusters = 10

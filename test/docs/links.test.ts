@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { expect, it } from 'vitest'
 import { printedLinks } from './printed-links.ts'
+import { tasks } from '../../scripts/tasks.ts'
 
 const root = resolve(import.meta.dirname, '../..')
 const markdown = (folder: string, recursive = true): string[] =>
@@ -77,6 +78,8 @@ it.each(pages)('every npm script and file that %s mentions exists', (page) => {
   // A script that is run with --prefix belongs to another package.
   const named = [...text.matchAll(/\bnpm run ([\w:-]+)(?![\w:-]| --prefix)/g)].map(([, script = '']) => script)
   const paths = text.match(/(?<![\w./-])(?:src|test|testbed|bench|alerts|dashboards|scripts)\/[\w./-]*\w/g) ?? []
+  const chosen = [...text.matchAll(/\bnpm run (suite|trial|bench) -- ([a-z][\w-]*)/g)]
+  expect(chosen.filter(([, kind = '', name = '']) => tasks[kind]?.[name] === undefined)).toEqual([])
   expect(named.filter((script) => !(script in scripts))).toEqual([])
   expect(paths.filter((path) => !existsSync(join(root, path)))).toEqual([])
 })

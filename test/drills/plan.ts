@@ -3,7 +3,7 @@
 export interface ClusterPlan {
   readonly kafka: string
   readonly drills: readonly string[]
-  /** Further flags of `npm run drill`. */
+  /** Further flags of `npm run trial -- drill`. */
   readonly flags?: readonly string[]
 }
 
@@ -18,7 +18,7 @@ export const GATE: readonly ClusterPlan[] = [
   { kafka: '4.4.0', drills: ['KRAFT-KILL', 'CAUSES', 'MAY-STOP', 'STATE-FILE'] },
 ]
 
-/** The remaining drills, for `npm run test:drills`. Those that cut the network or mount a disk fail without root. */
+/** The remaining drills, for `npm run suite -- drills`. Those that cut the network or mount a disk fail without root. */
 export const OTHERS: readonly ClusterPlan[] = [
   // The reference test on its own Kafka version. A to C keep its 18 s session timeout; the others use less to save time.
   { kafka: '2.6.0', drills: ['A', 'B', 'C'] },
@@ -42,7 +42,7 @@ export const OTHERS: readonly ClusterPlan[] = [
   { kafka: '4.1.1', drills: ['KRAFT-ELR'] },
   { kafka: '3.9.1', drills: ['KRAFT-SEPARATE'] },
 
-  // Each fault once. `npm run drill -- degraded` runs them on every version, with and without the canary.
+  // Each fault once. `npm run trial -- drill degraded` runs them on every version, with and without the canary.
   { kafka: '3.9.1', drills: ['NO-FETCH', 'THROTTLE'] },
   { kafka: '4.4.0', drills: ['HUNG-DISK', 'ISOLATED', 'WRONG-ADDRESS'], flags: ['--canary', 'on'] },
 ]

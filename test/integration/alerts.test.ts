@@ -1,5 +1,5 @@
 /**
- * Drill B with real servers, Prometheus and Alertmanager, and the shipped rules and routes. `npm run drill:alerts`
+ * Drill B with real servers, Prometheus and Alertmanager, and the shipped rules and routes. `npm run trial -- alerts`
  * covers more outages.
  */
 import { readFileSync } from 'node:fs'

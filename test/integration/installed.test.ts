@@ -1,6 +1,6 @@
 /**
  * Installs the program outside the checkout, and runs the exporter and every subcommand against a real cluster. By
- * default it installs the tarball with this machine's npm. `npm run test:installs` tries every method with npm 10 and 12,
+ * default it installs the tarball with this machine's npm. `npm run suite -- installs` tries every method with npm 10 and 12,
  * and takes the git URL from the last commit.
  */
 import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process'

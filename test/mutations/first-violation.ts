@@ -1,4 +1,4 @@
-/** Plays the simulator's stories of `npm run test:long`, and prints the first violation, if any. */
+/** Plays the simulator's stories of `npm run suite -- long`, and prints the first violation, if any. */
 import { fixedStories } from '../../testbed/simulator/fixed-stories.ts'
 import { play } from '../../testbed/simulator/play.ts'
 import { search } from '../../testbed/simulator/search.ts'

@@ -1,7 +1,7 @@
 /**
  * Plants each bug of plants.ts in a temporary copy of the checkout, and counts those that the tests catch.
  *
- *   node --import tsx test/mutations/main.ts unit|simulator [PART OF A NAME]...
+ *   npm run trial -- mutations unit|simulator [PART OF A NAME]...
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -73,7 +73,7 @@ const [suite = '', ...names] = process.argv.slice(2)
 const judge = judges[suite]
 const chosen = plants.filter(({ name }) => names.length === 0 || names.some((part) => name.includes(part)))
 if (judge === undefined || chosen.length === 0) {
-  print('node --import tsx test/mutations/main.ts unit|simulator [PART OF A NAME]...')
+  print('npm run trial -- mutations unit|simulator [PART OF A NAME]...')
   process.exitCode = 2
 } else {
   const copy = mkdtempSync(join(tmpdir(), 'mutations-'))

@@ -6,7 +6,7 @@ import type { Service } from '../../testbed/fake-kafka/services/service.ts'
 import { services } from '../../testbed/fake-kafka/services/services.ts'
 import { watch } from './watch.ts'
 
-/** `npm run test:services` waits for the slow alerts, and evaluates Prometheus' rules too. */
+/** `npm run suite -- services` waits for the slow alerts, and evaluates Prometheus' rules too. */
 const isFull = process.env['SERVICES'] === 'full'
 const calmSeconds = isFull ? 600 : 30
 const all = Object.entries<Service>(services)

@@ -8,7 +8,7 @@ const without = (...names: readonly string[]): typeof optionalTools => {
 }
 
 it.each<readonly [why: string, missing: readonly string[], forKafka: string | undefined, ending: RegExp]>([
-  ['only the longer suites if nothing is missing', [], undefined, /\(npm run test:long[^()]*\)$/],
+  ['only the longer suites if nothing is missing', [], undefined, /\(npm run suite -- long[^()]*\)$/],
   ['a missing tool and its package', ['promtool'], undefined, /need promtool \(.* install prometheus\)$/],
   [
     'a package once',

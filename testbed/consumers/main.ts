@@ -13,8 +13,8 @@ import { reportTrial } from './report.ts'
 const HELP = `Plays healthy and broken consumer groups side by side on a real Kafka, and compares the exporter's diagnoses and alerts
 with what the clients did. Needs Java, Maven, kcat, Prometheus, and npm run build.
 
-node --import tsx testbed/consumers/main.ts [GROUP]... [--short] [--out DIR] [--exporter DIR]
-node --import tsx testbed/consumers/main.ts --judge DIR
+npm run trial -- consumers [GROUP]... [--short] [--out DIR] [--exporter DIR]
+npm run trial -- consumers --judge DIR
 
   GROUP           Play only these cases.
   --short         The version that CI plays.

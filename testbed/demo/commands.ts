@@ -68,7 +68,7 @@ export function parseCommand(line: string, roles: readonly Role[] = USUAL_ROLES)
   if (given.length > 1) throw new Error(`${text}: too many arguments`)
   if (word === 'cut' || word === 'heal') {
     throw new Error(
-      `${text}: the demo cannot cut the network. Use "npm run drill", or try: pause ${argument ?? 'node1'}`,
+      `${text}: the demo cannot cut the network. Use "npm run trial -- drill", or try: pause ${argument ?? 'node1'}`,
     )
   }
   if (word === 'break' || word === 'repair') return { kind: word, group: groupOf(text, argument), text }

@@ -1,4 +1,4 @@
-/** `npm run drill`: runs scenarios in order. Consecutive scenarios that need the same kind of cluster share it. */
+/** `npm run trial -- drill`: runs scenarios in order. Consecutive scenarios that need the same kind of cluster share it. */
 import { writeFileSync } from 'node:fs'
 import { modeOf } from '../cluster.ts'
 import { reexecInObserver } from '../observer.ts'

@@ -1,4 +1,4 @@
-/** The command line of `npm run drill`, and the default Kafka version and session timeout of each scenario. */
+/** The command line of `npm run trial -- drill`, and the default Kafka version and session timeout of each scenario. */
 import { parseArgs } from 'node:util'
 import { DEFAULT_VERSIONS } from '../distribution.ts'
 import type { Mode } from '../types.ts'
@@ -8,7 +8,7 @@ import { hasOutage, type Scenario } from './scenario.ts'
 const DEGRADED_MATRIX: readonly string[] = ['2.6.0', '3.9.1', DEFAULT_VERSIONS.kraft]
 const CANARIES: Readonly<Record<string, readonly boolean[]>> = { off: [false], on: [true], both: [false, true] }
 
-export const HELP = `npm run drill -- [options] SCENARIO... | all | degraded
+export const HELP = `npm run trial -- drill [options] SCENARIO... | all | degraded
 
 Breaks a real cluster as a scenario describes, and checks every scrape of the exporter against Kafka's own metadata.
 

@@ -1,4 +1,4 @@
-/** `npm run false-alarms`: puts a healthy cluster under demanding workloads, and checks every alarm against a real producer. */
+/** `npm run trial -- false-alarms`: puts a healthy cluster under demanding workloads, and checks every alarm against a real producer. */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -17,8 +17,8 @@ const HELP = `Runs each workload on a new cluster of 3 nodes, which two exporter
 stall, degraded broker, level other than ok, overdue condition and direct alert. An independent acks=all producer, the witness,
 decides whether each was true.
 
-npm run false-alarms -- [WORKLOAD[+WORKLOAD]...]... [--minutes N] [--kafka VERSION] [--kraft] [--out DIR] [--exporter DIR]
-npm run false-alarms -- --judge DIR...
+npm run trial -- false-alarms [WORKLOAD[+WORKLOAD]...]... [--minutes N] [--kafka VERSION] [--kraft] [--out DIR] [--exporter DIR]
+npm run trial -- false-alarms --judge DIR...
 
   saturation     Producers with acks=all use all the CPU of the machine.
   bursts         5 to 50 MB at once to one partition with acks=1, every few seconds.

@@ -33,7 +33,7 @@ export TESTBED_POD_NETWORK="$(readlink /proc/self/ns/net)"`
 /** kube-proxy and the kubelet's stand-in must never change the machine's own network. */
 export function requireIsolation(): void {
   if (process.env['TESTBED_POD_NETWORK'] !== readlinkSync('/proc/self/ns/net'))
-    throw new Error('start this through testbed/kubernetes/isolate.ts, as `npm run test:kubernetes` does')
+    throw new Error('start this through testbed/kubernetes/isolate.ts, as `npm run suite -- kubernetes` does')
 }
 
 export interface PodNetwork {

@@ -16,7 +16,7 @@ import { Operator } from './operator.ts'
 import { Timeline } from './timeline.ts'
 import { TRIALS, type Trial } from './trials.ts'
 
-const HELP = `node --import tsx testbed/migration/main.ts TRIAL [--kafka VERSION] [--acls]
+const HELP = `npm run trial -- migration TRIAL [--kafka VERSION] [--acls]
 
 ${[...TRIALS].map(([name, { about }]) => `  ${name.padEnd(10)}${about}`).join('\n')}
 

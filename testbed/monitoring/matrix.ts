@@ -1,4 +1,4 @@
-/** `npm run drill:alerts`: runs drills on real clusters, and compares the alerts and notifications with `outages.ts`. */
+/** `npm run trial -- alerts`: runs drills on real clusters, and compares the alerts and notifications with `outages.ts`. */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
@@ -20,7 +20,7 @@ import { keepPages } from './pages.ts'
 import { DIRECT, startSite, type Site } from './site.ts'
 import { redundantNotifications, type Delivery, type Webhook } from './webhook.ts'
 
-const HELP = `npm run drill:alerts -- [options] SCENARIO... | all
+const HELP = `npm run trial -- alerts [options] SCENARIO... | all
 
 Breaks a real cluster as the drill of that name does, and keeps it broken for some minutes. Reports which alerts fired, which
 receivers were notified, and whether all alerts resolved. Uses the shipped rules and routes, with a scrape interval of 15 s.

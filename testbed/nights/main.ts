@@ -1,4 +1,4 @@
-/** `npm run nights`: random nights on a real cluster, to check `analyze` or, with `--oracle`, the exporter's statements. */
+/** `npm run trial -- nights`: random nights on a real cluster, to check `analyze` or, with `--oracle`, the exporter's statements. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -16,9 +16,9 @@ import type { Night } from './truth.ts'
 const HELP = `Causes random faults on a real cluster of 3 nodes, and compares them with what analyze finds in the logs.
 Needs root on Linux, because it cuts the network.
 
-npm run nights -- --out DIR [--kafka VERSION] [--kraft] [--separate-controllers] [--seed N] [--nights N]
+npm run trial -- nights --out DIR [--kafka VERSION] [--kraft] [--separate-controllers] [--seed N] [--nights N]
                   [--things N] [--minutes N] [--session-ms N]
-npm run nights -- --compare DIR...
+npm run trial -- nights --compare DIR...
 
   --out DIR         Each night gets a subdirectory with the compressed logs, and night.json with its faults.
   --seed N          Seed of the first night; each further night adds 1. Default: 1.
@@ -33,11 +33,11 @@ Exit code: 1 if analyze reported a failure wrongly, or one that did not happen.
 With --oracle a producer and a consumer group run, and the exporter's statements are checked against what they saw.
 The seed also draws the cluster. Needs root on Linux only with --impair.
 
-npm run nights -- --oracle --out DIR [--seed N] [--nights N] [--parallel N] [--episodes N] [--exporter DIR] [--linger S]
+npm run trial -- nights --oracle --out DIR [--seed N] [--nights N] [--parallel N] [--episodes N] [--exporter DIR] [--linger S]
                   [--kafka VERSION] [--kraft] [--separate-controllers] [--session-ms N] [--quiet]
                   [--impair | --operations] [--canary on|off] [--calm S] [--restart-exporter]
-npm run nights -- --judge DIR...
-npm run nights -- --analyze [--exporter DIR] DIR...
+npm run trial -- nights --judge DIR...
+npm run trial -- nights --analyze [--exporter DIR] DIR...
 
   --parallel N      Number of nights that run at the same time. Each needs about one core. Default: 1.
   --episodes N      Number of episodes in a night. Default: ${DEFAULT_EPISODES}, and with --operations all.

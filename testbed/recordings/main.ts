@@ -10,8 +10,8 @@ import { TAPES } from './tape.ts'
 
 const HELP = `Records what enters the exporter's store, into test/fixtures/recordings/NAME.jsonl.br.
 
-npm run record -- NAME drill ARGUMENTS...   one drill, with the arguments of npm run drill
-npm run record -- NAME night ARGUMENTS...   one night, with the arguments of npm run nights -- --oracle
+npm run record -- NAME drill ARGUMENTS...   one drill, with the arguments of npm run trial -- drill
+npm run record -- NAME night ARGUMENTS...   one night, with the arguments of npm run trial -- nights --oracle
 npm run record -- NAME run COMMAND...       any command that starts $TESTBED_EXPORTER/dist/main.js
 
 The recording is saved even if a check fails. Then write its expected outputs: npm run replay -- --update NAME`

@@ -1,4 +1,4 @@
-/** Stories in which the exporter was wrong. `npm run simulate -- --trace NAME` shows one second by second. */
+/** Stories in which the exporter was wrong. `npm run trial -- simulate --trace NAME` shows one second by second. */
 import { stopStories } from './stop-stories.ts'
 import type { Story } from './story.ts'
 

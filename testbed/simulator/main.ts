@@ -1,4 +1,4 @@
-/** The command line of `npm run simulate`. */
+/** The command line of `npm run trial -- simulate`. */
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { drawStory } from './draw.ts'
@@ -10,8 +10,8 @@ import { describeFinding, search } from './search.ts'
 import { storyText, type Story } from './story.ts'
 import { YesShare } from './yes-share.ts'
 
-const usage = `npm run simulate -- [--operations|--turns] [--stories N] [--seed S] [--exact] [--no-shrink] [--only TEXT] [--share]
-npm run simulate -- [--operations|--turns] --trace SEED|NAME|FILE
+const usage = `npm run trial -- simulate [--operations|--turns] [--stories N] [--seed S] [--exact] [--no-shrink] [--only TEXT] [--share]
+npm run trial -- simulate [--operations|--turns] --trace SEED|NAME|FILE
 
   --operations a seed draws the planned work of a cluster's life, from its first start
   --turns      a seed draws a short story of competing turns, turns just after a fault, and failing logins

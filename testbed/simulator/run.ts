@@ -1,4 +1,4 @@
-/** `npm run simulate`. */
+/** `npm run trial -- simulate`. */
 import { runBundled } from './bundle.ts'
 
 process.exitCode = await runBundled('main.ts')

@@ -1,4 +1,4 @@
-/** The random stories of `npm run test:long`. In batches, so that none comes near the timeout on a busy machine. */
+/** The random stories of `npm run suite -- long`. In batches, so that none comes near the timeout on a busy machine. */
 import { drawTurns } from './draw-turns.ts'
 import { drawStory } from './draw.ts'
 import { drawLife } from './life.ts'

@@ -99,7 +99,7 @@ export function blind({ view }: Situation): readonly Detection[] {
   return [{ ...present, subject: { source: 'topology' }, holds: view.topology === undefined }]
 }
 
-/** The largest size at which bench:limits requires whole scrapes, a known verdict and a kill shown in 2 s. */
+/** The largest size at which bench/limits.ts requires whole scrapes, a known verdict and a kill shown in 2 s. */
 export const maxTimelyPartitions = 300_000
 
 /** The detail is the number of partitions. */

@@ -1,4 +1,4 @@
-/** Ten of the random sequences of `npm run drains`. */
+/** Ten of the random sequences of `npm run trial -- drains`. */
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { FakeKafka } from '../../../testbed/kubernetes/fake-kafka.ts'
 import { Plane } from '../../../testbed/kubernetes/plane.ts'

@@ -1,10 +1,10 @@
-/** `npm run mock`: starts the mock of a service, and runs the built exporter against it. */
+/** `npm run trial -- mock`: starts the mock of a service, and runs the built exporter against it. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { ServiceMock } from './mock.ts'
 import { services } from './services.ts'
 
-const usage = `usage: npm run mock -- SERVICE [--offline[=SECONDS]] [check] [FLAGS OF THE EXPORTER]
+const usage = `usage: npm run trial -- mock SERVICE [--offline[=SECONDS]] [check] [FLAGS OF THE EXPORTER]
 
 SERVICE is one of: ${Object.keys(services).join(', ')}
 --offline takes the partition orders-0 offline, at once or after SECONDS. Some mocks kill its brokers for that.

@@ -1,4 +1,4 @@
-/** The command line of `npm run drains`. */
+/** The command line of `npm run trial -- drains`. */
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { z } from 'zod'
@@ -9,7 +9,7 @@ import { outcomeText, playSeries } from './series.ts'
 const help = `Plays random sequences of drains and mishaps against two replicas of the chart, on a real Kubernetes control plane.
 Exits with 1 if a drain hangs, or if an eviction takes a partition below its min ISR (docs/drills.md).
 
-  npm run drains -- [OPTIONS]
+  npm run trial -- drains [OPTIONS]
 
   --seed N             the first seed, default 1
   --sequences N        default 50

@@ -1,5 +1,5 @@
 /**
- * `npm run nights -- --oracle` plays nights, and `--judge` reads the saved records of earlier nights. `--analyze` checks
+ * `npm run trial -- nights --oracle` plays nights, and `--judge` reads the saved records of earlier nights. `--analyze` checks
  * `analyze` on their logs. All print the results of the oracle's checks.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'

@@ -1,0 +1,70 @@
+/** The names that `npm run suite`, `npm run trial` and `npm run bench` accept. */
+
+export interface Task {
+  readonly about: string
+  /** A TypeScript file with its first arguments, or a shell command. The user's arguments are appended. */
+  readonly command: string
+  readonly needsBuild: boolean
+}
+
+const onSource = (command: string, about: string): Task => ({ command, about, needsBuild: false })
+const onBuild = (command: string, about: string): Task => ({ command, about, needsBuild: true })
+const project = (name: string): string => `vitest run --project ${name}`
+const isolated = (command: string): string => `testbed/kubernetes/isolate.ts ${command}`
+
+export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
+  suite: {
+    unit: onSource(project('unit'), 'the quick tests'),
+    long: onSource(project('long'), 'recordings, the simulator, fuzzing, service mocks and rule tests'),
+    browser: onSource(project('browser'), 'the pages in Chromium'),
+    consumers: onBuild(project('consumers'), 'real consumers, broken and healthy'),
+    night: onBuild(project('night'), 'two short nights with fixed seeds'),
+    drills: onBuild(project('drills'), 'the drills that the gate leaves out'),
+    integration: onBuild(project('integration'), 'authentication, TLS, groups and the package, on real servers'),
+    services: onSource(
+      'SERVICES=full vitest run --testTimeout=600000 test/services',
+      'each service mock, for ten simulated minutes',
+    ),
+    installs: onBuild(
+      `INSTALLS=all ${project('integration')} test/integration/installed.test.ts`,
+      'the tarball and the git URL, with npm 10 and 12',
+    ),
+    chart: onSource(`eval "$(scripts/chart-tools.sh)" && ${project('chart')}`, 'the rendered Helm chart'),
+    kubernetes: onBuild(isolated(`--kafka ${project('kubernetes')}`), 'the chart and drains on a real control plane'),
+    image: onSource('scripts/image.sh', 'the image, built and run with buildah'),
+  },
+  trial: {
+    drill: onBuild('testbed/drills/main.ts', 'a scripted failure on a real cluster'),
+    alerts: onBuild('testbed/monitoring/matrix.ts', 'outages with a real Prometheus and Alertmanager'),
+    nights: onBuild('testbed/nights/main.ts', 'random faults on a real cluster'),
+    'false-alarms': onBuild('testbed/false-alarms/main.ts', 'a healthy cluster under load'),
+    consumers: onBuild('testbed/consumers/main.ts', 'real consumers, broken and healthy'),
+    migration: onBuild('testbed/migration/main.ts', 'a migration from ZooKeeper to KRaft'),
+    drains: onBuild(
+      isolated('node --import tsx testbed/kubernetes/sequences/main.ts'),
+      'random drains on a real control plane',
+    ),
+    simulate: onSource('testbed/simulator/run.ts', 'random stories on a simulated cluster'),
+    mutations: onSource('test/mutations/main.ts', 'whether the tests catch planted bugs'),
+    mock: onBuild('testbed/fake-kafka/services/main.ts', 'the exporter against the mock of a managed service'),
+  },
+  bench: {
+    calm: onBuild('bench/calm.ts', 'requests and CPU time while nothing fails'),
+    commands: onBuild('bench/commands.ts', 'CPU time of the short commands'),
+    fleet: onBuild('bench/fleet.ts', 'one exporter for many small clusters'),
+    groups: onBuild('bench/groups.ts', 'many consumer groups, compared with other exporters'),
+    idle: onBuild('bench/idle.ts', 'start-up time, CPU and memory on a small cluster'),
+    isolation: onBuild('bench/isolation.ts', 'whether one misbehaving cluster affects the others'),
+    kubernetes: onBuild(isolated('node --import tsx bench/kubernetes.ts'), 'the Lease and the watch on pods'),
+    limits: onBuild('bench/limits.ts', 'one very large cluster'),
+    logs: onSource('bench/logs.ts', 'throughput of the log parser'),
+    memory: onBuild('bench/memory.ts', 'resident memory by number of partitions'),
+    month: onSource('bench/month.ts', 'growth over a simulated month'),
+    page: onSource('bench/page.ts', 'time and size of each page'),
+    peers: onBuild('bench/peers.ts', 'this exporter and kafka_exporter on a real cluster'),
+    refresh: onSource('bench/refresh.ts', 'polling the topology and the offsets'),
+    render: onSource('bench/render.ts', 'serving /metrics, compared with prom-client'),
+    rules: onSource('bench/rules.ts', 'the time that Prometheus spends on the rules'),
+    soak: onBuild('bench/soak.ts', 'growth through faults, reloads and churn'),
+  },
+}
