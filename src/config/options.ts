@@ -75,7 +75,7 @@ export const OPTIONS = {
   ),
   'kafka.service': kafka(
     oneOf(['auto', ...serviceNames]),
-    `What the cluster is, if the exporter does not recognize it: ${serviceNames.join(', ')}.`,
+    `The kind of Kafka service, if the exporter does not recognize it: ${serviceNames.join(', ')}.`,
     'auto',
   ),
   'kafka.labels': kafka(
@@ -152,7 +152,7 @@ export const OPTIONS = {
   'tls.server-name': tls(text('NAME'), "Name to verify in the brokers' certificates. Default: the host name."),
   'tls.ca-file': tls(
     text('FILE'),
-    "CA certificates (PEM), replacing Node's defaults. The OAuth token URL trusts both.",
+    "CA certificates (PEM), replacing Node's defaults. For the OAuth token URL, they add to the defaults.",
   ),
   'tls.cert-file': tls(text('FILE'), 'Client certificate (PEM).'),
   'tls.key-file': tls(text('FILE'), 'Private key (PEM, unencrypted).'),
@@ -223,7 +223,7 @@ export const OPTIONS = {
     identities(),
     'user:NAME or cert:NAME that may take and release turns, run failover tests and reload. All other clients only read.',
   ),
-  'web.read-only': web(toggle(), 'Refuse these changes from every client.'),
+  'web.read-only': web(toggle(), 'Let no client take or release turns, run failover tests or reload.'),
   'web.enable-lifecycle': web(toggle(), 'Reload the configuration on POST /-/reload.'),
   'server.tls.enabled': web(toggle(), 'Serve with TLS.'),
   'server.tls.mutual-auth-enabled': web(toggle(), 'Require client certificates.'),
@@ -252,7 +252,7 @@ export const OPTIONS = {
   'evictions.key-file': evictions(text('FILE'), 'Private key (PEM, unencrypted).'),
   'evictions.client-ca-file': evictions(
     text('FILE'),
-    'CA certificates (PEM). Refuse all evictions unless the API server sends a client certificate from them.',
+    'CA certificates (PEM). Refuse all evictions unless the API server sends a client certificate that one of them has signed.',
   ),
   'evictions.listen-address': evictions(listenAddress(), 'Address of the webhook.', ':10309'),
   'evictions.service': evictions(
@@ -280,14 +280,14 @@ export const OPTIONS = {
     alertWaits(),
     'Override how long an alert is pending: KafkaBrokerDown=5m, or =never to disable it.',
   ),
-  'alert.wait-in-rules': alerts(toggle(), "Apply --alert.wait to Prometheus' rules too. It then needs no receiver."),
+  'alert.wait-in-rules': alerts(toggle(), "Apply --alert.wait to Prometheus' rules too."),
   'alert.labels': alerts(
     labels(),
     'Labels that Prometheus adds to its alerts: job and external_labels. kafka_cluster comes from --kafka.labels.',
   ),
   'alert.peer': alerts(
     urls(),
-    'Another exporter of this cluster, http://HOST:10308. Maintenance in its turns raises no alert here.',
+    'Another exporter of this cluster, http://HOST:10308. Restarts that it has allowed raise no alert here.',
   ),
   'alert.peer-file': alerts(text('FILE'), 'File with these URLs, one per line.'),
   'alert.runbook-url': alerts(

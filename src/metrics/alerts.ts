@@ -60,7 +60,7 @@ export function alertFamilies(exporterState: () => ExporterState = () => ({})): 
     ),
     gauge(
       'kafka_ha_alert_all_checked',
-      `1 if the alert holds for no subject that kafka_ha_alert_state lacks, such as a removed broker; 0 if that is not known. ${aggregation.min}`,
+      `1 if kafka_ha_alert_state lists everything that this alert currently applies to, so that a missing series means resolved; otherwise 0. ${aggregation.min}`,
       ['alertname'],
       (state) =>
         alertNames.map((alertname) => series({ alertname }, Number(!decisions(state).unchecked.has(alertname)))),
@@ -73,7 +73,7 @@ export function alertFamilies(exporterState: () => ExporterState = () => ({})): 
     ),
     gauge(
       'kafka_ha_alert_text_rank',
-      `Higher for the exporter whose text of a firing alert rests on more: brokers reached, then sources, then turns. ${aggregation.none}`,
+      `The rules take an alert's text from the exporter with the highest rank. An exporter ranks higher if it reaches more brokers. ${aggregation.none}`,
       ofAlert,
       (state) => texts(state).map((text) => series(labelsOf(text), rankOf(state))),
     ),
@@ -85,7 +85,7 @@ export function alertFamilies(exporterState: () => ExporterState = () => ({})): 
     ),
     gauge(
       'kafka_ha_alert_deferred_wait_seconds',
-      `The wait of a group's alert whose condition holds, but which the exporter does not start: it has not seen the group in use (unused), or has too_many alerts. ${aggregation.min}`,
+      `How long Prometheus should wait before it fires a group's alert that the exporter leaves to it. Reasons: the exporter has not seen the group in use (unused), or has reached its limit of alerts (too_many). ${aggregation.min}`,
       [...ofGroup, 'agreement', 'reason'],
       (state) =>
         deferrals(state).map(({ agreement, reason, waitMs, ...alert }) =>

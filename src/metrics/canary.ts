@@ -26,7 +26,7 @@ export const canaryFamilies: readonly Family[] = [
   ),
   counter(
     'kafka_ha_canary_records_total',
-    `Canary records that were due through this leader, including the failed ones. Setup problems do not count. ${aggregation.sum}`,
+    `Canary writes scheduled for this leader, including the failed ones. Setup problems do not count. ${aggregation.sum}`,
     ['broker'],
     (state) =>
       perKey('broker', totalsOf(state), ({ succeeded, failed }) =>

@@ -10,7 +10,7 @@ export const certificateFamilies: readonly Family[] = [
   ),
   perChain(
     'kafka_ha_certificate_renewal_overdue',
-    `1 if a certificate of the chain is not valid, or is closer to its expiry than an automatic renewal would let it get. ${aggregation.max}`,
+    `1 if a certificate of the chain is not valid, or expires so soon that it should have been renewed by now. ${aggregation.max}`,
     ({ state }) => Number(state !== 'valid'),
   ),
   perChain(

@@ -23,7 +23,7 @@ export const failoverFamilies: readonly Family[] = [
   ),
   gauge(
     'kafka_ha_broker_crash_loop_failures',
-    `A broker's consecutive crashes, hangs and network losses, from the third until the broker has been up for 10 minutes. Otherwise 0 while it is up. ${aggregation.max}`,
+    `Crashes, hangs and network losses in the broker's current crash loop, or 0 if it is up and has none. A loop begins at the third failure in a row, and ends when the broker has been up for 10 minutes. ${aggregation.max}`,
     ['broker'],
     (state) =>
       faultsOf(state, ['broker_crash_loop']).map(({ subject, detail }) => series(subject, detail?.failures ?? 0)),

@@ -40,7 +40,7 @@ export const marginFamilies: readonly Family[] = [
   ),
   gauge(
     'kafka_ha_broker_awaited_partitions',
-    `Offline partitions that this broker restores without data loss, as a member of their last ISR or a cleanly stopped eligible leader replica (if there is none, the last known one). Start this broker first. ${aggregation.max}`,
+    `Offline partitions that this broker can restore without data loss, because it was in their last ISR or is their best eligible leader replica. Start this broker first. ${aggregation.max}`,
     ['broker'],
     ({ judgement: { awaited, brokers } }) =>
       awaited === undefined ? [] : perKey('broker', brokers, (_, id) => awaited.get(id) ?? 0),

@@ -245,7 +245,10 @@ function row(name: OptionName): string {
   const { type, default: byDefault, help, alias, notInFile, noEffect } = optionNamed(name)
   const flag = type.switch ? `--${name}` : `--${name}=${type.placeholder}`
   const what = noEffect === undefined ? help : `No effect: ${noEffect}.`
-  const more = [alias === undefined ? '' : ` Also ${code(alias)}.`, notInFile === true ? ' Not in the file.' : '']
+  const more = [
+    alias === undefined ? '' : ` Also ${code(alias)}.`,
+    notInFile === true ? ' Cannot be set in the YAML file.' : '',
+  ]
   const state = type.switch ? (byDefault === 'true' ? 'on' : 'off') : code(byDefault)
   return `| ${code(flag)}${type.repeatable ? ' +' : ''} | ${state} | ${what.replaceAll(/[|*]/g, '\\$&')}${more.join('')} |`
 }

@@ -32,7 +32,7 @@ function waitsOf(kind: ConditionName): readonly (readonly [seconds: number, cond
   const { waitSeconds } = faultKinds[kind]
   if (kind === 'broker_unregistered') return [[waitSeconds + lostAfterMs / 1_000]]
   if (kind === 'quorum_lost') return [[waitSeconds], [smallQuorumWaitSeconds, 'with one or two voters']]
-  if (kind === 'stalled_groups') return [[waitSeconds, 'or, if later, with the alert for its cause']]
+  if (kind === 'stalled_groups') return [[waitSeconds, 'or [longer](#thresholds-and-exceptions)']]
   if (kind === 'under_replicated') {
     return [
       [waitSeconds, 'without progress'],
