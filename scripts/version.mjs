@@ -25,9 +25,6 @@ if (command === 'sync') {
 }
 
 function releaseProblems(tag) {
-  // A pre-release such as 1.1.0-rc.1 shares the section of its release.
-  const heading = `## ${version.replace(/-.*/, '')}`
-  const isInChangelog = readFileSync('CHANGELOG.md', 'utf8').split('\n').includes(heading)
   return [
     tag !== `v${version}` && `The tag is ${tag}, but package.json has ${version}: tag with npm version`,
     ...copies.map(
