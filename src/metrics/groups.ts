@@ -268,8 +268,10 @@ function memberRows(groups: readonly Group[], wantsTopic: (topic: string) => boo
  * because each scrape calls it twice, and abandoned groups may have lost records in every partition.
  */
 const lostOf = memoize(({ lost }: Commits) => {
+  const rows: number[] = []
+  for (let row = 0; row < lost.length; row++) if ((lost[row] ?? 0) > 0) rows.push(row)
+  if (rows.length === 0) return { worst: [], omitted: 0 }
   const ahead = lost.map((records) => -records)
-  const rows = [...lost.keys()].filter((row) => (lost[row] ?? 0) > 0)
   const worst = smallest(rows, ahead, maxSeries).map((row) => ({ row, value: lost[row] ?? 0 }))
   return { worst: worst.sort((a, b) => b.value - a.value), omitted: rows.length - worst.length }
 })

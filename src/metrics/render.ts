@@ -19,12 +19,12 @@ export function* render(families: readonly Family[], state: State, constant = ''
   let chunk = new Bytes(chunkBytes)
   for (const family of families) {
     if (family.columns === undefined) {
-      for (const line of lines(family, state, constant)) {
-        if (chunk.room < maxBytes(line)) {
+      for (const text of lines(family, state, constant)) {
+        if (chunk.room < maxBytes(text)) {
           if (chunk.length > 0) yield chunk.written
-          chunk = new Bytes(Math.max(chunkBytes, maxBytes(line)))
+          chunk = new Bytes(Math.max(chunkBytes, maxBytes(text)))
         }
-        chunk.text(line)
+        chunk.text(text)
       }
       continue
     }
@@ -103,15 +103,23 @@ class ColumnWriter {
   }
 }
 
+/** Encoding costs more for each call than for each character, so lines are joined up to this length. */
+const batchLength = 4 * 1024
+
 function* lines(family: Family, state: State, constant: string): Generator<string> {
-  let isFirst = true
+  let batch: string | undefined
   for (const { labels, value, suffix = '' } of family.rows(state)) {
-    if (isFirst) yield headerOf(family)
-    isFirst = false
     const name = `${family.name}${suffix}`
     const pairs = constant === '' ? labels : labels === '' ? constant : `${constant},${labels}`
-    yield pairs === '' ? `${name} ${value}\n` : `${name}{${pairs}} ${value}\n`
+    const line = pairs === '' ? `${name} ${value}\n` : `${name}{${pairs}} ${value}\n`
+    batch ??= headerOf(family)
+    if (batch.length + line.length > batchLength) {
+      yield batch
+      batch = ''
+    }
+    batch += line
   }
+  if (batch !== undefined) yield batch
 }
 
 function headerOf({ name, help, type }: Family): string {

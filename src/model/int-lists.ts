@@ -17,6 +17,14 @@ export function listHas(lists: IntLists, row: number, value: number): boolean {
   return false
 }
 
+/** Allocates nothing. Filtering `listOf` creates two typed arrays, which is too slow for a pass over all partitions. */
+export function listCount(lists: IntLists, row: number, counts: (value: number) => boolean): number {
+  const end = lists.starts[row + 1] ?? 0
+  let count = 0
+  for (let i = lists.starts[row] ?? 0; i < end; i++) if (counts(lists.values[i] ?? 0)) count++
+  return count
+}
+
 export function listOf(lists: IntLists, row: number): Int32Array {
   return lists.values.subarray(lists.starts[row], lists.starts[row + 1])
 }

@@ -3,7 +3,7 @@
  * a grown ISR seconds after writes succeed again. A leader adds a follower as soon as it reaches the high watermark. That
  * alone ends nothing here, but once Metadata confirms the ISR, it tells when the ISR grew.
  */
-import { listOf } from '../../model/int-lists.ts'
+import { listCount } from '../../model/int-lists.ts'
 import { replicaLogEndOf, type ReplicaEnds } from '../../model/topology.ts'
 import { health as states, type PartitionHealth } from '../partitions/health.ts'
 import { neededInSync } from '../partitions/min-isr.ts'
@@ -76,8 +76,8 @@ function catchUpOf(
       highWatermark[row] = current
       // The brokers are not read at the same moment, so a follower in the ISR may seem to be behind the current value.
       const target = previous < current ? previous : current
-      const caughtUp = listOf(partitions.replicas, row).filter((id) => replicaLogEndOf(replicas, id, row) >= target)
-      if (caughtUp.length < neededInSync(minIsr, partitions, row)) return
+      const caughtUp = listCount(partitions.replicas, row, (id) => replicaLogEndOf(replicas, id, row) >= target)
+      if (caughtUp < neededInSync(minIsr, partitions, row)) return
       const since = before?.caughtUpAt[row] ?? Number.NaN
       caughtUpAt[row] = Number.isNaN(since) ? time : since
     })

@@ -2,7 +2,7 @@
  * Decides which replicas a partition reassignment is adding. Such replicas start outside the ISR, and must not make
  * their partition count as under-replicated.
  */
-import { listHas, listLength, listOf } from '../../model/int-lists.ts'
+import { listCount, listHas, listLength, listOf } from '../../model/int-lists.ts'
 import { findRow, topicsByName, type Partitions, type Reassignment, type Reassignments } from '../../model/topology.ts'
 import type { Observed } from '../../model/view.ts'
 import { derive, type Memo } from '../memo.ts'
@@ -154,7 +154,7 @@ export function countedReplicas({ replicas }: Partitions, row: number, adding: A
 /** Counts a partition's out-of-sync replicas, without those that are being added. */
 export function countMissing({ replicas, isr }: Partitions, row: number, adding: Adding): number {
   const added = adding.get(row)
-  return listOf(replicas, row).filter((id) => !listHas(isr, row, id) && added?.includes(id) !== true).length
+  return listCount(replicas, row, (id) => !listHas(isr, row, id) && added?.includes(id) !== true)
 }
 
 /**
