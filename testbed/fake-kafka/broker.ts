@@ -1,10 +1,9 @@
-import { once } from 'node:events'
-import net from 'node:net'
-import tls from 'node:tls'
+import type net from 'node:net'
+import type tls from 'node:tls'
 import { addressText, type Address } from '../../src/model/address.ts'
 import { apiKeys, type ApiName } from '../../src/kafka/api.ts'
-import { Framer, frameLimit } from '../../src/net/framer.ts'
 import { waitUntil } from '../wait.ts'
+import { FrameServer } from './frame-server.ts'
 import {
   describeClusterBody,
   describeQuorumBody,
@@ -31,6 +30,7 @@ import {
   requestedConfigs,
   requestedTopicNames,
   requestedOffsets,
+  hasFlexibleResponse,
   parseRequest,
   requestedTopicCount,
   type RequestedConfigs,
@@ -87,9 +87,7 @@ export class FakeBroker {
   elr: readonly (readonly FakeElrTopic[])[] = []
   /** Topics that exist, but that the ACLs do not let the client describe. */
   hidden: readonly string[] = []
-  readonly open = new Set<net.Socket>()
-  readonly #tls: tls.TlsOptions | undefined
-  #server: net.Server
+  readonly #server: FrameServer
   #port = 0
 
   private constructor({ metadata, versions, kraft, tls: secure }: FakeBrokerOptions) {
@@ -108,8 +106,7 @@ export class FakeBroker {
         [apiKeys.DescribeTopicPartitions]: [0, 0],
       }),
     }
-    this.#tls = secure
-    this.#server = this.#newServer()
+    this.#server = new FrameServer((socket) => this.#accept(socket), secure)
   }
 
   static async start(options: FakeBrokerOptions = {}): Promise<FakeBroker> {
@@ -120,6 +117,10 @@ export class FakeBroker {
 
   get address(): Address {
     return { host: '127.0.0.1', port: this.#port }
+  }
+
+  get open(): ReadonlySet<net.Socket> {
+    return this.#server.open
   }
 
   get text(): string {
@@ -140,15 +141,12 @@ export class FakeBroker {
 
   /** Starts listening, on the same port as before if this is a restart. */
   async listen(): Promise<void> {
-    this.#server = this.#newServer()
-    this.#server.listen(this.#port, '127.0.0.1')
-    await once(this.#server, 'listening')
-    this.#port = (this.#server.address() as net.AddressInfo).port
+    this.#port = await this.#server.listen('127.0.0.1', this.#port)
   }
 
   /** Stops listening, so that new connections are refused. Existing connections stay open. */
   refuse(): void {
-    this.#server.close()
+    this.#server.refuse()
   }
 
   /** Simulates kill -9: closes all connections and refuses new ones. */
@@ -170,42 +168,25 @@ export class FakeBroker {
     await waitUntil('every connection closed', () => this.open.size === 0, 10_000, 2)
   }
 
-  async stop(): Promise<void> {
+  stop(): Promise<void> {
     this.kill()
-    if (this.#server.listening) await once(this.#server, 'close')
+    return Promise.resolve()
   }
 
-  #newServer(): net.Server {
-    const accept = (socket: net.Socket): void => this.#accept(socket)
-    const server = this.#tls === undefined ? net.createServer(accept) : tls.createServer(this.#tls, accept)
-    // A TLS handshake that the client aborts is not counted as a connection.
-    return server.on('tlsClientError', () => undefined)
-  }
-
-  #accept(socket: net.Socket): void {
+  #accept(socket: net.Socket): (frame: Buffer) => void {
     const connection = ++this.accepted
-    const framer = new Framer()
-    framer.limit = frameLimit
-    this.open.add(socket)
-    socket.on('close', () => this.open.delete(socket))
-    socket.on('error', () => undefined)
-    socket.on('data', (chunk: Buffer) => {
-      const frames = framer.push(chunk)
-      if (!frames.ok) socket.destroy()
-      else for (const frame of frames.value) this.#receive(socket, connection, frame)
-    })
     this.connected(socket)
+    return (frame) => this.#receive(socket, connection, frame)
   }
 
   #receive(socket: net.Socket, connection: number, frame: Buffer): void {
     const request = parseRequest(frame)
     const body = this.intercept(request) ?? this.#body(request, connection)
-    const hasFlexibleResponse = request.flexible && request.api !== 'ApiVersions'
     const asked = {
       ...request,
       socket,
       connection,
-      correctResponse: frameOf(request.correlationId, body, hasFlexibleResponse),
+      correctResponse: frameOf(request.correlationId, body, hasFlexibleResponse(request)),
     }
     this.requests.push(asked)
     const behaviour = this.behaviours[request.api] ?? this.behaviours.every ?? answer

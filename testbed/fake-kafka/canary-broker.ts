@@ -1,12 +1,9 @@
 import { apiKeys } from '../../src/kafka/api.ts'
-import { Reader } from '../../src/net/reader.ts'
 import { Writer } from '../../src/net/writer.ts'
 import { FakeBroker } from './broker.ts'
+import { produceBody } from './protocol/exchanges.ts'
 import { fetchBody } from './protocol/fetch-replies.ts'
 import type { Request } from './protocol/requests.ts'
-
-/** The position of maxTimestamp in a record batch. */
-const timestampAt = 35
 
 /** A broker that keeps one log for the canary's records, whatever their partition. */
 export class FakeCanaryBroker {
@@ -36,8 +33,10 @@ export class FakeCanaryBroker {
     return new FakeCanaryBroker(await FakeBroker.start({ versions }))
   }
 
-  #body({ api, body }: Request): Buffer {
-    if (api === 'Produce') return this.#produce(body)
+  #body(request: Request): Buffer {
+    const { api, body } = request
+    if (api === 'Produce')
+      return produceBody(request, (_, partition, time) => this.#append(partition, time), this.throttleTimeMs)
     if (api !== 'Fetch') {
       return new Writer()
         .int32(0)
@@ -51,19 +50,8 @@ export class FakeCanaryBroker {
     return fetchBody(body, (offset) => ({ error, offset, timestamp: this.log[offset] ?? 0, isControl: false }))
   }
 
-  #produce(body: Buffer): Buffer {
-    const reader = new Reader(body)
-    reader.skip(12) // transactional_id, acks, timeout_ms, one topic
-    const response = new Writer().count(1, false).string(reader.string(false), false)
-    const count = reader.count(false, 8)
-    response.count(count, false)
-    for (let i = 0; i < count; i++) {
-      const partition = reader.int32()
-      const timestamp = Number(reader.bytes().readBigInt64BE(timestampAt))
-      const error = this.produceErrors[partition] ?? 0
-      const offset = error === 0 ? this.log.push(timestamp) - 1 : -1
-      response.int32(partition).int16(error).int64(BigInt(offset)).int64(-1n).int64(0n)
-    }
-    return response.int32(this.throttleTimeMs).finish()
+  #append(partition: number, timestamp: number): { offset: number; error: number } {
+    const error = this.produceErrors[partition] ?? 0
+    return { error, offset: error === 0 ? this.log.push(timestamp) - 1 : -1 }
   }
 }

@@ -1,159 +1,23 @@
 /** A fake Kafka cluster: one TCP listener for each broker, and the dispatch of requests by API key. */
-import net from 'node:net'
-import { once } from 'node:events'
-import { nextSlice } from '../../../src/net/event-loop.ts'
-import { Framer, frameLimit } from '../../../src/net/framer.ts'
-import { Reader } from '../../../src/net/reader.ts'
-import { Writer } from '../../../src/net/writer.ts'
+import { apiKeys, type ApiName } from '../../../src/kafka/api.ts'
 import { apiVersionsBody } from '../protocol/replies.ts'
-import { requestedTopicCount } from '../protocol/requests.ts'
-import { describeConfigsBody, reassignmentsBody, MetadataReplies, OffsetsReplies } from './replies.ts'
+import { requestedTopicCount, type Request } from '../protocol/requests.ts'
+import { configsBody, reassignmentsBody, MetadataReplies, OffsetsReplies } from './replies.ts'
 import { GroupReplies, type FakeGroups } from './groups.ts'
 import { ClusterState, clusterIdOf, healthyTopics, type Shape } from './state.ts'
+import { Listener, type Pieces } from './listener.ts'
 
-/** One request as it arrived; `body` is what follows the header. */
-interface IncomingRequest {
-  readonly key: number
-  readonly version: number
-  readonly flexible: boolean
-  readonly body: Buffer
-}
-
-/** A response body. Undefined closes the connection, as a broker does after an unsupported request. */
-type Pieces = readonly Buffer[] | undefined
-type Answer = (request: IncomingRequest) => Pieces | Promise<Pieces>
-
-/** Api key -> first version with flexible headers. */
-const flexibleFrom: Readonly<Record<number, number>> = { 1: 12, 2: 6, 3: 9, 9: 6, 15: 5, 16: 3, 18: 3, 32: 4, 46: 0 }
-const apiVersionsKey = 18
-const largeRequestBytes = 16 * 1024
-
-/** One broker's port. It responds, refuses connections (killed), or accepts them without responding (hung). */
-class Listener {
-  host: string
-  port: number
-  latencyMs = 0
-  /** If above 0, every response but those to a probe announces this size, and is followed by zeros without end. */
-  floodBytes = 0
-  readonly #answer: Answer
-  readonly #open = new Set<net.Socket>()
-  #server: net.Server | undefined
-  #hung = false
-
-  constructor(host: string, port: number, answer: Answer) {
-    this.host = host
-    this.port = port
-    this.#answer = answer
-  }
-
-  get alive(): boolean {
-    return this.#server !== undefined
-  }
-
-  /** Starts listening, on the previous port after a kill. */
-  async revive(): Promise<void> {
-    this.#hung = false
-    if (this.#server !== undefined) return
-    const server = net.createServer((socket) => this.#accept(socket))
-    this.#server = server
-    server.listen(this.port, this.host)
-    await once(server, 'listening')
-    this.port = (server.address() as net.AddressInfo).port
-  }
-
-  kill(): void {
-    this.#server?.close()
-    this.#server = undefined
-    for (const socket of this.#open) socket.resetAndDestroy()
-  }
-
-  /** Simulates SIGSTOP: the kernel still accepts connections, but requests are not read. */
-  hang(): void {
-    this.#hung = true
-    for (const socket of this.#open) socket.pause()
-  }
-
-  /** Simulates SIGCONT: the requests that arrived during the pause get their responses. */
-  release(): void {
-    this.#hung = false
-    for (const socket of this.#open) socket.resume()
-  }
-
-  #accept(socket: net.Socket): void {
-    const framer = new Framer()
-    framer.limit = frameLimit
-    // A broker handles the requests of one connection in order.
-    let handled = Promise.resolve()
-    this.#open.add(socket)
-    socket.setNoDelay(true)
-    socket.on('close', () => this.#open.delete(socket))
-    socket.on('error', () => undefined)
-    socket.on('data', (chunk: Buffer) => {
-      const frames = framer.push(chunk)
-      if (!frames.ok) socket.destroy()
-      else for (const frame of frames.value) handled = handled.then(() => this.#receive(socket, frame))
-    })
-    if (this.#hung) socket.pause()
-  }
-
-  async #receive(socket: net.Socket, frame: Buffer): Promise<void> {
-    const reader = new Reader(frame)
-    const [key, version, id] = [reader.int16(), reader.int16(), reader.int32()]
-    reader.string(false)
-    const firstFlexible = flexibleFrom[key]
-    const flexible = firstFlexible !== undefined && version >= firstFlexible
-    reader.tags(flexible)
-    const body = frame.subarray(frame.length - reader.remaining)
-    if (this.floodBytes > 0 && !isProbe({ key, version, flexible, body })) {
-      this.#flood(socket, id)
-      return
-    }
-    // A real broker has many threads, so its large requests do not keep a probe waiting.
-    if (body.length >= largeRequestBytes) await nextSlice()
-    const pieces = reader.ok() ? await this.#answer({ key, version, flexible, body }) : undefined
-    const hasTags = flexible && key !== apiVersionsKey
-    if (this.latencyMs > 0) setTimeout(() => this.#respond(socket, id, hasTags, pieces), this.latencyMs)
-    else this.#respond(socket, id, hasTags, pieces)
-  }
-
-  #respond(socket: net.Socket, id: number, hasTags: boolean, pieces: Pieces): void {
-    if (pieces === undefined) socket.destroy()
-    if (pieces === undefined || socket.destroyed) return
-    const start = new Writer().int32(0).int32(id).tags(hasTags).finish()
-    start.writeInt32BE(start.length - 4 + pieces.reduce((sum, piece) => sum + piece.length, 0), 0)
-    socket.cork()
-    for (const piece of [start, ...pieces]) socket.write(piece)
-    socket.uncork()
-  }
-
-  #flood(socket: net.Socket, id: number): void {
-    socket.pause()
-    socket.write(new Writer().int32(this.floodBytes).int32(id).finish())
-    const write = (): void => {
-      if (!socket.destroyed) socket.write(zeros, () => setImmediate(write))
-    }
-    write()
-  }
-}
-
-const zeros = Buffer.alloc(1024 * 1024)
-
-function isProbe(request: IncomingRequest): boolean {
-  return request.key === apiVersionsKey || (request.key === keys.Metadata && requestedTopicCount(request) === 0)
-}
-
-const keys = {
-  Fetch: 1,
-  ListOffsets: 2,
-  Metadata: 3,
-  OffsetFetch: 9,
-  DescribeGroups: 15,
-  ListGroups: 16,
-  ApiVersions: 18,
-  DescribeConfigs: 32,
-  ListPartitionReassignments: 46,
-}
-const describeQuorumKey = 55
+const implemented: readonly ApiName[] = [
+  'Fetch',
+  'ListOffsets',
+  'Metadata',
+  'OffsetFetch',
+  'DescribeGroups',
+  'ListGroups',
+  'ApiVersions',
+  'DescribeConfigs',
+  'ListPartitionReassignments',
+]
 /** With this error, ApiVersions has the format of v0 whichever version was requested. */
 const unsupportedVersion = 35
 
@@ -237,37 +101,38 @@ export class FakeCluster {
   /** Returns the number of requests by API name since the previous call, and resets the counts. */
   takeCounts(): Readonly<Record<string, number>> {
     const total = (key: number): number => this.brokers.reduce((sum, { counts }) => sum + (counts.get(key) ?? 0), 0)
-    const counts = Object.fromEntries(Object.entries(keys).map(([name, key]) => [name, total(key)]))
+    const counts = Object.fromEntries(implemented.map((api) => [api, total(apiKeys[api])]))
     for (const broker of this.brokers) broker.counts.clear()
     return counts
   }
 
-  #answer(broker: FakeBroker, request: IncomingRequest): Pieces | Promise<Pieces> {
-    const { key, version, flexible, body } = request
+  #answer(broker: FakeBroker, request: Request): Pieces | Promise<Pieces> {
+    const { api, version, flexible, body } = request
+    const key: number = apiKeys[api]
     const range = this.#ranges()[key]
     broker.counts.set(key, (broker.counts.get(key) ?? 0) + 1)
     if (range === undefined || version < range[0] || version > range[1]) return undefined
     switch (key) {
-      case keys.ApiVersions:
+      case apiKeys.ApiVersions:
         return [apiVersionsBody(this.#offered(), version === 0 ? 0 : unsupportedVersion)]
-      case keys.Metadata: {
+      case apiKeys.Metadata: {
         const asked = requestedTopicCount({ body, flexible })
         if (asked !== undefined && asked > 0) return undefined
         const topics = asked === undefined ? 'all' : 'none'
         return this.#metadataOf(broker.state).body(version, topics, this.#firstTopic())
       }
-      case keys.ListOffsets:
+      case apiKeys.ListOffsets:
         return [broker.offsets.body(request, broker.state)]
-      case keys.ListGroups:
+      case apiKeys.ListGroups:
         return [broker.groups.list(version, broker.state)]
-      case keys.DescribeGroups:
+      case apiKeys.DescribeGroups:
         return [broker.groups.describe(version, flexible, body, broker.state)]
-      case keys.OffsetFetch:
+      case apiKeys.OffsetFetch:
         return [broker.groups.commits(version, body, broker.state)]
-      case keys.Fetch:
+      case apiKeys.Fetch:
         return [broker.groups.batches(body)]
-      case keys.DescribeConfigs:
-        return [describeConfigsBody(version, body, broker.state, broker.id)]
+      case apiKeys.DescribeConfigs:
+        return [configsBody(version, body, broker.state, broker.id)]
       default:
         return [reassignmentsBody(broker.state, broker.id, this.isKraft)]
     }
@@ -275,7 +140,7 @@ export class FakeCluster {
 
   #offered(): Readonly<Record<number, readonly [number, number]>> {
     const ranges = this.#ranges()
-    return this.isKraft ? { ...ranges, [describeQuorumKey]: [0, 1] } : ranges
+    return this.isKraft ? { ...ranges, [apiKeys.DescribeQuorum]: [0, 1] } : ranges
   }
 
   #ranges(): Readonly<Record<number, readonly [number, number]>> {

@@ -2,10 +2,18 @@
 import { memoize } from '../../../src/model/memoize.ts'
 import { nextSlice } from '../../../src/net/event-loop.ts'
 import { Writer } from '../../../src/net/writer.ts'
-import { metadataHead, metadataTail, metadataTopic, listOffsetsBody, type FakeOffset } from '../protocol/replies.ts'
+import {
+  metadataHead,
+  metadataTail,
+  metadataTopic,
+  describeConfigsBody,
+  listOffsetsBody,
+  listReassignmentsBody,
+  type FakeResource,
+  type FakeOffset,
+} from '../protocol/replies.ts'
 import { hashOrder, logEnd, logStart, type ClusterState, type PartitionState, type TopicState } from './state.ts'
-import { requestedOffsets, type RequestedOffset, type RequestBody } from '../protocol/requests.ts'
-import { Reader } from '../../../src/net/reader.ts'
+import { requestedConfigs, requestedOffsets, type RequestedOffset, type RequestBody } from '../protocol/requests.ts'
 
 /** All topics, encoded in one Metadata version. A topic is encoded again only after it has changed. */
 interface Encoded {
@@ -149,94 +157,43 @@ export class OffsetsReplies {
 }
 
 /** The `resourceType` values of DescribeConfigs. */
-
 const types = { topic: 2, broker: 4 } as const
-const sources = { topic: 1, default: 5 } as const
-interface Config {
-  readonly name: string
-  readonly value: string
-  readonly isDefault: boolean
+
+type Configs = Required<Pick<FakeResource, 'values' | 'overrides'>>
+
+const defaults: Configs['values'] = { 'min.insync.replicas': '1', 'unclean.leader.election.enable': 'false' }
+
+function configsOf(topic: TopicState | undefined): Configs {
+  const values: Configs['values'] =
+    topic === undefined
+      ? { ...defaults, 'default.replication.factor': '3' }
+      : { 'min.insync.replicas': String(topic.minIsr), 'unclean.leader.election.enable': String(topic.uncleanElection) }
+  return { values, overrides: Object.keys(values).filter((key) => values[key] !== defaults[key]) }
 }
 
-export function describeConfigsBody(version: number, request: Buffer, state: ClusterState, broker: number): Buffer {
-  const flexible = version >= 4
-  const reader = new Reader(request)
-  const count = reader.count(flexible, 1)
-  const writer = new Writer().int32(0).count(count, flexible)
-  for (let i = 0; i < count && reader.ok(); i++) {
-    const type = reader.int8()
-    const name = reader.string(flexible)
-    const keys = readKeys(reader, flexible)
-    reader.tags(flexible)
+export function configsBody(version: number, body: Buffer, state: ClusterState, broker: number): Buffer {
+  const requested = requestedConfigs({ version, body, flexible: version >= 4 })
+  const resources = requested.map(({ type, name, keys }): FakeResource => {
     const topic = type === types.topic ? state.byName.get(name) : undefined
     // A broker describes only itself and the cluster's defaults. The exporter identifies it by that.
-    const known = topic !== undefined || (type === types.broker && (name === '' || name === String(broker)))
-    const error = type === types.broker ? errors.invalidRequest : errors.unknownTopicOrPartition
-    writer
-      .int16(known ? 0 : error)
-      .string(null, flexible)
-      .int8(type)
-      .string(name, flexible)
-    const all = topic === undefined ? brokerConfigs : topicConfigs(topic)
-    const asked = known ? all.filter((config) => keys?.includes(config.name) ?? true) : []
-    writer.count(asked.length, flexible)
-    for (const config of asked) writeConfig(writer, version, config)
-    writer.tags(flexible)
-  }
-  return writer.tags(flexible).finish()
+    if (type === types.broker && name !== '' && name !== String(broker))
+      return { type, name, error: errors.invalidRequest }
+    if (type !== types.broker && topic === undefined) return { type, name, error: errors.unknownTopicOrPartition }
+    const { values, overrides } = configsOf(topic)
+    const asked = Object.entries(values).filter(([key]) => keys.length === 0 || keys.includes(key))
+    return { type, name, values: Object.fromEntries(asked), overrides, isBrief: true }
+  })
+  return describeConfigsBody(version, resources)
 }
 
-/** undefined: every key. */
-function readKeys(reader: Reader, flexible: boolean): readonly string[] | undefined {
-  const count = flexible ? reader.uvarint() - 1 : reader.int32()
-  return count < 0 ? undefined : Array.from({ length: count }, () => reader.string(flexible))
-}
-
-const brokerConfigs: readonly Config[] = [
-  { name: 'min.insync.replicas', value: '1', isDefault: true },
-  { name: 'unclean.leader.election.enable', value: 'false', isDefault: true },
-  { name: 'default.replication.factor', value: '3', isDefault: false },
-]
-
-function topicConfigs({ minIsr, uncleanElection }: TopicState): readonly Config[] {
-  return [
-    { name: 'min.insync.replicas', value: String(minIsr), isDefault: minIsr === 1 },
-    { name: 'unclean.leader.election.enable', value: String(uncleanElection), isDefault: !uncleanElection },
-  ]
-}
-
-function writeConfig(writer: Writer, version: number, { name, value, isDefault }: Config): void {
-  const flexible = version >= 4
-  writer.string(name, flexible).string(value, flexible).int8(0)
-  writer.int8(isDefault ? sources.default : sources.topic)
-  writer.int8(0).count(0, flexible) // not sensitive; no synonyms
-  if (version >= 3) writer.int8(0).string(null, flexible) // type unknown; no documentation
-  writer.tags(flexible)
-}
-
-/** The ListPartitionReassignments v0 response. In ZooKeeper mode all brokers but the controller return NOT_CONTROLLER. */
+/** In ZooKeeper mode all brokers but the controller return NOT_CONTROLLER. */
 export function reassignmentsBody(state: ClusterState, broker: number, kraft: boolean): Buffer {
-  const canList = kraft || state.controllerId === broker
-  const topics = canList ? state.topics.filter((topic) => topic.partitions.some(isMoving)) : []
-  const writer = new Writer()
-    .int32(0)
-    .int16(canList ? 0 : errors.notController)
-    .string(null, true)
-  writer.count(topics.length, true)
-  for (const { name, partitions } of topics) {
-    const moving = partitions.filter(isMoving)
-    writer.string(name, true).count(moving.length, true)
-    for (const { partition, replicas, adding, removing } of moving) {
-      writer.int32(partition)
-      for (const list of [replicas, adding, removing]) {
-        writer.count(list.length, true)
-        for (const id of list) writer.int32(id)
-      }
-      writer.tags(true)
-    }
-    writer.tags(true)
-  }
-  return writer.tags(true).finish()
+  if (!kraft && state.controllerId !== broker) return listReassignmentsBody([], errors.notController)
+  return listReassignmentsBody(
+    state.topics.flatMap(({ name, partitions }) =>
+      partitions.filter(isMoving).map((moving) => ({ ...moving, topic: name })),
+    ),
+  )
 }
 
 function isMoving({ adding, removing }: PartitionState): boolean {

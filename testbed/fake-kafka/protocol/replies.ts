@@ -65,6 +65,14 @@ export function apiVersionsBody(versions: Readonly<Record<number, readonly [numb
   return writer.finish()
 }
 
+/** ApiVersions v3 and newer, without features. */
+export function versionsBody(versions: Readonly<Record<number, readonly [number, number]>>): Buffer {
+  const entries = Object.entries(versions)
+  const writer = new Writer().int16(0).count(entries.length, true)
+  for (const [key, [min, max]] of entries) writer.int16(Number(key)).int16(min).int16(max).tags(true)
+  return writer.int32(0).tags(true).finish()
+}
+
 export function metadataBody(version: number, metadata: FakeMetadata, tags = noTags): Buffer {
   const writer = new Writer()
   metadataHead(writer, version, metadata, metadata.topics.length, tags)
@@ -149,12 +157,14 @@ export interface FakeResource {
   readonly values?: Readonly<Record<string, string | null>>
   /** The keys that the topic overrides. All other keys are defaults. */
   readonly overrides?: readonly string[]
+  /** Leaves out synonyms and documentation, as a broker does unless they are requested. */
+  readonly isBrief?: boolean
 }
 
 export function describeConfigsBody(version: number, resources: readonly FakeResource[], tags = noTags): Buffer {
   const flexible = version >= 4
   const writer = new Writer().int32(0).count(resources.length, flexible)
-  for (const { type, name, error = 0, values = {}, overrides = [] } of resources) {
+  for (const { type, name, error = 0, values = {}, overrides = [], isBrief = false } of resources) {
     const entries = Object.entries(values)
     writer
       .int16(error)
@@ -168,10 +178,12 @@ export function describeConfigsBody(version: number, resources: readonly FakeRes
         .string(value, flexible)
         .int8(0)
         .int8(overrides.includes(key) ? 1 : 5)
-      writer.int8(value === null ? 1 : 0).count(1, flexible)
-      writer.string(key, flexible).string(value, flexible).int8(4)
-      tags(writer, flexible)
-      if (version >= 3) writer.int8(2).string('what it is', flexible)
+      writer.int8(value === null ? 1 : 0).count(isBrief ? 0 : 1, flexible)
+      if (!isBrief) {
+        writer.string(key, flexible).string(value, flexible).int8(4)
+        tags(writer, flexible)
+      }
+      if (version >= 3) writer.int8(2).string(isBrief ? null : 'what it is', flexible)
       tags(writer, flexible)
     }
     tags(writer, flexible)
@@ -207,12 +219,14 @@ export function listReassignmentsBody(listed: readonly FakeReassignment[], error
   return writer.finish()
 }
 
+/** The size prefix and the header of a response. */
+export function frameStart(correlationId: number, bodyBytes: number, flexible: boolean): Buffer {
+  const start = new Writer().int32(0).int32(correlationId).tags(flexible).finish()
+  start.writeInt32BE(start.length - 4 + bodyBytes)
+  return start
+}
+
 /** Builds a complete response frame. */
 export function frameOf(correlationId: number, body: Buffer, flexible = false): Buffer {
-  const header = new Writer().int32(correlationId).tags(flexible).finish()
-  return new Writer()
-    .int32(header.length + body.length)
-    .raw(header)
-    .raw(body)
-    .finish()
+  return Buffer.concat([frameStart(correlationId, body.length, flexible), body])
 }

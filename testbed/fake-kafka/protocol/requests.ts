@@ -67,6 +67,11 @@ export function parseRequest(frame: Buffer): Request {
   return { api, version, correlationId, clientId, flexible, body }
 }
 
+/** The header of an ApiVersions response never has tagged fields, so that every client can read it. */
+export function hasFlexibleResponse({ api, flexible }: Request): boolean {
+  return flexible && api !== 'ApiVersions'
+}
+
 /** Returns the number of topics in a Metadata request, or undefined if the request is for all topics. */
 export function requestedTopicCount({ body, flexible }: Pick<Request, 'body' | 'flexible'>): number | undefined {
   const reader = new Reader(body)
@@ -94,7 +99,7 @@ export interface RequestedConfigs {
   readonly keys: readonly string[]
 }
 
-export function requestedConfigs({ body, version, flexible }: Request): readonly RequestedConfigs[] {
+export function requestedConfigs({ body, version, flexible }: RequestBody): readonly RequestedConfigs[] {
   const reader = new Reader(body)
   const requested: RequestedConfigs[] = []
   const count = reader.count(flexible, 1)
@@ -141,4 +146,19 @@ export function requestedOffsets({ body, version, flexible }: RequestBody): read
     throw new Error(`ListOffsets v${version} request: ${reader.failure ?? `${reader.remaining} bytes left`}`)
   }
   return requested
+}
+
+/** The groups of an OffsetFetch request. */
+export function requestedGroups({ body, version, flexible }: Request): readonly string[] {
+  const reader = new Reader(body)
+  if (version < 8) return [reader.string(flexible)]
+  return reader.list(true, 1, undefined, () => {
+    const group = reader.string(true)
+    if (version >= 9) reader.skip(5) // no member_id, member_epoch
+    reader.each(true, 1, undefined, () => {
+      reader.skipString(true)
+      reader.skip(4 * reader.count(true, 4))
+    })
+    return group
+  })
 }

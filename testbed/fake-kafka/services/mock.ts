@@ -5,10 +5,10 @@ import { FakeBroker } from '../broker.ts'
 import { fetchBody } from '../protocol/fetch-replies.ts'
 import { describeGroupsBody, describeLogDirsBody, listGroupsBody, offsetFetchBody } from '../protocol/group-replies.ts'
 import { describeQuorumBody } from '../protocol/kraft-replies.ts'
-import { apiVersionsBody, type FakeMetadata, type FakePartition } from '../protocol/replies.ts'
-import type { Request, RequestedConfigs, RequestedOffset } from '../protocol/requests.ts'
+import { apiVersionsBody, versionsBody, type FakeMetadata, type FakePartition } from '../protocol/replies.ts'
+import { requestedGroups, type Request, type RequestedConfigs, type RequestedOffset } from '../protocol/requests.ts'
 import { listTransactionsBody } from '../protocol/transaction-replies.ts'
-import { createTopicBody, epochEndsBody, produceBody, requestedGroups, versionsBody } from './bodies.ts'
+import { createTopicBody, epochEndsBody, produceBody } from '../protocol/exchanges.ts'
 import { inSync, rotated, type Service, type Topic, type Versions } from './service.ts'
 
 export const group = 'billing'
@@ -161,7 +161,9 @@ export class ServiceMock {
     if (api === 'OffsetForLeaderEpoch') return epochEndsBody(request, this.#end)
     if (api === 'CreateTopics') return createTopicBody(request, (...topic) => this.#create(...topic))
     if (api === 'Produce') {
-      return produceBody(request, (topic, partition, time) => (this.#logs.get(topic)?.[partition]?.push(time) ?? 0) - 1)
+      return produceBody(request, (topic, partition, time) => ({
+        offset: (this.#logs.get(topic)?.[partition]?.push(time) ?? 0) - 1,
+      }))
     }
     if (api !== 'Fetch') return this.#groups(id, request)
     const batchAt = (offset: number, topic: string, partition: number) => {

@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module'
 import { describe, expect, it } from 'vitest'
-import { describeConfigsBody, reassignmentsBody } from '../../testbed/fake-kafka/cluster/replies.ts'
+import { configsBody, reassignmentsBody } from '../../testbed/fake-kafka/cluster/replies.ts'
 import { changePartitions } from '../../testbed/fake-kafka/cluster/commands.ts'
 import { ClusterState, healthyTopics } from '../../testbed/fake-kafka/cluster/state.ts'
 import { Reader } from '../../src/net/reader.ts'
@@ -46,9 +46,7 @@ describe('DescribeConfigs', () => {
     const state = newState()
     const [first] = state.topics
     if (first !== undefined) first.minIsr = 3
-    const decoded = await decoderOf(`describeConfigs/v${version}`)(
-      describeConfigsBody(version, question(version), state, 1),
-    )
+    const decoded = await decoderOf(`describeConfigs/v${version}`)(configsBody(version, question(version), state, 1))
     expect(decoded).toMatchObject({
       resources: [
         {
@@ -68,7 +66,7 @@ describe('DescribeConfigs', () => {
 
   it.each([3, 4])('v%d holds as many structures as it announces', (version) => {
     const flexible = version >= 4
-    const reader = new Reader(describeConfigsBody(version, question(version), newState(), 1))
+    const reader = new Reader(configsBody(version, question(version), newState(), 1))
     reader.skip(4)
     const results = reader.count(flexible, 1)
     const values: (string | undefined)[] = []

@@ -1,35 +1,10 @@
-/** The requests and responses that the mocks of services need beyond those of the fake broker. */
+/** Responses that are written while their request is read. */
 import { Reader } from '../../../src/net/reader.ts'
 import { Writer } from '../../../src/net/writer.ts'
-import type { FakeBroker } from '../broker.ts'
-import type { Request } from '../protocol/requests.ts'
-import type { Values } from './service.ts'
+import type { Request } from './requests.ts'
 
 /** The position of maxTimestamp in a record batch. */
 const timestampAt = 35
-
-/** ApiVersions v3 and newer, without features. */
-export function versionsBody(versions: FakeBroker['versions']): Buffer {
-  const entries = Object.entries(versions)
-  const writer = new Writer().int16(0).count(entries.length, true)
-  for (const [key, [min, max]] of entries) writer.int16(Number(key)).int16(min).int16(max).tags(true)
-  return writer.int32(0).tags(true).finish()
-}
-
-/** The groups of an OffsetFetch request. */
-export function requestedGroups({ body, version, flexible }: Request): readonly string[] {
-  const reader = new Reader(body)
-  if (version < 8) return [reader.string(flexible)]
-  return reader.list(true, 1, undefined, () => {
-    const group = reader.string(true)
-    if (version >= 9) reader.skip(5) // no member_id, member_epoch
-    reader.each(true, 1, undefined, () => {
-      reader.skipString(true)
-      reader.skip(4 * reader.count(true, 4))
-    })
-    return group
-  })
-}
 
 /** OffsetForLeaderEpoch v4: every requested epoch ends at `end`. */
 export function epochEndsBody({ body }: Request, end: number): Buffer {
@@ -43,10 +18,11 @@ export function epochEndsBody({ body }: Request, end: number): Buffer {
   return writer.tags(true).finish()
 }
 
-/** Produce v5 to v9. `append` returns the record's offset. */
+/** Produce v5 to v9. `append` returns the record's offset, or -1 with an error code. */
 export function produceBody(
   { body, version, flexible }: Request,
-  append: (topic: string, partition: number, timestamp: number) => number,
+  append: (topic: string, partition: number, timestamp: number) => { offset: number; error?: number },
+  throttleTimeMs = 0,
 ): Buffer {
   const reader = new Reader(body)
   reader.nullableString(flexible) // transactional_id
@@ -54,18 +30,18 @@ export function produceBody(
   const writer = new Writer()
   forEachPartition(reader, writer, flexible, (topic, partition) => {
     const bytes = reader.count(flexible, 1)
-    const offset = append(topic, partition, Number(body.readBigInt64BE(reader.at + timestampAt)))
+    const { offset, error = 0 } = append(topic, partition, Number(body.readBigInt64BE(reader.at + timestampAt)))
     reader.skip(bytes)
-    writer.int32(partition).int16(0).int64(BigInt(offset)).int64(-1n).int64(0n)
+    writer.int32(partition).int16(error).int64(BigInt(offset)).int64(-1n).int64(0n)
     if (version >= 8) writer.count(0, flexible).string(null, flexible)
   })
-  return writer.int32(0).tags(flexible).finish()
+  return writer.int32(throttleTimeMs).tags(flexible).finish()
 }
 
 /** CreateTopics v2 to v4 for one topic. `create` returns the error code. */
 export function createTopicBody(
   { body }: Request,
-  create: (name: string, partitionCount: number, configs: Values) => number,
+  create: (name: string, partitionCount: number, configs: Readonly<Record<string, string>>) => number,
 ): Buffer {
   const reader = new Reader(body)
   reader.skip(4) // one topic
