@@ -1,13 +1,12 @@
 /** `npm run bench -- calm`: the requests and the CPU time that the exporter needs while nothing fails, by number of partitions. */
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { z } from 'zod'
-import { fetchText } from '../testbed/fetch-text.ts'
-import { freePorts } from '../testbed/ports.ts'
-import { cpuSeconds } from './cpu-time.ts'
+import { commandOf, mainOf, type Exporter } from '../testbed/exporter.ts'
 import { startFakeCluster, type RunningFake } from '../testbed/fake-kafka/cluster/start.ts'
-import { MeasuredExporter } from './peers/cluster.ts'
+import { fetchText } from '../testbed/fetch-text.ts'
+import { cpuSeconds } from './cpu-time.ts'
+import { launchMeasured } from './launch.ts'
 
 const help = `Requests and CPU time of the built exporter at calm pace, on a healthy fake cluster with three replicas. Scraped every
 15 s. Each build has its own cluster, and all builds run at the same time.
@@ -39,7 +38,7 @@ type Options = z.infer<typeof options>
 
 interface Subject {
   readonly cluster: RunningFake
-  readonly exporter: MeasuredExporter
+  readonly exporter: Exporter
 }
 
 interface Usage {
@@ -97,9 +96,8 @@ async function bench(partitions: number, { traffic, brokers, seconds, beside }: 
 
 async function start(build: string, brokers: number, partitions: number): Promise<Subject> {
   const cluster = await startFakeCluster({ brokers, partitions })
-  const [port = 0] = await freePorts(1)
-  const args = [join(build, 'dist/main.js'), ...cluster.ports.map((broker) => `--kafka.server=127.0.0.1:${broker}`)]
-  return { cluster, exporter: await MeasuredExporter.start(build, process.execPath, args, port) }
+  const servers = cluster.ports.map((broker) => `--kafka.server=127.0.0.1:${broker}`)
+  return { cluster, exporter: await launchMeasured(servers, { name: build, command: commandOf(mainOf(build)) }) }
 }
 
 async function measure(subject: Subject, traffic: 'idle' | 'busy', seconds: number): Promise<Usage> {
@@ -130,7 +128,7 @@ async function repeat(everyMs: number, endAt: number, work: () => Promise<unknow
 }
 
 /** Fetches /metrics as Prometheus does, and returns the level of the status. */
-async function scrape({ url }: MeasuredExporter): Promise<string> {
+async function scrape({ url }: Exporter): Promise<string> {
   await fetchText(url, false, AbortSignal.timeout(requestDeadlineMs))
   const status = await fetchText(new URL('/api/v1/status', url).href, false, AbortSignal.timeout(requestDeadlineMs))
   return z.object({ level: z.string() }).parse(JSON.parse(status)).level

@@ -2,10 +2,9 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { freePorts } from '../testbed/ports.ts'
-import { waitUntil } from '../testbed/wait.ts'
 import { startFakeCluster } from '../testbed/fake-kafka/cluster/start.ts'
-import { MeasuredExporter } from './peers/cluster.ts'
+import { waitUntil } from '../testbed/wait.ts'
+import { launchMeasured } from './launch.ts'
 import { formatSpread, formatTable, spreadOf } from './peers/report.ts'
 
 const help = `CPU time (user and system) of status, may-stop and --help, against an exporter on a healthy fake cluster. The commands
@@ -32,9 +31,8 @@ process.exit()
 
 async function bench(builds: readonly string[]): Promise<void> {
   const cluster = await startFakeCluster({ brokers: 3, partitions: 100 })
-  const [port = 0] = await freePorts(1)
   const servers = cluster.ports.map((broker) => `--kafka.server=127.0.0.1:${broker}`)
-  const exporter = await MeasuredExporter.start('exporter', process.execPath, ['dist/main.js', ...servers], port)
+  const exporter = await launchMeasured(servers)
   try {
     const url = new URL(exporter.url).origin
     const isHealthy = () => Promise.resolve(run(['dist/main.js', 'status', url]).code === 0)

@@ -1,17 +1,16 @@
 /** `npm run bench -- fleet`: memory, CPU and detection time of one exporter for many small clusters. */
-import { spawn, type ChildProcess } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { atExit } from '../testbed/at-exit.ts'
-import { freePorts } from '../testbed/ports.ts'
+import type { Exporter } from '../testbed/exporter.ts'
+import { startFakeCluster, type RunningFake } from '../testbed/fake-kafka/cluster/start.ts'
 import { waitUntil } from '../testbed/wait.ts'
 import { cpuSeconds } from './cpu-time.ts'
-import { startFakeCluster, type RunningFake } from '../testbed/fake-kafka/cluster/start.ts'
 import { detectKill, slowestOf, type Detection } from './fleet/detection.ts'
 import { clusterName, clustersAt, FleetExporter, mebibyte, memoryOf, smallCluster } from './fleet/exporter.ts'
+import { launchMeasured } from './launch.ts'
 
 const help = `One exporter on many fake clusters (3 brokers, 60 partitions and 5 groups each, with moving offsets), each scraped every
 15 s: memory and CPU at calm pace, and the time until a killed broker is shown.
@@ -41,11 +40,6 @@ if (values.help === true) console.log(help)
 else for (const count of values.clusters.split(',')) await measure(Number(count))
 process.exit()
 
-interface Peer {
-  readonly child: ChildProcess
-  readonly url: string
-}
-
 async function measure(count: number): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'fleet-'))
   const fake = await startFakeCluster({ ...smallCluster, clusters: count })
@@ -53,7 +47,7 @@ async function measure(count: number): Promise<void> {
   const exporter = await FleetExporter.start({ directory, settings, command: values.command?.split(' ') })
   await exporter.waitUntilOk()
   const peers = values.peer === undefined || count > maxPeers ? [] : await startPeers(values.peer, fake)
-  const peerPids = peers.map(({ child }) => child.pid ?? 0)
+  const peerPids = peers.map(({ pid }) => pid)
 
   await scrapeFor(alertLastsMs + scrapeEveryMs, fake, exporter, peers)
   const [ourUsage, theirUsage] = [meter([exporter.pid]), meter(peerPids)]
@@ -113,7 +107,7 @@ async function scrapeFor(
   ms: number,
   fake: RunningFake,
   exporter: FleetExporter,
-  peers: readonly Peer[],
+  peers: readonly Exporter[],
 ): Promise<Scrapes> {
   const scrapes: Scrapes = { count: 0, oursIncomplete: 0, theirsIncomplete: 0 }
   const count = fake.servers.length
@@ -135,18 +129,13 @@ async function hasLag(scrape: Promise<string>): Promise<boolean> {
   return (await scrape.catch(() => '')).includes('\nkafka_consumergroup_lag{')
 }
 
-async function startPeers(program: string, { servers }: RunningFake): Promise<readonly Peer[]> {
-  const ports = await freePorts(servers.length)
-  const peers = servers.map((brokers, i): Peer => {
-    const address = `127.0.0.1:${ports[i]}`
-    const flags = [...brokers.map((broker) => `--kafka.server=${broker}`), `--web.listen-address=${address}`]
-    const child = spawn(program, flags, { stdio: 'ignore' })
-    child.once(
-      'exit',
-      atExit(() => child.kill('SIGKILL')),
-    )
-    return { child, url: `http://${address}/metrics` }
-  })
+async function startPeers(program: string, { servers }: RunningFake): Promise<readonly Exporter[]> {
+  const peers = await Promise.all(
+    servers.map((brokers) => {
+      const flags = brokers.map((broker) => `--kafka.server=${broker}`)
+      return launchMeasured(flags, { name: 'kafka_exporter', command: [program] })
+    }),
+  )
   for (const { url } of peers) await waitUntil(url, async () => (await scrapePeer(url)) !== '', 30_000)
   return peers
 }

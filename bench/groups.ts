@@ -4,13 +4,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { startCluster } from '../testbed/cluster.ts'
+import type { Exporter } from '../testbed/exporter.ts'
 import { exitWithNpm } from '../testbed/parent.ts'
 import { freePorts } from '../testbed/ports.ts'
 import { PermanentFailure, waitUntil } from '../testbed/wait.ts'
 import { compareBuilds } from './groups/against.ts'
 import { commit, coordinators } from './groups/commit.ts'
 import { compareGrowth } from './groups/growth.ts'
-import { MeasuredExporter } from './peers/cluster.ts'
+import { launchMeasured } from './launch.ts'
 import { runPhase, scrape, untilCalm, type PhaseResult } from './peers/measure.ts'
 import { spreadOf } from './peers/report.ts'
 
@@ -43,7 +44,7 @@ const wholeDeadlineMs = 900_000
 const offsetFamilies = ['kafka_consumergroup_current_offset', 'kafka_consumergroup_group_offset']
 
 /** Counts the series that show this committed offset. */
-async function shown(exporter: MeasuredExporter, offset: number): Promise<number> {
+async function shown(exporter: Exporter, offset: number): Promise<number> {
   const { answer } = await scrape(exporter.url)
   const offsets = offsetFamilies.flatMap((family) => answer?.metrics.all(family) ?? [])
   return offsets.filter(({ value }) => value === offset).length
@@ -63,7 +64,7 @@ bootstrap_servers = "${servers.join(',')}"
 `
 }
 
-async function untilShown(exporter: MeasuredExporter, offset: number, rows: number): Promise<number> {
+async function untilShown(exporter: Exporter, offset: number, rows: number): Promise<number> {
   const startedAt = performance.now()
   const isShown = async (): Promise<boolean> => {
     if (!exporter.isRunning) throw new PermanentFailure(`${exporter.name} has exited`)
@@ -131,7 +132,7 @@ async function main(): Promise<void> {
   }
   const ids = Array.from({ length: groups }, (_, i) => `group-${i}`)
   const rows = groups * partitions
-  const exporters: MeasuredExporter[] = []
+  const exporters: Exporter[] = []
   const scratch = await mkdtemp(join(tmpdir(), 'bench-groups-'))
   const cluster = await startCluster({ kafka: values.kafka, sessionTimeoutMs: 6_000 })
   try {
@@ -141,20 +142,16 @@ async function main(): Promise<void> {
     const commitAll = (offset: number): Promise<void> => commit(cluster, coordinatorOf, ids, topic, partitions, offset)
     await commitAll(1)
     const servers = cluster.bootstrap.map((address) => `--kafka.server=${address}`)
-    const [ourPort = 0, peerPort = 0, klagPort = 0] = await freePorts(3)
-    const ours = await MeasuredExporter.start(
-      'kafka-ha-exporter',
-      process.execPath,
-      ['dist/main.js', ...servers],
-      ourPort,
-    )
+    const ours = await launchMeasured(servers)
     exporters.push(ours)
     if (values.peer !== undefined)
-      exporters.push(await MeasuredExporter.start('kafka_exporter', values.peer, servers, peerPort))
+      exporters.push(await launchMeasured(servers, { name: 'kafka_exporter', command: [values.peer] }))
     if (values.klag !== undefined) {
+      const [klagPort = 0] = await freePorts(1)
       const config = join(scratch, 'klag.toml')
       await writeFile(config, klagConfig(cluster.bootstrap, klagPort))
-      exporters.push(await MeasuredExporter.start('klag-exporter', values.klag, ['--config', config], klagPort, []))
+      const klag = { name: 'klag-exporter', command: [values.klag], port: klagPort, hasListenFlag: false }
+      exporters.push(await launchMeasured(['--config', config], klag))
     }
     for (const exporter of exporters) await untilShown(exporter, 1, rows)
     await untilCalm(ours, shownDeadlineMs)

@@ -6,10 +6,11 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { startCluster } from '../testbed/cluster.ts'
-import { freePorts } from '../testbed/ports.ts'
+import { commandOf } from '../testbed/exporter.ts'
 import { createTestTopic } from '../testbed/test-topic.ts'
 import { waitUntil } from '../testbed/wait.ts'
 import { cpuSeconds } from './cpu-time.ts'
+import { launchMeasured } from './launch.ts'
 import { usageOf } from './peers/measure.ts'
 
 const help = `CPU and memory that the exporter takes on three real brokers, at alert pace (the first minute) and at calm pace, and how
@@ -61,7 +62,7 @@ process.exit()
 async function bench(kafka: string, seconds: number, logs: number): Promise<void> {
   const cluster = await startCluster({ kafka })
   const directory = mkdtempSync(join(tmpdir(), 'idle-'))
-  const ourCommand = [process.execPath, 'dist/main.js'] as const
+  const ourCommand = commandOf()
   const builds: readonly Program[] = [
     { name: ours, command: ourCommand },
     ...values.beside.map((name): Program => ({ name, command: name.split(' ') as [string, ...string[]] })),
@@ -105,15 +106,9 @@ function print(phase: string, name: string, text: string): void {
 }
 
 /** Starts one exporter and waits until its /metrics shows a partition leader. */
-async function start(
-  { name, command: [program, ...args] }: Program,
-  servers: readonly string[],
-  running: Running[],
-): Promise<void> {
-  const [port = 0] = await freePorts(1)
-  const url = `http://127.0.0.1:${port}/metrics`
+async function start({ name, command }: Program, servers: readonly string[], running: Running[]): Promise<void> {
   const startedAt = performance.now()
-  const child = spawn(program, [...args, ...servers, `--web.listen-address=127.0.0.1:${port}`], { stdio: 'ignore' })
+  const { child, url } = await launchMeasured(servers, { name, command })
   running.push({ name, child, url })
   const showsLeader = async (): Promise<boolean> =>
     (await scrape(url).catch(() => '')).includes('\nkafka_topic_partition_leader{')

@@ -1,10 +1,10 @@
 /** `npm run bench -- memory`: the exporter's resident memory by number of partitions, while a broker fails and returns. */
-import { parseArgs } from 'node:util'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fetchText } from '../testbed/fetch-text.ts'
-import { freePorts } from '../testbed/ports.ts'
+import { parseArgs } from 'node:util'
+import { BUILT, type Exporter } from '../testbed/exporter.ts'
 import { startFakeCluster } from '../testbed/fake-kafka/cluster/start.ts'
-import { MeasuredExporter } from './peers/cluster.ts'
+import { fetchText } from '../testbed/fetch-text.ts'
+import { launchMeasured } from './launch.ts'
 import { usageOf } from './peers/measure.ts'
 
 const help = `Memory of the built exporter on a fake cluster of 12 brokers with three replicas: healthy, while a broker is dead and
@@ -44,9 +44,8 @@ process.exit()
 
 async function measure(partitions: number): Promise<void> {
   const cluster = await startFakeCluster({ brokers: 12, partitions, groups: values.groups, 'group-commits': 50 })
-  const [port = 0] = await freePorts(1)
   const servers = cluster.ports.map((broker) => `--kafka.server=127.0.0.1:${broker}`)
-  const exporter = await startExporter([values.node, 'dist/main.js', ...servers], port)
+  const exporter = await startExporter(servers)
   try {
     const healthy = await watch(exporter)
     let dead = healthy
@@ -70,15 +69,15 @@ async function measure(partitions: number): Promise<void> {
   }
 }
 
-function startExporter(command: readonly string[], port: number): Promise<MeasuredExporter> {
+function startExporter(flags: readonly string[]): Promise<Exporter> {
   // The process joins the cgroup before exec, so that start-up allocations count and Node sizes its heap by the limit.
   const inGroup = ['-c', 'echo $$ >"$0/cgroup.procs" && exec "$@"', values.cgroup ?? '']
-  const [program = '', ...args] = values.cgroup === undefined ? command : ['sh', ...inGroup, ...command]
-  return MeasuredExporter.start('kafka-ha-exporter', program, args, port)
+  const wrapper = values.cgroup === undefined ? [] : ['sh', ...inGroup]
+  return launchMeasured(flags, { command: [...wrapper, values.node, BUILT] })
 }
 
 /** Scrapes the exporter for `--seconds`. Rejects if the exporter exits, for example after exceeding its cgroup's limit. */
-async function watch(exporter: MeasuredExporter): Promise<{ readonly bytes: number; readonly failed: number }> {
+async function watch(exporter: Exporter): Promise<{ readonly bytes: number; readonly failed: number }> {
   let failed = 0
   for (let left = Number(values.seconds) * 1_000; left > 0; left -= scrapeEveryMs) {
     await sleep(scrapeEveryMs)

@@ -1,10 +1,15 @@
 /** `npm run bench -- peers`: this exporter and kafka_exporter on one real cluster, healthy and during an outage. */
 import { writeFileSync } from 'node:fs'
 import { startCluster } from '../testbed/cluster.ts'
+import { BUILT, type Exporter } from '../testbed/exporter.ts'
 import { exitWithNpm } from '../testbed/parent.ts'
-import { freePorts } from '../testbed/ports.ts'
 import type { Cluster } from '../testbed/types.ts'
 import { PermanentFailure, waitUntil } from '../testbed/wait.ts'
+import { launchMeasured } from './launch.ts'
+import { createTopics, lostWith } from './peers/cluster.ts'
+import { paceCost, untilCalm, runPhase, watchRefreshes, scrape, requestsDuring, usageOf } from './peers/measure.ts'
+import { HELP, parseOptions, UsageError, type Options } from './peers/options.ts'
+import { killAndWatch, killed, untilLeaderless, untilLed } from './peers/outage.ts'
 import {
   budgetsOf,
   isMet,
@@ -16,10 +21,6 @@ import {
   figuresOf,
   type StateFigures,
 } from './peers/report.ts'
-import { HELP, parseOptions, UsageError, type Options } from './peers/options.ts'
-import { killAndWatch, killed, untilLeaderless, untilLed } from './peers/outage.ts'
-import { paceCost, untilCalm, runPhase, watchRefreshes, scrape, requestsDuring, usageOf } from './peers/measure.ts'
-import { createTopics, lostWith, MeasuredExporter } from './peers/cluster.ts'
 
 /** The deadline of the whole benchmark. All child processes exit with this process. */
 const wholeDeadlineMs = 475_000
@@ -34,13 +35,13 @@ const firstAnswerDeadlineMs = 60_000
 interface Stage {
   readonly cluster: Cluster
   readonly options: Options
-  readonly ours: MeasuredExporter
-  readonly peer: MeasuredExporter
+  readonly ours: Exporter
+  readonly peer: Exporter
 }
 
 async function bench(options: Options): Promise<boolean> {
   const { kafka, topics, partitions } = options
-  const exporters: MeasuredExporter[] = []
+  const exporters: Exporter[] = []
   const cluster = await startCluster({ kafka, sessionTimeoutMs: kafka.startsWith('2.') ? 18_000 : 6_000 })
   try {
     say(`${topics} topics with ${partitions} partitions each`)
@@ -48,15 +49,9 @@ async function bench(options: Options): Promise<boolean> {
     await untilLed(cluster, topics * partitions, electionDeadlineMs)
     for (const [i, records] of [1, 6, 3].entries()) if (i < topics) await cluster.produce(`bench-${i}`, 0, records)
     const servers = cluster.bootstrap.map((address) => `--kafka.server=${address}`)
-    const [ourPort = 0, peerPort = 0] = await freePorts(2)
-    const ours = await MeasuredExporter.start(
-      'kafka-ha-exporter',
-      options.node ?? process.execPath,
-      ['dist/main.js', ...servers],
-      ourPort,
-    )
+    const ours = await launchMeasured(servers, { command: [options.node ?? process.execPath, BUILT] })
     exporters.push(ours)
-    const peer = await MeasuredExporter.start('kafka_exporter', options.peer, servers, peerPort)
+    const peer = await launchMeasured(servers, { name: 'kafka_exporter', command: [options.peer] })
     exporters.push(peer)
     return await compare({ cluster, options, ours, peer })
   } finally {
@@ -128,7 +123,7 @@ async function measure(
   }
 }
 
-async function untilComplete(exporters: readonly MeasuredExporter[], partitions: number): Promise<void> {
+async function untilComplete(exporters: readonly Exporter[], partitions: number): Promise<void> {
   for (const exporter of exporters) {
     const complete = async (): Promise<boolean> => {
       if (!exporter.isRunning) throw new PermanentFailure(`${exporter.name} has exited`)

@@ -1,13 +1,10 @@
 /** Runs the built exporter with a configuration file, for the benches that watch many clusters. Linux only. */
-import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { createWriteStream, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import type { Status } from '../../src/status/status-json.ts'
-import { atExit } from '../../testbed/at-exit.ts'
-import { freePorts } from '../../testbed/ports.ts'
-import { PermanentFailure, waitUntil, withDeadline } from '../../testbed/wait.ts'
+import { commandOf, Exporter } from '../../testbed/exporter.ts'
+import { waitUntil, withDeadline } from '../../testbed/wait.ts'
 
 export const mebibyte = 1_048_576
 /** Prometheus' default scrape_timeout. */
@@ -52,55 +49,42 @@ export interface ExporterOptions {
 
 export class FleetExporter {
   readonly url: string
-  readonly #child: ChildProcess
+  readonly #exporter: Exporter
   readonly #file: string
 
-  private constructor(options: ExporterOptions, port: number) {
-    const { directory, settings, isProbed = false, command = [process.execPath, 'dist/main.js'], onLog } = options
-    mkdirSync(directory, { recursive: true })
-    this.url = `http://127.0.0.1:${port}`
-    this.#file = join(directory, 'exporter.yaml')
-    this.#write(settings)
-    const [program = '', ...args] = command
-    const probe = isProbed ? ['--expose-gc', '--import', new URL('probe.mjs', import.meta.url).href] : []
-    const flags = [`--config.file=${this.#file}`, `--web.listen-address=127.0.0.1:${port}`, '--log.format=json']
-    const child = spawn(program, [...probe, ...args, ...flags], {
-      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-      env: { ...process.env, ...options.env },
-    })
-    this.#child = child
-    child.once(
-      'exit',
-      atExit(() => child.kill('SIGKILL')),
-    )
-    const log = createWriteStream(join(directory, 'exporter.log'))
-    for (const input of [child.stdout, child.stderr]) {
-      if (input === null) continue
-      createInterface({ input }).on('line', (line) => {
-        log.write(`${line}\n`)
-        onLog?.(parseLogLine(line))
-      })
-    }
+  private constructor(exporter: Exporter, file: string) {
+    this.url = new URL(exporter.url).origin
+    this.#exporter = exporter
+    this.#file = file
   }
 
   /** Resolves when the exporter responds. */
   static async start(options: ExporterOptions): Promise<FleetExporter> {
-    const [port = 0] = await freePorts(1)
-    const exporter = new FleetExporter(options, port)
-    const responds = async (): Promise<boolean> => {
-      if (!exporter.isRunning) throw new PermanentFailure(`the exporter has exited: see ${options.directory}`)
-      return (await exporter.text('/-/healthy')) !== ''
-    }
-    await waitUntil('the start of the exporter', responds, startsWithinMs, 250)
-    return exporter
+    const { directory, settings, isProbed = false, command = commandOf(), env, onLog } = options
+    mkdirSync(directory, { recursive: true })
+    const file = join(directory, 'exporter.yaml')
+    writeSettings(file, settings)
+    const probe = isProbed ? ['--expose-gc', '--import', new URL('probe.mjs', import.meta.url).href] : []
+    const log = createWriteStream(join(directory, 'exporter.log'))
+    const exporter = await Exporter.launch([`--config.file=${file}`, '--log.format=json'], {
+      command: command.toSpliced(1, 0, ...probe),
+      env,
+      hasIpc: true,
+      output(line) {
+        log.write(`${line}\n`)
+        onLog?.(parseLogLine(line))
+      },
+    })
+    await exporter.waitUntilReady(() => exporter.text('/-/healthy', requestDeadlineMs), startsWithinMs, 250)
+    return new FleetExporter(exporter, file)
   }
 
   get pid(): number {
-    return this.#child.pid ?? 0
+    return this.#exporter.pid
   }
 
   get isRunning(): boolean {
-    return this.#child.exitCode === null && this.#child.signalCode === null
+    return this.#exporter.isRunning
   }
 
   get openFiles(): number {
@@ -108,11 +92,8 @@ export class FleetExporter {
   }
 
   /** Rejects unless the response is 200. */
-  async text(path: string): Promise<string> {
-    const response = await fetch(this.url + path, { signal: AbortSignal.timeout(requestDeadlineMs) })
-    const text = await response.text()
-    if (!response.ok) throw new Error(`${path}: ${response.status} ${text.slice(0, 200)}`)
-    return text
+  text(path: string): Promise<string> {
+    return this.#exporter.text(path, requestDeadlineMs)
   }
 
   /** Without a name: the status of an exporter that has no `clusters:`. */
@@ -134,30 +115,27 @@ export class FleetExporter {
   }
 
   reload(settings: Settings): void {
-    this.#write(settings)
-    this.#child.kill('SIGHUP')
+    writeSettings(this.#file, settings)
+    this.#exporter.child.kill('SIGHUP')
   }
 
   /** With `snapshot`, also writes a heap snapshot to that path, which stops the exporter for seconds. */
   async probe(snapshot?: string): Promise<Probed> {
-    const answer = once(this.#child, 'message')
-    this.#child.send({ snapshot })
+    const answer = once(this.#exporter.child, 'message')
+    this.#exporter.child.send({ snapshot })
     const [probed] = (await withDeadline('the probe', answer, startsWithinMs)) as [Probed]
     return probed
   }
 
   async stop(): Promise<void> {
-    if (!this.isRunning) return
-    const exited = once(this.#child, 'exit')
-    this.#child.kill('SIGTERM')
-    await withDeadline('the end of the exporter', exited, startsWithinMs)
+    await this.#exporter.stopWithin(startsWithinMs)
   }
+}
 
-  /** JSON is valid YAML. */
-  #write(settings: Settings): void {
-    writeFileSync(`${this.#file}.new`, JSON.stringify(settings, undefined, 1))
-    renameSync(`${this.#file}.new`, this.#file)
-  }
+/** JSON is valid YAML. */
+function writeSettings(file: string, settings: Settings): void {
+  writeFileSync(`${file}.new`, JSON.stringify(settings, undefined, 1))
+  renameSync(`${file}.new`, file)
 }
 
 /** Anything but JSON comes from Node itself: a warning, or a crash. */

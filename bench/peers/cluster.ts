@@ -1,10 +1,7 @@
-/** The topics of bench/peers.ts, and the exporter processes that benchmarks measure. */
+/** The topics of bench/peers.ts. */
 import { Kafka, logLevel, type Admin } from 'kafkajs'
 import type { Cluster } from '../../testbed/types.ts'
 import { withDeadline } from '../../testbed/wait.ts'
-import { spawn, type ChildProcess } from 'node:child_process'
-import { once } from 'node:events'
-import { atExit } from '../../testbed/at-exit.ts'
 
 const batch = 100
 const deadlineMs = 60_000
@@ -61,53 +58,4 @@ async function createBatch(admin: Admin, from: number, count: number, partitions
   }))
   const created = admin.createTopics({ topics, waitForLeaders: false, timeout: deadlineMs })
   await withDeadline(`topics ${from} to ${from + count - 1}`, created, deadlineMs)
-}
-
-const stopDeadlineMs = 5_000
-
-/** An exporter process under measurement. It is killed when this process exits. */
-export class MeasuredExporter {
-  readonly name: string
-  readonly url: string
-  readonly pid: number
-  readonly #child: ChildProcess
-  readonly #cancelCleanUp: () => void
-
-  private constructor(name: string, child: ChildProcess, pid: number, url: string) {
-    this.name = name
-    this.url = url
-    this.pid = pid
-    this.#child = child
-    this.#cancelCleanUp = atExit(() => child.kill('SIGKILL'))
-  }
-
-  /** Rejects if the command cannot be run. `listen` holds the flags that set the exporter's port. */
-  static async start(
-    name: string,
-    command: string,
-    args: readonly string[],
-    port: number,
-    listen: readonly string[] = [`--web.listen-address=127.0.0.1:${port}`],
-  ): Promise<MeasuredExporter> {
-    // The exporter would read every KAFKA_HA_* variable as a setting.
-    const env = Object.fromEntries(Object.entries(process.env).filter(([key]) => !key.startsWith('KAFKA_HA_')))
-    const child = spawn(command, [...args, ...listen], { stdio: 'ignore', env })
-    await withDeadline(`${name}: spawn`, once(child, 'spawn'), stopDeadlineMs)
-    return new MeasuredExporter(name, child, child.pid ?? 0, `http://127.0.0.1:${port}/metrics`)
-  }
-
-  get isRunning(): boolean {
-    return this.#child.exitCode === null && this.#child.signalCode === null
-  }
-
-  async stop(): Promise<void> {
-    if (this.isRunning) {
-      const gone = once(this.#child, 'exit')
-      this.#child.kill('SIGTERM')
-      const killer = setTimeout(() => this.#child.kill('SIGKILL'), stopDeadlineMs)
-      await gone
-      clearTimeout(killer)
-    }
-    this.#cancelCleanUp()
-  }
 }

@@ -1,12 +1,12 @@
 /** Measures an exporter from outside: scrape time, CPU, memory and the number of requests to Kafka. */
-import { Metrics, parseExposition } from '../../testbed/drills/exposition.ts'
-import { fetchText } from '../../testbed/fetch-text.ts'
-import { readFileSync } from 'node:fs'
 import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { Metrics, parseExposition } from '../../testbed/drills/exposition.ts'
+import type { Exporter } from '../../testbed/exporter.ts'
+import { fetchText } from '../../testbed/fetch-text.ts'
 import { sum, spreadOf, type Spread } from './report.ts'
-import type { MeasuredExporter } from './cluster.ts'
 
 /** Much longer than Prometheus' default of 10 s, so that slow scrapes can be measured. */
 const scrapeDeadlineMs = 60_000
@@ -258,7 +258,7 @@ export interface PaceCost {
 const maxCalmPollsPerMinute = 25
 const paceSampleMs = 6_000
 
-export async function paceCost(ours: MeasuredExporter, seconds: number): Promise<PaceCost> {
+export async function paceCost(ours: Exporter, seconds: number): Promise<PaceCost> {
   const before = await topologyPolls(ours)
   const startedAt = performance.now()
   const use = usageOf(ours.pid)
@@ -270,7 +270,7 @@ export async function paceCost(ours: MeasuredExporter, seconds: number): Promise
 }
 
 /** Waits for calm pace, which begins 60 s after the last change. Rejects after the deadline. */
-export async function untilCalm(ours: MeasuredExporter, deadlineMs: number): Promise<void> {
+export async function untilCalm(ours: Exporter, deadlineMs: number): Promise<void> {
   const end = performance.now() + deadlineMs
   while ((await paceCost(ours, paceSampleMs / 1_000)).topologyPollsPerMinute > maxCalmPollsPerMinute) {
     if (performance.now() > end) throw new Error(`ours was not calm within ${deadlineMs / 1_000} s`)
@@ -278,7 +278,7 @@ export async function untilCalm(ours: MeasuredExporter, deadlineMs: number): Pro
 }
 
 /** The number of topology polls so far. Each poll sends one Metadata request. */
-async function topologyPolls(ours: MeasuredExporter): Promise<number> {
+async function topologyPolls(ours: Exporter): Promise<number> {
   const { answer, error } = await scrape(ours.url)
   const sample = answer && sampleOf(answer.metrics, 'topology')
   if (sample === undefined) throw new Error(`our exporter reports no request count: ${error ?? 'no such series'}`)
@@ -302,7 +302,7 @@ export interface PhaseResult {
  * round overran.
  */
 export async function runPhase(
-  exporters: readonly MeasuredExporter[],
+  exporters: readonly Exporter[],
   rounds: number,
   everyMs: number,
 ): Promise<readonly PhaseResult[]> {
@@ -316,13 +316,13 @@ export async function runPhase(
 }
 
 class PhaseRun {
-  readonly #exporter: MeasuredExporter
+  readonly #exporter: Exporter
   readonly #startedAt = performance.now()
   readonly #before: Usage
   readonly #scrapes: Scrape[] = []
   #cpu = 0
 
-  constructor(exporter: MeasuredExporter) {
+  constructor(exporter: Exporter) {
     this.#exporter = exporter
     this.#before = usageOf(exporter.pid)
   }

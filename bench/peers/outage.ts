@@ -1,10 +1,10 @@
 /** Kills two brokers and records, second by second, what Kafka and both exporters report. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fetchMetadata } from '../../testbed/drills/kafka.ts'
+import type { Exporter } from '../../testbed/exporter.ts'
 import type { Cluster } from '../../testbed/types.ts'
 import { waitUntil } from '../../testbed/wait.ts'
 import { scrape, type Scrape } from './measure.ts'
-import type { MeasuredExporter } from './cluster.ts'
 
 /** One sample a second after the kill. A field is undefined if its request failed. */
 export interface Second {
@@ -34,11 +34,7 @@ const rawDeadlineMs = 5_000
  * sampling.
  */
 export async function killAndWatch(
-  {
-    cluster,
-    ours,
-    peer,
-  }: { readonly cluster: Cluster; readonly ours: MeasuredExporter; readonly peer: MeasuredExporter },
+  { cluster, ours, peer }: { readonly cluster: Cluster; readonly ours: Exporter; readonly peer: Exporter },
   lost: number,
 ): Promise<readonly Second[]> {
   await Promise.all(killed.map((id) => cluster.act('kill', `kafka${id}`)))
@@ -100,10 +96,10 @@ function ourSample({ answer }: Scrape): OurSample | undefined {
 /** Scrapes repeatedly without overlap, and keeps a description of the latest scrape. */
 class PeerScraper {
   now = 'not asked yet'
-  readonly #watched: MeasuredExporter
+  readonly #watched: Exporter
   readonly #zero: number
 
-  constructor(watched: MeasuredExporter, zero: number) {
+  constructor(watched: Exporter, zero: number) {
     this.#watched = watched
     this.#zero = zero
   }

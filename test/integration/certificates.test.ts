@@ -13,8 +13,8 @@ import { expect, it, onTestFinished } from 'vitest'
 import type { CheckResult } from '../../src/check/check-json.ts'
 import type { Status } from '../../src/status/status-json.ts'
 import { startCluster } from '../../testbed/cluster.ts'
+import { runSubcommand } from '../../testbed/exporter.ts'
 import { freePorts } from '../../testbed/ports.ts'
-import { run } from '../../testbed/run.ts'
 import { bundle, issue, type Issued } from '../support/certificates.ts'
 import { startExporter } from '../support/exporter-process.ts'
 
@@ -91,9 +91,7 @@ it('warns of an expiry, names it as the cause, and sees the renewal', { timeout:
       status: () => get('status') as Promise<Status>,
       expiry: async () => Number(series.exec(await exporter.metrics())?.[1]) * 1_000,
       check: async () => {
-        const { stdout } = await run(process.execPath, ['dist/main.js', 'check', '--json', ...flags], {
-          deadlineMs: 60_000,
-        })
+        const { stdout } = await runSubcommand(['check', '--json', ...flags])
         return JSON.parse(stdout) as CheckResult
       },
       connects: async () => (await cluster.tool('org.apache.kafka.tools.TopicCommand', toolArgs)).code === 0,

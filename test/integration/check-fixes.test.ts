@@ -2,7 +2,6 @@
  * Runs the commands that `check` prints, verbatim and with Kafka's own tools, and then kills each broker in turn.
  * CHECK_FIXES selects the clusters: `all`, or names from `setups` with commas between them.
  */
-import { execFile } from 'node:child_process'
 import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -10,6 +9,7 @@ import kafkajs, { type Admin, type Kafka } from 'kafkajs'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import type { CheckResult } from '../../src/check/check-json.ts'
 import { startCluster } from '../../testbed/cluster.ts'
+import { runSubcommand } from '../../testbed/exporter.ts'
 import { unitDirectoryOf } from '../../testbed/layout.ts'
 import { createTestTopic, TEST_TOPIC } from '../../testbed/test-topic.ts'
 import type { Cluster, ClusterOptions } from '../../testbed/types.ts'
@@ -70,11 +70,13 @@ describe.each(names)('the fixes of check on %s', { timeout: 900_000 }, (name) =>
     const properties = join(cluster.directory, 'my client.properties')
     writeFileSync(properties, 'security.protocol=PLAINTEXT\n')
     const servers = cluster.bootstrap.map((server) => `--kafka.server=${server}`)
-    const args = ['dist/main.js', 'check', ...servers, `--command-config=${properties}`, '--format=json', ...flags]
-    // Not the testbed's `run`, whose low priority would starve a command with a time limit on a busy machine.
-    const stdout = await new Promise<string>((resolve) => {
-      execFile(process.execPath, args, { timeout: 60_000 }, (_, output) => resolve(output))
-    })
+    const { stdout } = await runSubcommand([
+      'check',
+      ...servers,
+      `--command-config=${properties}`,
+      '--format=json',
+      ...flags,
+    ])
     return JSON.parse(stdout) as CheckResult
   }
   const writePlan = (): string => `--write-plan=${join(cluster.directory, "the user's plan.json")}`

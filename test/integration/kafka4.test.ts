@@ -2,16 +2,16 @@
  * Cordoning, a throttled plan, share groups and a dynamic quorum on one real cluster, compared with Kafka's own tools.
  * Nodes 1 to 3 are also controllers.
  */
-import { execFile } from 'node:child_process'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import kafkajs, { type Admin, type Producer } from 'kafkajs'
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { throttleRate } from '../../src/advice/commands.ts'
 import type { CheckResult } from '../../src/check/check-json.ts'
 import { shareStateTopic } from '../../src/model/coordinators.ts'
 import { Writer } from '../../src/net/writer.ts'
-import { throttleRate } from '../../src/advice/commands.ts'
 import { startCluster } from '../../testbed/cluster.ts'
+import { runSubcommand } from '../../testbed/exporter.ts'
 import { unitDirectoryOf } from '../../testbed/layout.ts'
 import { freePorts } from '../../testbed/ports.ts'
 import type { Cluster } from '../../testbed/types.ts'
@@ -242,10 +242,8 @@ function tool(name: string, args: string): Promise<string> {
   return shell([`kafka-${name}.sh --bootstrap-server ${cluster.bootstrap[0]} ${args}`])
 }
 
-function cli(...args: readonly string[]): Promise<string> {
-  return new Promise((resolve) => {
-    execFile(process.execPath, ['dist/main.js', ...args], { timeout: 60_000 }, (_, output) => resolve(output))
-  })
+async function cli(...args: readonly string[]): Promise<string> {
+  return (await runSubcommand(args)).stdout
 }
 
 async function check(...flags: readonly string[]): Promise<CheckResult> {

@@ -1,10 +1,10 @@
 /** The built exporter against two Kafka servers that others wrote: librdkafka's mock cluster and franz-go's kfake. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { parseExposition } from '../../testbed/drills/exposition.ts'
+import { runSubcommand } from '../../testbed/exporter.ts'
 import { eventually, startExporter } from '../support/exporter-process.ts'
 
 const polling = { timeout: 60_000, interval: 500 }
@@ -55,8 +55,7 @@ const verifiedWrites = /^kafka_ha_canary_up\S* 1/
 const faults = /^kafka_ha_(source_up\S* 0|source_errors_total\S*"protocol"\S* [1-9]|trouble_overdue\S* 1)/
 
 async function expectCheckToPass(address: string): Promise<void> {
-  const check = spawn(process.execPath, ['dist/main.js', 'check', `--kafka.server=${address}`, '--format=json'])
-  const output = await text(check.stdout)
+  const { stdout: output } = await runSubcommand(['check', `--kafka.server=${address}`, '--format=json'], 120_000)
   expect(JSON.parse(output), output).toMatchObject({ level: 'ok', late: [], refused: [] })
   expect(output).not.toMatch(/--zookeeper\.|server\.properties/)
 }

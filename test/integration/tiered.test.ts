@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { Kafka, logLevel, Partitioners, type Admin, type Producer } from 'kafkajs'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { SmallDisk } from '../../testbed/drills/small-disk.ts'
+import { runSubcommand } from '../../testbed/exporter.ts'
 import { unitDirectoryOf } from '../../testbed/layout.ts'
-import { run } from '../../testbed/run.ts'
+import { series } from '../../testbed/scenes/exposition.ts'
 import { startTieredCluster, type TieredCluster } from '../../testbed/tiered/cluster.ts'
 import { startExporter, type ExporterProcess } from '../support/exporter-process.ts'
-import { series } from '../../testbed/scenes/exposition.ts'
 import { kafkaShell } from '../support/kafka-scripts.ts'
 
 const kafka = process.env['TIERED_KAFKA'] ?? '4.4.0'
@@ -31,11 +31,7 @@ describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { 
   const raised = async (family: string) => Object.entries(await shown(family)).filter(([, value]) => value > 0)
   const advice = async (): Promise<string> => Object.keys(await shown('kafka_ha_advice_info')).join()
   const check = async () =>
-    (
-      await run(process.execPath, ['dist/main.js', 'check', `--kafka.server=${cluster.bootstrap.join()}`], {
-        deadlineMs: 60_000,
-      })
-    ).stdout.replaceAll(/\s+/g, ' ')
+    (await runSubcommand(['check', `--kafka.server=${cluster.bootstrap.join()}`])).stdout.replaceAll(/\s+/g, ' ')
 
   async function write(topic: string, partition: number, mibs: number, at = Date.now()): Promise<void> {
     const record = { partition, value: Buffer.alloc(mib / recordsPerMib), timestamp: String(at) }

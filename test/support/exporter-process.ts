@@ -1,9 +1,8 @@
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
 import type { Writable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { Exporter } from '../../testbed/exporter.ts'
 
-/** The built exporter in a child process, as users run it. */
+/** The built exporter in a child process, with its whole log. */
 export interface ExporterProcess {
   readonly pid: number
   log(): string
@@ -24,42 +23,17 @@ export async function startExporter(
   /** Runs the exporter as another user, which requires root. */
   user?: { readonly uid: number; readonly gid: number },
 ): Promise<ExporterProcess> {
-  const child = spawn(process.execPath, ['dist/main.js', ...flags, '--web.listen-address=127.0.0.1:0'], {
-    stdio: [stdin, 'ignore', 'pipe'],
-    env: { ...process.env, ...env },
-    ...user,
-  })
   let log = ''
-  child.stderr?.on('data', (chunk: Buffer) => (log += chunk.toString()))
-  const isRunning = (): boolean => child.exitCode === null && child.signalCode === null
-  const port = await eventually(() => {
-    if (!isRunning()) throw new Error(`the exporter exited: ${log}`)
-    return /msg=listening .*port=(\d+)/.exec(log)?.[1]
-  }, 30_000).catch((error: unknown) => {
-    child.kill('SIGKILL')
-    throw error
-  })
+  const exporter = await Exporter.launch(flags, { env, stdin, ...user, output: (line) => (log += `${line}\n`) })
+  await exporter.waitUntilReady(() => log.includes('msg=listening '), 30_000, 50)
   return {
-    pid: child.pid ?? 0,
+    pid: exporter.pid,
     log: () => log,
-    isRunning,
-    async metrics() {
-      const response = await fetch(`http://127.0.0.1:${port}/metrics`, { signal: AbortSignal.timeout(5_000) })
-      if (response.status !== 200) throw new Error(`/metrics responded with ${response.status}`)
-      return response.text()
-    },
-    async stop() {
-      if (!isRunning()) return
-      child.kill('SIGTERM')
-      await Promise.race([once(child, 'exit'), sleep(10_000)])
-      if (isRunning()) child.kill('SIGKILL')
-    },
-    async kill() {
-      if (!isRunning()) return
-      child.kill('SIGKILL')
-      await once(child, 'exit')
-    },
-    input: child.stdin,
+    isRunning: () => exporter.isRunning,
+    metrics: () => exporter.text('/metrics'),
+    stop: async () => void (await exporter.stop()),
+    kill: async () => void (await exporter.stop('SIGKILL')),
+    input: exporter.child.stdin,
   }
 }
 

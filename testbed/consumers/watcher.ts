@@ -8,7 +8,7 @@ import { activeAlerts, type Alert } from '../monitoring/alerts.ts'
 import { startMonitoring } from '../monitoring/monitoring.ts'
 import { findPrograms } from '../monitoring/programs.ts'
 import type { Webhook } from '../monitoring/webhook.ts'
-import { Exporter } from '../nights/oracle/exporter.ts'
+import { ObservedExporter } from '../nights/oracle/exporter.ts'
 import { freePorts } from '../ports.ts'
 import type { Cluster } from '../types.ts'
 import { waitUntil } from '../wait.ts'
@@ -58,7 +58,10 @@ export async function startWatcher(cluster: Cluster, webhook: Webhook, options: 
     `--alert.webhook=${webhook.url}`,
   ]
   const logFile = join(directory, 'exporter.log')
-  const exporter = new Exporter({ build, port, flags, logFile, ledger: cluster.directory }, { add: () => undefined })
+  const exporter = new ObservedExporter(
+    { build, port, flags, logFile, ledger: cluster.directory },
+    { add: () => undefined },
+  )
   await exporter.start()
   const monitoring = await startMonitoring({
     directory: cluster.directory,

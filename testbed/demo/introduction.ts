@@ -1,7 +1,7 @@
 /** The text that the demo prints after the start: addresses, and commands to try. */
+import type { Exporter } from '../exporter.ts'
 import type { Monitoring } from '../monitoring/monitoring.ts'
 import type { Cluster, Server } from '../types.ts'
-import type { Exporter } from './exporter.ts'
 import { GROUP_NAMES, ORDERS_TOPIC } from './groups.ts'
 
 export function introduction(

@@ -4,28 +4,27 @@
  */
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { stringify } from 'yaml'
 import { startCluster } from '../cluster.ts'
 import { getDistribution } from '../distribution.ts'
-import { reexecInObserver } from '../observer.ts'
-import { exitWithNpm } from '../parent.ts'
-import type { Cluster } from '../types.ts'
-import { createTestTopic } from '../test-topic.ts'
+import { BUILT, type Exporter } from '../exporter.ts'
 import { startMonitoring, type Monitoring } from '../monitoring/monitoring.ts'
 import { findPrograms, missingPrograms } from '../monitoring/programs.ts'
+import { reexecInObserver } from '../observer.ts'
+import { exitWithNpm } from '../parent.ts'
+import { createTestTopic } from '../test-topic.ts'
+import type { Cluster } from '../types.ts'
 import { AlertWatch } from './alert-watch.ts'
 import { startApplications } from './applications.ts'
 import { HELP, parseCommandLine, type DemoOptions } from './command-line.ts'
 import type { Command } from './commands.ts'
 import { messageOf, openConversation, type Conversation } from './conversation.ts'
-import { startExporter, type Exporter } from './exporter.ts'
+import { startExporter } from './exporter.ts'
 import { EXPORTER_SETTINGS } from './groups.ts'
 import { introduction } from './introduction.ts'
 import { perform, type Session } from './session.ts'
 import { Watch } from './watch.ts'
 
-const BUILT = fileURLToPath(new URL('../../dist/main.js', import.meta.url))
 const CANARY_FLAGS = ['--canary.topic=canary', '--canary.create-topic']
 /** Every topic that Kafka creates for a client survives the loss of a broker. The testbed's default is one replica. */
 const BROKER_CONFIG = {
@@ -130,7 +129,7 @@ async function demonstrate(
     alerts?.start()
     const session: Session = { cluster, applications, exporter, watch, say, signal: over.signal }
     const work = script === undefined ? converse(conversation, session) : follow(script, session)
-    const died = exporter.exited.then((reason) => new Error(`the exporter exited: ${reason}`))
+    const died = exporter.exited.then(() => new Error(exporter.exitText))
     const end = await Promise.race([work, died])
     if (!(end instanceof Error)) return 0
     say(`demo: ${end.message}`)

@@ -1,11 +1,11 @@
 /** Executes the demo's commands. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { statusText } from '../../src/status/text.ts'
+import type { Exporter } from '../exporter.ts'
 import type { Cluster, Unit } from '../types.ts'
 import type { Applications } from './applications.ts'
 import type { Command, Fault } from './commands.ts'
-import type { Exporter } from './exporter.ts'
 import { failoverTest } from './failover-test.ts'
-import { statusText } from '../../src/status/text.ts'
 import { tour } from './tour.ts'
 import { readStatus, type Watch } from './watch.ts'
 

@@ -1,11 +1,13 @@
 /** Runs one scenario on one cluster: starts an exporter, performs the steps, and stops the exporter. */
 import { rmSync } from 'node:fs'
+import { constants, setPriority } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { flagsOf } from '../exporter-flags.ts'
+import { commandOf, Exporter } from '../exporter.ts'
 import type { Cluster, Unit, Verb } from '../types.ts'
 import { membersOf } from '../units.ts'
 import { waitUntil } from '../wait.ts'
-import { Exporter } from './exporter.ts'
 import { serving } from './conditions.ts'
 import { CHECKS } from './degraded/judge.ts'
 import type { Outage } from './degraded/outage.ts'
@@ -269,7 +271,7 @@ class Drill {
     session.logs.begin()
     const stateFile = hasStateFile === true ? this.#stateFile : undefined
     const { hasCanary } = this.#options
-    const exporter = await Exporter.start(this.#cluster, { knows, stateFile, withoutLogs, hasCanary })
+    const exporter = await Exporter.launch(flagsOf(this.#cluster, { knows, stateFile, withoutLogs, hasCanary }))
     this.#exporter = exporter
     session.scrape(exporter.url)
     const answers = ({ metrics }: typeof session.moment): boolean => {
@@ -298,9 +300,9 @@ class Drill {
   async #startFurther(count: number): Promise<void> {
     await this.#during(`start ${count} further exporters`, async () => {
       // Their requests to the brokers are under test. Their use of the CPU must not delay the exporter that is scraped.
-      const options = { withoutLogs: true, isBackground: true }
       for (let n = 0; n < count; n++) {
-        const exporter = await Exporter.start(this.#cluster, options)
+        const exporter = await Exporter.launch(flagsOf(this.#cluster, { withoutLogs: true }))
+        setPriority(exporter.pid, constants.priority.PRIORITY_BELOW_NORMAL)
         this.#further.push(exporter)
         const hasVerdict = async (): Promise<boolean> =>
           ((await exporter.json('/api/v1/status')) as { readonly level: string }).level !== 'unknown'
@@ -313,7 +315,8 @@ class Drill {
     const { namespace } = this.#cluster.brokers.find(({ id }) => id === node) ?? {}
     if (namespace === undefined) throw new Error(`node ${node} has no network namespace`)
     await this.#during(`exporter in node ${node}`, async () => {
-      const exporter = await Exporter.start(this.#cluster, { namespace })
+      const command = ['ip', 'netns', 'exec', namespace, ...commandOf()]
+      const exporter = await Exporter.launch(flagsOf(this.#cluster), { command })
       this.#further.push(exporter)
       this.#session.scrapeInside(node, namespace, exporter.url)
     })

@@ -6,18 +6,17 @@
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { fileURLToPath } from 'node:url'
 import type { FailoverTestStatus } from '../../src/model/failover-test.ts'
 import { startCluster } from '../cluster.ts'
 import { startExporter } from '../demo/exporter.ts'
 import { defaultVersion } from '../distribution.ts'
+import { BUILT } from '../exporter.ts'
 import { reexecInObserver } from '../observer.ts'
 import type { Cluster } from '../types.ts'
 import { waitUntil } from '../wait.ts'
 import { ASSIGNMENT, TOPIC } from './degraded/outage.ts'
 import { NumberedProducer } from './degraded/producer.ts'
 
-const BUILT = fileURLToPath(new URL('../../dist/main.js', import.meta.url))
 const SESSION_TIMEOUT_MS = 6_000
 const STEP_DEADLINE_MS = 120_000
 const RHYTHM = { everyMs: 100, writeDeadlineMs: 1_000 }

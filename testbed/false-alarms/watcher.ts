@@ -1,7 +1,7 @@
 /** One exporter with its default settings, and the alarms that its metrics, its status and its direct alerts raise. */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Exporter } from '../nights/oracle/exporter.ts'
+import { ObservedExporter } from '../nights/oracle/exporter.ts'
 import { startReceiver } from '../nights/oracle/receiver.ts'
 import type { Happening } from '../nights/oracle/record.ts'
 import { freePorts } from '../ports.ts'
@@ -52,7 +52,7 @@ export async function startWatcher(name: ExporterName, options: WatcherOptions):
   const [port = 0] = await freePorts(1)
   const flags = [...addressFlags(cluster), ...receiver.flags, ...(name === 'canary' ? CANARY_FLAGS : [])]
   const logFile = join(directory, `exporter-${name}.log`)
-  const exporter = new Exporter({ build, port, flags, logFile, ledger: cluster.directory, gid }, { add })
+  const exporter = new ObservedExporter({ build, port, flags, logFile, ledger: cluster.directory, gid }, { add })
   await exporter.start()
   const isReady = async (): Promise<boolean> => {
     const verified = (await exporter.exposition()).match(/^kafka_ha_canary_up\{.*\} 1$/gm) ?? []

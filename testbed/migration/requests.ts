@@ -4,7 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { startCluster } from '../cluster.ts'
 import { DEFAULT_VERSIONS } from '../distribution.ts'
-import { Exporter, flagsOf } from '../drills/exporter.ts'
+import { flagsOf } from '../exporter-flags.ts'
+import { commandOf, Exporter, mainOf } from '../exporter.ts'
 import { fetchText } from '../fetch-text.ts'
 
 const WARM_UP_MS = 40_000
@@ -18,7 +19,7 @@ async function countsOf({ url }: Exporter): Promise<ReadonlyMap<string, number>>
 }
 
 async function requestsPerMinute(build: string, flags: readonly string[]): Promise<ReadonlyMap<string, number>> {
-  const exporter = await Exporter.launch(flags, { main: join(build, 'dist/main.js') })
+  const exporter = await Exporter.launch(flags, { command: commandOf(mainOf(build)) })
   await sleep(WARM_UP_MS)
   const before = await countsOf(exporter)
   await sleep(MINUTES * 60_000)

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { CheckResult } from '../../src/check/check-json.ts'
 import type { StopAnswer } from '../../src/may-stop/answers.ts'
 import type { Status } from '../../src/status/status-json.ts'
-import { Exporter } from '../drills/exporter.ts'
+import { commandOf, Exporter, mainOf } from '../exporter.ts'
 import { pack } from '../recordings/pack.ts'
 import { TAPES } from '../recordings/tape.ts'
 import { run } from '../run.ts'
@@ -59,7 +59,7 @@ export class Watcher {
     const tapes = join(directory, setup)
     mkdirSync(tapes)
     const flags = [...flagsOf(setup, layout), `--alert.webhook=${webhook}${setup}`, `--state.file=${tapes}.state.json`]
-    const exporter = await Exporter.launch(flags, { main: join(directory, 'dist/main.js'), env: { [TAPES]: tapes } })
+    const exporter = await Exporter.launch(flags, { command: commandOf(mainOf(directory)), env: { [TAPES]: tapes } })
     return new Watcher(setup, exporter, around)
   }
 
@@ -89,7 +89,7 @@ export class Watcher {
 
   async check(): Promise<CheckResult> {
     const { layout, directory, timeline } = this.#around
-    const args = [join(directory, 'dist/main.js'), 'check', '--migration', '--json', ...flagsOf(this.setup, layout)]
+    const args = [mainOf(directory), 'check', '--migration', '--json', ...flagsOf(this.setup, layout)]
     const result = JSON.parse(
       (await run(process.execPath, args, { deadlineMs: DEADLINE_MS, cwd: directory })).stdout,
     ) as CheckResult

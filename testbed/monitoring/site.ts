@@ -1,8 +1,8 @@
 /** A real cluster with the whole alerting chain: two exporters, Prometheus, Alertmanager and a webhook receiver. */
-import { fileURLToPath } from 'node:url'
 import { Kafka, logLevel } from 'kafkajs'
-import { startExporter, type Exporter } from '../demo/exporter.ts'
+import { startExporter } from '../demo/exporter.ts'
 import { beginPreferred, drillCluster, type Kind } from '../drills/cluster.ts'
+import { BUILT, type Exporter } from '../exporter.ts'
 import type { Cluster } from '../types.ts'
 import { waitUntil } from '../wait.ts'
 import { seriesOf } from './alerts.ts'
@@ -10,7 +10,6 @@ import { startAlertmanager, startMonitoring, type Monitoring } from './monitorin
 import { findPrograms, missingPrograms } from './programs.ts'
 import { startWebhook, type Webhook } from './webhook.ts'
 
-const BUILT = fileURLToPath(new URL('../../dist/main.js', import.meta.url))
 /** One group for each partition of __consumer_offsets, so that every broker coordinates a group. */
 const GROUPS = ['search', 'payments', 'shipping', 'billing']
 const ORDERS = { name: 'orders', partitions: 3, replicationFactor: 3, config: { 'min.insync.replicas': '2' } }
@@ -55,7 +54,7 @@ export async function startSite(kind: Kind, everyS: number): Promise<Site> {
     let exporter: Exporter | undefined
     const start = async (): Promise<void> =>
       void (exporter = await startExporter(cluster, BUILT, [...flags, `--alert.webhook=${webhook.url}${DIRECT}/plain`]))
-    const stop = async (): Promise<void> => exporter?.stop()
+    const stop = async (): Promise<void> => void (await exporter?.stop())
     await start()
     undos.push(stop)
     const url = exporter?.url ?? ''

@@ -2,12 +2,12 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
 import { modeOf, startCluster } from '../cluster.ts'
-import { startExporter } from '../demo/exporter.ts'
-import type { Cluster, Unit } from '../types.ts'
+import { exporterLogOf, startExporter } from '../demo/exporter.ts'
+import { BUILT } from '../exporter.ts'
 import { createTestTopic } from '../test-topic.ts'
+import type { Cluster, Unit } from '../types.ts'
 import { randomFrom } from './random.ts'
 import type { Act, Night, Verb } from './truth.ts'
 
@@ -23,7 +23,6 @@ export interface Plan {
   readonly directory: string
 }
 
-const BUILT = fileURLToPath(new URL('../../dist/main.js', import.meta.url))
 const nodes = [1, 2, 3] as const
 /** A shorter pause or network cut might go unnoticed. */
 const minOutageMs = 12_000
@@ -60,7 +59,7 @@ export async function playNight(plan: Plan, print: (line: string) => void): Prom
       until: Date.now() / 1000,
     }
     keepLogs(cluster, plan.directory)
-    writeFileSync(join(plan.directory, 'exporter.log.gz'), gzipSync(readFileSync(exporter.outputFile)))
+    writeFileSync(join(plan.directory, 'exporter.log.gz'), gzipSync(readFileSync(exporterLogOf(cluster))))
     const whole: Night = { ...night, acts }
     writeFileSync(join(plan.directory, 'night.json'), `${JSON.stringify(whole)}\n`)
     return whole

@@ -1,17 +1,16 @@
 /** The README's pictures of the status page and the overview dashboard: a real cluster that loses two brokers. */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { Kafka, logLevel } from 'kafkajs'
 import type { Browser } from 'playwright-core'
 import { startCluster } from '../cluster.ts'
 import { startExporter } from '../demo/exporter.ts'
+import { BUILT } from '../exporter.ts'
 import { startMonitoring } from '../monitoring/monitoring.ts'
 import type { Cluster, Mode } from '../types.ts'
 import { drawDashboard, openDashboardPage } from './dashboards.ts'
 import { screens } from './scenes.ts'
 
-const built = fileURLToPath(new URL('../../dist/main.js', import.meta.url))
 const groups = ['billing', 'search-indexer', 'shipping']
 const topics = [
   { name: 'orders', partitions: 6, replicationFactor: 3, config: { 'min.insync.replicas': '2' } },
@@ -38,7 +37,7 @@ export async function drawReadmePictures(
   })
   try {
     await fill(cluster)
-    const exporter = await startExporter(cluster, built, ['--kafka.labels=kafka_cluster=shop'])
+    const exporter = await startExporter(cluster, BUILT, ['--kafka.labels=kafka_cluster=shop'])
     try {
       const exporters = [new URL(exporter.url).host]
       const monitoring = await startMonitoring({ directory: cluster.directory, exporters, every: '5s' })

@@ -1,11 +1,7 @@
-/** The exporter under test, as a black box: a built checkout that runs as a process and is queried over HTTP. */
-import { spawn, type ChildProcess } from 'node:child_process'
-import { closeSync, openSync } from 'node:fs'
-import { join } from 'node:path'
+/** The exporter under test, as a black box: it is queried over HTTP, and its starts and stops are recorded. */
 import { z } from 'zod'
 import { parseSelector } from '../../drills/exposition.ts'
-import { recordProcess } from '../../ledger.ts'
-import { PermanentFailure, waitUntil } from '../../wait.ts'
+import { commandOf, Exporter, mainOf } from '../../exporter.ts'
 import { CANARY_TOPIC } from './plan.ts'
 import type { Answer, Recorder, Scrape, Status } from './record.ts'
 
@@ -47,10 +43,10 @@ export interface ExporterOptions {
   readonly gid?: number | undefined
 }
 
-export class Exporter {
+export class ObservedExporter {
   readonly #options: ExporterOptions
   readonly #record: Pick<Recorder, 'add'>
-  #child: ChildProcess | undefined
+  #process: Exporter | undefined
   #isWanted = false
 
   constructor(options: ExporterOptions, record: Pick<Recorder, 'add'>) {
@@ -59,37 +55,29 @@ export class Exporter {
   }
 
   get hasCrashed(): boolean {
-    return this.#isWanted && this.#child === undefined
+    return this.#isWanted && this.#process?.isRunning !== true
   }
 
   /** Resolves when the exporter responds. */
   async start(): Promise<void> {
     const { build, port, flags, logFile, ledger, gid } = this.#options
-    const output = openSync(logFile, 'a')
-    // The exporter would read every KAFKA_HA_* variable as a setting.
-    const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('KAFKA_HA_')))
-    const args = [join(build, 'dist/main.js'), `--web.listen-address=127.0.0.1:${port}`, ...flags]
-    const child = spawn(process.execPath, args, { detached: true, stdio: ['ignore', output, output], env, gid })
-    closeSync(output)
-    if (child.pid !== undefined) recordProcess(ledger, child.pid)
-    const exited = (): void => void (this.#child = undefined)
-    this.#child = child.once('exit', exited).once('error', exited)
+    this.#process = await Exporter.launch(flags, {
+      command: commandOf(mainOf(build)),
+      port,
+      output: logFile,
+      ledger,
+      gid,
+    })
     this.#isWanted = true
     this.#record.add({ kind: 'exporter', verb: 'start' })
-    const answers = async (): Promise<boolean> => {
-      if (this.hasCrashed) throw new PermanentFailure(`the exporter exited; see ${logFile}`)
-      await this.status()
-      return true
-    }
-    await waitUntil('the exporter to answer', answers, START_DEADLINE_MS)
+    await this.#process.waitUntilReady(() => this.status(), START_DEADLINE_MS)
     this.#record.add({ kind: 'exporter', verb: 'up' })
   }
 
   async stop(verb: 'stop' | 'kill'): Promise<void> {
     this.#isWanted = false
     this.#record.add({ kind: 'exporter', verb })
-    this.#child?.kill(verb === 'stop' ? 'SIGTERM' : 'SIGKILL')
-    await waitUntil('the exporter to exit', () => this.#child === undefined, EXIT_DEADLINE_MS, 20)
+    await this.#process?.stopWithin(EXIT_DEADLINE_MS, verb === 'stop' ? 'SIGTERM' : 'SIGKILL')
   }
 
   /** With POST, a yes also takes a turn. */

@@ -8,7 +8,7 @@ import { freePorts } from '../../ports.ts'
 import type { Cluster, ClusterOptions, Mode, Server } from '../../types.ts'
 import { classArchives } from './class-archives.ts'
 import { Client, prepareClient } from './client.ts'
-import { Exporter } from './exporter.ts'
+import { ObservedExporter } from './exporter.ts'
 import { JUDGED_ALERTS, waitSecondsOf } from './judges/alerts.ts'
 import { ADDED_BROKER, CANARY_TOPIC, hasOperations, VOTER_NODES, type Setup } from './plan.ts'
 import { TcpProxy } from './proxy.ts'
@@ -21,7 +21,7 @@ export interface Site {
   readonly cluster: Cluster
   readonly servers: Servers
   readonly client: Client
-  readonly exporter: Exporter
+  readonly exporter: ObservedExporter
   readonly proxy: TcpProxy | undefined
 }
 
@@ -74,7 +74,7 @@ export async function openSite(
   if (setup.hasCanary === true) flags.push(`--canary.topic=${CANARY_TOPIC}`, '--canary.create-topic')
   flags.push(...judgedAlertsOf(build).map((name) => `--alert.wait=${name}=${waitSecondsOf(setup, name)}s`))
   const logFile = join(directory, 'exporter.log')
-  const exporter = new Exporter({ build, port: webPort, flags, logFile, ledger: cluster.directory }, record)
+  const exporter = new ObservedExporter({ build, port: webPort, flags, logFile, ledger: cluster.directory }, record)
   return { record, cluster, servers: new Servers(cluster, record), client, exporter, proxy }
 }
 
