@@ -11,6 +11,7 @@ import { runOrThrow } from './run.ts'
  * down.
  */
 export const CLIENT_VERSION = '3.9.1'
+export const WITNESS_SOURCE = join(import.meta.dirname, 'witness/Witness.java')
 const COMPILE_DEADLINE_MS = 120_000
 
 interface ClientOptions {

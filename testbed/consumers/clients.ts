@@ -1,15 +1,13 @@
 /** Performs the cases' acts: with one JVM for all Java clients, and with kcat for librdkafka. */
-import { spawn, type ChildProcessWithoutNullStreams as Child } from 'node:child_process'
-import { createWriteStream, existsSync, readdirSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
+import { startClient, type ClientProcess } from '../client-process.ts'
 import { fetchWithMaven } from '../distribution-fetch.ts'
 import { cacheRoot } from '../distribution.ts'
 import { compileClient } from '../java-client.ts'
 import { javaCommand } from '../java.ts'
-import { recordProcess } from '../ledger.ts'
 import { MissingTool } from '../missing-tool.ts'
 import { findProgram } from '../monitoring/programs.ts'
 import type { Cluster } from '../types.ts'
@@ -40,8 +38,8 @@ export class Clients {
   readonly #cluster: Cluster
   readonly #bootstrap: string
   readonly #directory: string
-  readonly #java: Child
-  readonly #kcats = new Map<string, Child>()
+  readonly #java: ClientProcess
+  readonly #kcats = new Map<string, ClientProcess>()
   readonly #done = new Set<number>()
   #lastId = 0
   #failure: string | undefined
@@ -88,21 +86,19 @@ export class Clients {
     this.#kcats.set(group, this.#spawn(group, 'kcat', ['-b', this.#bootstrap, ...options, '-G', group, `${group}-in`]))
   }
 
-  #spawn(name: string, command: string, args: readonly string[]): Child {
-    const child = spawn(command, args, { detached: true })
-    if (child.pid !== undefined) recordProcess(this.#cluster.directory, child.pid)
-    const log = join(this.#directory, `${name}.log`)
-    const exited = (): void => {
-      if (!child.killed) this.#failure ??= `a client exited; see ${log}`
-    }
-    child.once('exit', exited).once('error', exited).stdin.on('error', exited)
-    child.stderr.pipe(createWriteStream(log))
-    createInterface({ input: child.stdout }).on('line', (text) => {
-      // Skip the JVM's own warnings, and a last line that was cut short.
-      if (!text.startsWith('{') || !text.endsWith('}')) return
-      const event = line.parse(JSON.parse(text))
-      if (event.type === 'done') this.#done.add(event.id)
-      else this.truth.take(event, Date.now())
+  #spawn(name: string, command: string, args: readonly string[]): ClientProcess {
+    const logFile = join(this.#directory, `${name}.log`)
+    const child = startClient(command, args, {
+      cluster: this.#cluster,
+      logFile,
+      onReport: (report) => {
+        const event = line.parse(report)
+        if (event.type === 'done') this.#done.add(event.id)
+        else this.truth.take(event, Date.now())
+      },
+      onExit: () => {
+        if (!child.killed) this.#failure ??= `a client exited; see ${logFile}`
+      },
     })
     return child
   }

@@ -14,8 +14,8 @@ import { BUILT } from '../exporter.ts'
 import { reexecInObserver } from '../observer.ts'
 import type { Cluster } from '../types.ts'
 import { waitUntil } from '../wait.ts'
+import { NumberedProducer } from '../witness/numbered.ts'
 import { ASSIGNMENT, TOPIC } from './degraded/outage.ts'
-import { NumberedProducer } from './degraded/producer.ts'
 
 const SESSION_TIMEOUT_MS = 6_000
 const STEP_DEADLINE_MS = 120_000

@@ -1,24 +1,12 @@
 /** Real acks=all writes while a drill goes on: one record at a time to each partition, and how long each took. */
-import { Kafka, logLevel, Partitioners, type Producer } from 'kafkajs'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { withDeadline } from '../wait.ts'
+import { Witness, type Write } from '../witness/witness.ts'
 import type { Moment } from './scenario.ts'
 
 const EVERY_MS = 100
 /** Longer than any session timeout or ISR shrink, so that a stalled write is measured to its end. */
 const WRITE_DEADLINE_MS = 60_000
-const CONNECT_DEADLINE_MS = 10_000
 /** A write that takes longer counts as stalled. A healthy acks=all write takes about 10 ms. */
 export const STALLED_MS = 1000
-
-export interface Write {
-  readonly from: number
-  /** Undefined while it is under way. */
-  readonly to: number | undefined
-  /** The offset that the broker acknowledged. */
-  readonly offset?: number
-  readonly error?: string
-}
 
 /** Every write to one partition, oldest first; all times in ms of the drill's clock. */
 export type Writes = readonly Write[]
@@ -66,74 +54,41 @@ export function longest(writes: Moment['writes'], now: number): string {
   return each.join('; ')
 }
 
-class Writer {
-  readonly #producer: Producer
-  readonly #topic: string
-  readonly #partition: number
-  readonly #now: () => number
-  readonly writes: Write[] = []
-  #running = true
-  #loop: Promise<void> = Promise.resolve()
-
-  constructor(bootstrap: readonly string[], partition: string, now: () => number) {
-    const slash = partition.lastIndexOf('/')
-    this.#topic = partition.slice(0, slash)
-    this.#partition = Number(partition.slice(slash + 1))
-    this.#now = now
-    // Each partition has its own client, so that a stalled write cannot delay other partitions.
-    this.#producer = new Kafka({
-      clientId: 'drill-writer',
-      brokers: [...bootstrap],
-      logLevel: logLevel.NOTHING,
-      connectionTimeout: 1500,
-      requestTimeout: WRITE_DEADLINE_MS,
-      enforceRequestTimeout: true,
-      retry: { initialRetryTime: 50, maxRetryTime: 300, retries: 100 },
-    }).producer({ createPartitioner: Partitioners.DefaultPartitioner, allowAutoTopicCreation: false })
-  }
-
-  /** Resolves after the first write. */
-  async start(): Promise<void> {
-    await withDeadline('writer: connect', this.#producer.connect(), CONNECT_DEADLINE_MS)
-    await this.#write()
-    this.#loop = this.#writeOn()
-  }
-
-  async #writeOn(): Promise<void> {
-    while (this.#running) await this.#write()
-  }
-
-  async #write(): Promise<void> {
-    const from = this.#now()
-    this.writes.push({ from, to: undefined })
-    const messages = [{ partition: this.#partition, value: 'drill' }]
-    const sent = this.#producer.send({ topic: this.#topic, acks: -1, timeout: WRITE_DEADLINE_MS, messages })
-    const outcome = await sent.then(
-      ([record]) => ({ offset: Number(record?.baseOffset) }),
-      (error: unknown) => ({ error: String(error) }),
-    )
-    this.writes[this.writes.length - 1] = { from, to: this.#now(), ...outcome }
-    await sleep(EVERY_MS)
-  }
-
-  async stop(): Promise<void> {
-    this.#running = false
-    const ended = this.#loop.then(() => this.#producer.disconnect())
-    await withDeadline('writer: stop', ended, WRITE_DEADLINE_MS)
-  }
+/** `name` is `topic/partition`. */
+function witnessOf(bootstrap: readonly string[], name: string, now: () => number): Witness {
+  const slash = name.lastIndexOf('/')
+  return new Witness({
+    bootstrap: () => bootstrap,
+    topic: name.slice(0, slash),
+    partition: Number(name.slice(slash + 1)),
+    everyMs: EVERY_MS,
+    connectionTimeout: 1500,
+    requestTimeout: WRITE_DEADLINE_MS,
+    ackTimeoutMs: WRITE_DEADLINE_MS,
+    retry: { initialRetryTime: 50, maxRetryTime: 300, retries: 100 },
+    now,
+    recordOf: () => 'drill',
+  })
 }
 
 export class Writers {
-  readonly #writers = new Map<string, Writer>()
+  readonly #writers = new Map<string, Witness>()
 
   /** `topic/partition` -> its writes, kept after the writers have stopped. */
   get writes(): ReadonlyMap<string, Writes> {
     return new Map([...this.#writers].map(([partition, { writes }]) => [partition, writes]))
   }
 
+  /** Resolves after the first write to each partition. */
   async start(bootstrap: readonly string[], partitions: readonly string[], now: () => number): Promise<void> {
-    for (const partition of partitions) this.#writers.set(partition, new Writer(bootstrap, partition, now))
-    await Promise.all([...this.#writers.values()].map((writer) => writer.start()))
+    for (const partition of partitions) this.#writers.set(partition, witnessOf(bootstrap, partition, now))
+    await Promise.all(
+      [...this.#writers.values()].map(async (writer) => {
+        await writer.connect()
+        await writer.write()
+        writer.start()
+      }),
+    )
   }
 
   async stop(): Promise<void> {

@@ -5,14 +5,13 @@ import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.*;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.common.serialization.*;
 
 /**
  * The Kafka clients of a false-alarm run. Arguments: the bootstrap servers, a role, a topic, its number of partitions.
  * Prints one JSON object per line on stdout, and exits when stdin closes. Kafka's default timeouts and retries apply.
  */
 public class LoadClient {
-  static final int WITNESS_EVERY_MS = 250;
   static final int SATURATING_PRODUCERS = 4;
   static final int BURST_RECORDS = 5_000;
   static final int THROTTLE_BYTES_PER_SECOND = 200_000;
@@ -55,21 +54,9 @@ public class LoadClient {
     Runtime.getRuntime().halt(0);
   }
 
-  /** One acks=all write at a time. Each partition has its own producer, so that it cannot delay another partition. */
-  static void witness(int partition) throws Exception {
-    Producer<byte[], byte[]> producer = producer(Map.of("acks", "all", "linger.ms", "0", "enable.idempotence", "false"));
-    while (true) {
-      long sentAt = System.currentTimeMillis();
-      String error = "";
-      try {
-        producer.send(new ProducerRecord<>(topic, partition, null, new byte[10])).get();
-      } catch (ExecutionException failure) {
-        error = ",\"error\":\"" + failure.getCause().getClass().getSimpleName() + "\"";
-      }
-      System.out.println("{\"type\":\"write\",\"partition\":\"" + topic + "-" + partition + "\",\"sentAt\":" + sentAt
-          + ",\"doneAt\":" + System.currentTimeMillis() + error + "}");
-      Thread.sleep(WITNESS_EVERY_MS);
-    }
+  static void witness(int partition) {
+    Map<String, Object> settings = withCommon(Map.of("acks", "all", "linger.ms", "0", "enable.idempotence", "false"));
+    Witness.produce(new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer()), new TopicPartition(topic, partition));
   }
 
   /** Writes without a pause. The records are small, so that the CPU is used up long before the disk is full. */
@@ -167,11 +154,15 @@ public class LoadClient {
   }
 
   static Producer<byte[], byte[]> producer(Map<String, String> settings) {
+    return new KafkaProducer<>(withCommon(settings), new ByteArraySerializer(), new ByteArraySerializer());
+  }
+
+  static Map<String, Object> withCommon(Map<String, String> settings) {
     Map<String, Object> all = new HashMap<>(settings);
     all.put("bootstrap.servers", bootstrap);
     all.put("enable.metrics.push", "false");
     all.put("auto.include.jmx.reporter", "false");
-    return new KafkaProducer<>(all, new ByteArraySerializer(), new ByteArraySerializer());
+    return all;
   }
 
   static void progress(String what, int count) {

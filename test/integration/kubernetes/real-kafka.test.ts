@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest'
 import { createTopic } from '../../../testbed/client.ts'
 import { PARTITIONS, TOPIC } from '../../../testbed/drills/degraded/outage.ts'
-import { NumberedProducer } from '../../../testbed/drills/degraded/producer.ts'
 import { isTerminating } from '../../../testbed/kubernetes/objects.ts'
 import { RealKafka } from '../../../testbed/kubernetes/real-kafka.ts'
+import { NumberedProducer } from '../../../testbed/witness/numbered.ts'
 import { at, drainPastDeadReplica, onNodes, protect, scenarioOptions, turnsAt, until, useWorlds } from './scenario.ts'
 
 const createWorld = useWorlds()

@@ -6,13 +6,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Status } from '../../../src/status/status-json.ts'
 import type { Cluster } from '../../types.ts'
 import { waitUntil } from '../../wait.ts'
+import { NumberedProducer } from '../../witness/numbered.ts'
 import { healthy as isHealthy } from '../conditions.ts'
 import type { Check, RunningDrill } from '../scenario.ts'
 import { controllerOf } from '../truth.ts'
 import { CHECKS, FAILING_AFTER_S, judge, saysServing } from './judge.ts'
 import { askMayStop, describeStep, Operator } from './operator.ts'
 import { PARTITIONS, REPLICAS, TOPIC, type Outage, type PartitionTruth, type Sample, type Site } from './outage.ts'
-import { NumberedProducer } from './producer.ts'
 
 const SAMPLE_EVERY_MS = 400
 const CALM_DEADLINE_MS = 60_000

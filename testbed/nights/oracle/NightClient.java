@@ -3,7 +3,6 @@ import java.io.InputStreamReader;
 import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.*;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.clients.consumer.*;
 import org.apache.kafka.clients.producer.*;
@@ -17,7 +16,6 @@ import org.apache.kafka.common.serialization.*;
  * stdout. Reads commands from stdin (see client.ts), and exits when stdin closes.
  */
 public class NightClient {
-  static final int WRITE_EVERY_MS = 250;
   static final int COMMIT_EVERY_MS = 300;
   static final int REQUEST_TIMEOUT_MS = 2000;
   static final int COMMAND_TIMEOUT_MS = 15000;
@@ -28,8 +26,6 @@ public class NightClient {
   static Admin operator;
   static String bootstrap;
   static final List<TopicPartition> partitions = new ArrayList<>();
-  /** Every record has a number that no other record of the night has. */
-  static final AtomicLong numbers = new AtomicLong();
 
   public static void main(String[] args) throws Exception {
     bootstrap = args[0];
@@ -40,18 +36,6 @@ public class NightClient {
       background(() -> answer(words));
     }
     Runtime.getRuntime().halt(0);
-  }
-
-  /**
-   * Each partition gets its own producer. A broker handles a connection's requests in order, so with a shared producer
-   * one stalled partition would stall the others.
-   */
-  static void produce(TopicPartition partition) {
-    Producer<String, String> producer = producer("all", bootstrap);
-    while (true) {
-      send(producer, partition, "write").join();
-      pause(WRITE_EVERY_MS);
-    }
   }
 
   static Producer<String, String> producer(String acks, String servers) {
@@ -65,19 +49,6 @@ public class NightClient {
     settings.put("delivery.timeout.ms", "" + REQUEST_TIMEOUT_MS);
     settings.put("max.block.ms", "" + REQUEST_TIMEOUT_MS);
     return new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
-  }
-
-  static CompletableFuture<Void> send(Producer<String, String> producer, TopicPartition partition, String type) {
-    long number = numbers.incrementAndGet();
-    long sentAt = System.currentTimeMillis();
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    ProducerRecord<String, String> record = new ProducerRecord<>(partition.topic(), partition.partition(), null, "" + number);
-    producer.send(record, (written, error) -> {
-      String outcome = error == null ? "\"offset\":" + written.offset() : errorOf(error);
-      report(type, "\"stream\":\"" + partition + "\",\"number\":" + number + "," + times(sentAt) + "," + outcome);
-      done.complete(null);
-    });
-    return done;
   }
 
   static void consume() {
@@ -100,16 +71,16 @@ public class NightClient {
           consumed.add(record.value());
           positions.put(new TopicPartition(record.topic(), record.partition()), new OffsetAndMetadata(record.offset() + 1));
         }
-        if (!consumed.isEmpty()) report("consumed", "\"numbers\":" + consumed);
+        if (!consumed.isEmpty()) Witness.report("consumed", "\"numbers\":" + consumed);
         // Skip an empty commit, because it would succeed without sending a request to Kafka.
         if (positions.isEmpty()) continue;
         sentAt = System.currentTimeMillis();
         consumer.commitSync(positions, Duration.ofMillis(REQUEST_TIMEOUT_MS));
-        report("commit", times(sentAt));
+        Witness.report("commit", Witness.times(sentAt));
       } catch (RuntimeException error) {
-        report("commit", times(sentAt) + "," + errorOf(error));
+        Witness.report("commit", Witness.times(sentAt) + "," + Witness.errorOf(error));
       }
-      pause(COMMIT_EVERY_MS);
+      Witness.pause(COMMIT_EVERY_MS);
     }
   }
 
@@ -117,23 +88,23 @@ public class NightClient {
     String id = "\"id\":" + words[0];
     try {
       switch (words[1]) {
-        case "produce": for (TopicPartition partition : partitions) background(() -> produce(partition)); break;
+        case "produce": for (TopicPartition partition : partitions) background(() -> Witness.produce(producer("all", bootstrap), partition)); break;
         case "consume": background(NightClient::consume); break;
         case "transact": transact(); break;
         case "fill": fill(partitionOf(words[2])); break;
         case "reassign": reassign(Arrays.copyOfRange(words, 2, words.length)); break;
-        case "reassigning": report("answer", id + ",\"numbers\":[" + countReassignments() + "]"); return;
+        case "reassigning": Witness.report("answer", id + ",\"numbers\":[" + countReassignments() + "]"); return;
         case "throttle": throttle(words[2], words[3].split(","), words[4]); break;
         case "unregister": operator().unregisterBroker(Integer.parseInt(words[2])).all().get(); break;
-        case "read": report("answer", id + ",\"numbers\":" + readFromBeginning()); return;
+        case "read": Witness.report("answer", id + ",\"numbers\":" + readFromBeginning()); return;
         case "burst": burst(partitionOf(words[2]), Integer.parseInt(words[3]), words[4]); break;
         case "min-isr": setMinIsr(words[2], words[3], words[4]); break;
         case "elect": elect(ElectionType.valueOf(words[2]), partitionOf(words[3])); break;
         default: throw new IllegalArgumentException(words[1]);
       }
-      report("answer", id);
+      Witness.report("answer", id);
     } catch (Exception error) {
-      report("answer", id + "," + errorOf(error));
+      Witness.report("answer", id + "," + Witness.errorOf(error));
     }
   }
 
@@ -166,7 +137,7 @@ public class NightClient {
       List<CompletableFuture<Void>> sent = new ArrayList<>();
       // Waits for metadata once, not for each record.
       producer.partitionsFor(partition.topic());
-      for (int i = 0; i < count; i++) sent.add(send(producer, partition, "burst"));
+      for (int i = 0; i < count; i++) sent.add(Witness.send(producer, partition, "burst"));
       for (CompletableFuture<Void> one : sent) one.join();
     } finally {
       producer.close(Duration.ZERO);
@@ -293,19 +264,6 @@ public class NightClient {
     return new TopicPartition(name.substring(0, dash), Integer.parseInt(name.substring(dash + 1)));
   }
 
-  static String times(long sentAt) {
-    return "\"sentAt\":" + sentAt + ",\"doneAt\":" + System.currentTimeMillis();
-  }
-
-  static String errorOf(Throwable error) {
-    Throwable cause = error instanceof ExecutionException ? error.getCause() : error;
-    return "\"error\":\"" + cause.getClass().getSimpleName() + "\"";
-  }
-
-  static void report(String type, String fields) {
-    System.out.println("{\"type\":\"" + type + "\"," + fields + "}");
-  }
-
   /** A client whose thread has died would look like an outage, so the whole process exits. */
   static void background(Runnable work) {
     Thread thread = new Thread(work);
@@ -314,13 +272,5 @@ public class NightClient {
       Runtime.getRuntime().halt(1);
     });
     thread.start();
-  }
-
-  static void pause(int ms) {
-    try {
-      Thread.sleep(ms);
-    } catch (InterruptedException error) {
-      throw new IllegalStateException(error);
-    }
   }
 }

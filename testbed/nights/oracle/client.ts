@@ -1,13 +1,9 @@
 /** Runs NightClient.java, and adds the results of its writes and commits to the night's record. */
-import { spawn, type ChildProcessByStdio } from 'node:child_process'
-import { createWriteStream } from 'node:fs'
-import { createInterface } from 'node:readline'
-import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
-import { compileClient } from '../../java-client.ts'
+import { startClient, type ClientProcess } from '../../client-process.ts'
+import { compileClient, WITNESS_SOURCE } from '../../java-client.ts'
 import { javaCommand } from '../../java.ts'
-import { recordProcess } from '../../ledger.ts'
 import type { Cluster } from '../../types.ts'
 import { withDeadline } from '../../wait.ts'
 import { partitionsOf, type MinIsrChange } from './plan.ts'
@@ -33,10 +29,10 @@ const line = z.discriminatedUnion('type', [
 ])
 type CommandAnswer = z.infer<typeof answer>
 
-export const prepareClient = (): Promise<string[]> => compileClient(SOURCE)
+export const prepareClient = (): Promise<string[]> => compileClient(SOURCE, { furtherSources: [WITNESS_SOURCE] })
 
 export class Client {
-  readonly #child: ChildProcessByStdio<Writable, Readable, Readable>
+  readonly #child: ClientProcess
   readonly #record: Recorder
   readonly #waiting = new Map<number, (answer: CommandAnswer) => void>()
   /** The streams that have had an acknowledgement. Errors before it come from the client's own start. */
@@ -48,13 +44,12 @@ export class Client {
   constructor(java: readonly string[], cluster: Cluster, record: Recorder, logFile: string) {
     this.#record = record
     const partitions = partitionsOf(record.plan.setup).map(({ name }) => name)
-    this.#child = spawn(javaCommand(), [...java, cluster.bootstrap.join(','), ...partitions], { detached: true })
-    if (this.#child.pid !== undefined) recordProcess(cluster.directory, this.#child.pid)
-    const exited = (): void => void (this.#hasExited = true)
-    this.#child.once('exit', exited).once('error', exited)
-    this.#child.stdin.on('error', exited)
-    this.#child.stderr.pipe(createWriteStream(logFile))
-    createInterface({ input: this.#child.stdout }).on('line', (text) => this.#take(text))
+    this.#child = startClient(javaCommand(), [...java, cluster.bootstrap.join(','), ...partitions], {
+      cluster,
+      logFile,
+      onReport: (report) => this.#take(report),
+      onExit: () => (this.#hasExited = true),
+    })
   }
 
   get hasExited(): boolean {
@@ -127,11 +122,8 @@ export class Client {
     return result
   }
 
-  #take(text: string): void {
-    // Skip lines that are not JSON: the JVM's own warnings, and a last line that was cut short when the client was
-    // killed.
-    if (!text.startsWith('{') || !text.endsWith('}')) return
-    const parsed = line.parse(JSON.parse(text))
+  #take(report: unknown): void {
+    const parsed = line.parse(report)
     if (parsed.type === 'answer') this.#waiting.get(parsed.id)?.(parsed)
     else if (parsed.type === 'consumed') this.#record.consumed.push(...parsed.numbers)
     else {

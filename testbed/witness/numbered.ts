@@ -1,10 +1,9 @@
 /** An acks=all producer of numbered records that survives hung brokers, and the check that no acknowledged record is lost. */
 import { randomUUID } from 'node:crypto'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { Kafka, logLevel, Partitioners, type Producer } from 'kafkajs'
-import type { Cluster } from '../../types.ts'
-import { waitUntil, withDeadline } from '../../wait.ts'
-import { PARTITIONS, TOPIC } from './outage.ts'
+import { PARTITIONS, TOPIC } from '../drills/degraded/outage.ts'
+import type { Cluster } from '../types.ts'
+import { waitUntil, withDeadline } from '../wait.ts'
+import { clientOf, Witness } from './witness.ts'
 
 export interface Rhythm {
   readonly everyMs: number
@@ -15,39 +14,23 @@ export interface Rhythm {
 const USUAL: Rhythm = { everyMs: 250, writeDeadlineMs: 10_000 }
 const READ_DEADLINE_MS = 60_000
 
-function clientOf(bootstrap: readonly string[], retries: number, { writeDeadlineMs } = USUAL): Kafka {
-  return new Kafka({
-    clientId: 'drill-producer',
-    brokers: [...bootstrap],
-    logLevel: logLevel.NOTHING,
+function optionsOf({ everyMs, writeDeadlineMs }: Rhythm) {
+  return {
+    topic: TOPIC,
+    everyMs,
     connectionTimeout: Math.min(2_000, writeDeadlineMs),
     requestTimeout: writeDeadlineMs,
-    enforceRequestTimeout: true,
-    retry: { retries },
-  })
-}
-
-function producerOf(bootstrap: readonly string[], rhythm = USUAL): Producer {
-  const createPartitioner = Partitioners.DefaultPartitioner
-  return clientOf(bootstrap, 0, rhythm).producer({ createPartitioner, allowAutoTopicCreation: false })
-}
-
-/** Returns the error's message, or undefined if the record was acknowledged. */
-async function write(producer: Producer, partition: number, value: string): Promise<string | undefined> {
-  try {
-    await producer.connect()
-    await producer.send({ topic: TOPIC, acks: -1, timeout: USUAL.writeDeadlineMs, messages: [{ partition, value }] })
-    return undefined
-  } catch (error) {
-    return error instanceof Error ? error.message : String(error)
+    ackTimeoutMs: USUAL.writeDeadlineMs,
+    now: () => performance.now(),
   }
 }
 
 /** Writes one record on a connection of its own. */
 export async function writeOnce(bootstrap: readonly string[], partition: number): Promise<void> {
-  const producer = producerOf(bootstrap)
-  await write(producer, partition, 'unnumbered')
-  await producer.disconnect()
+  const options = optionsOf({ ...USUAL, everyMs: 0 })
+  const witness = new Witness({ ...options, bootstrap: () => bootstrap, partition, recordOf: () => 'unnumbered' })
+  await witness.write()
+  await witness.stop()
 }
 
 export class NumberedProducer {
@@ -62,8 +45,7 @@ export class NumberedProducer {
   readonly #acknowledged = new Set<string>()
   /** Partition -> `performance.now()` of its last acknowledgement. */
   readonly #acknowledgedAt = new Map<number, number>()
-  #loops: Promise<void>[] = []
-  #isRunning = true
+  #witnesses: readonly Witness[] = []
 
   /** `bootstrap` must leave out the broken broker: kafkajs would keep asking it for metadata. */
   constructor(bootstrap: readonly string[] | (() => readonly string[]), rhythm = USUAL) {
@@ -76,7 +58,8 @@ export class NumberedProducer {
   }
 
   async start(): Promise<void> {
-    this.#loops = PARTITIONS.map((partition) => this.#writeTo(partition))
+    this.#witnesses = PARTITIONS.map((partition) => this.#witnessOf(partition))
+    for (const witness of this.#witnesses) witness.start()
     await waitUntil('the first writes', () => this.#acknowledgedAt.size === PARTITIONS.length, READ_DEADLINE_MS)
   }
 
@@ -85,13 +68,12 @@ export class NumberedProducer {
   }
 
   async stop(): Promise<void> {
-    this.#isRunning = false
-    await withDeadline('the producer stops', Promise.all(this.#loops), READ_DEADLINE_MS)
+    await Promise.all(this.#witnesses.map((witness) => witness.stop()))
   }
 
   /** Reads the topic to its end, and returns how many acknowledged records are not in it. */
   async countLost(cluster: Pick<Cluster, 'bootstrap'>): Promise<number> {
-    const client = clientOf(cluster.bootstrap, 8)
+    const client = clientOf(cluster.bootstrap, { ...optionsOf(USUAL), retry: { retries: 8 } })
     const consumer = client.consumer({ groupId: `drill-${Date.now()}`, maxWaitTimeInMs: 100 })
     const missing = new Set(this.#acknowledged)
     const unread = new Set<number>(PARTITIONS)
@@ -117,24 +99,23 @@ export class NumberedProducer {
     }
   }
 
-  async #writeTo(partition: number): Promise<void> {
-    let producer = producerOf(this.#bootstrap(), this.#rhythm)
-    for (let number = 0; this.#isRunning; number++) {
-      const value = `${this.#name}:${partition}:${number}`
-      const error = await write(producer, partition, value)
-      if (error === undefined) {
-        this.#acknowledged.add(value)
-        const now = performance.now()
-        this.longestStallMs = Math.max(this.longestStallMs, now - (this.#acknowledgedAt.get(partition) ?? now))
-        this.#acknowledgedAt.set(partition, now)
-      } else {
-        if (error.includes('fewer in-sync replicas')) this.underMinIsr++
-        // kafkajs does not refresh its metadata after a timeout, so only a new client finds the new leader.
-        await producer.disconnect()
-        producer = producerOf(this.#bootstrap(), this.#rhythm)
-      }
-      await sleep(this.#rhythm.everyMs)
-    }
-    await producer.disconnect()
+  #witnessOf(partition: number): Witness {
+    return new Witness({
+      ...optionsOf(this.#rhythm),
+      bootstrap: this.#bootstrap,
+      partition,
+      recordOf: (number) => `${this.#name}:${partition}:${number}`,
+      onDone: ({ error }, value) => {
+        if (error === undefined) this.#acknowledge(partition, value)
+        else if (error.includes('fewer in-sync replicas')) this.underMinIsr++
+      },
+    })
+  }
+
+  #acknowledge(partition: number, value: string): void {
+    const now = performance.now()
+    this.#acknowledged.add(value)
+    this.longestStallMs = Math.max(this.longestStallMs, now - (this.#acknowledgedAt.get(partition) ?? now))
+    this.#acknowledgedAt.set(partition, now)
   }
 }
