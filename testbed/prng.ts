@@ -1,4 +1,4 @@
-/** A seeded random number generator (mulberry32), so that a failing property test can be reproduced from its seed. */
+/** A seeded random number generator (mulberry32), so that a failing test can be reproduced from its seed. */
 export class Prng {
   #state: number
 
@@ -22,6 +22,18 @@ export class Prng {
 
   chance(probability: number): boolean {
     return this.next() < probability
+  }
+
+  /** Both bounds are included. */
+  integer(min: number, max: number): number {
+    return min + this.below(max - min + 1)
+  }
+
+  /** An item that is listed twice is twice as likely. */
+  pick<T>(items: readonly T[]): T {
+    const item = items[this.integer(0, items.length - 1)]
+    if (item === undefined) throw new Error('nothing to pick from')
+    return item
   }
 
   shuffled<T>(items: readonly T[]): T[] {

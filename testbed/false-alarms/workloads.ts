@@ -1,7 +1,7 @@
 /** The workloads: what a healthy cluster goes through, and what could be mistaken for a stall or a degraded broker. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fetchMetadata } from '../drills/kafka.ts'
-import { Dice } from '../nights/random.ts'
+import { Prng } from '../prng.ts'
 import type { Cluster, NewTopic, SlowLink } from '../types.ts'
 import { waitUntil } from '../wait.ts'
 import type { Clients } from './clients.ts'
@@ -54,7 +54,7 @@ const pause = (ms: number, signal: AbortSignal): Promise<void> =>
 
 async function varyDelay({ link, clients, signal }: Stage): Promise<void> {
   if (link === undefined) throw new Error('the slow link was not opened')
-  const dice = new Dice(1)
+  const dice = new Prng(1)
   while (!signal.aborted) {
     link.delayMs = dice.pick(LINK_DELAYS_MS)
     clients.count(`seconds with a round trip of ${2 * link.delayMs} ms`, LINK_CHANGES_EVERY_MS / 1_000)

@@ -6,9 +6,9 @@ import { gzipSync } from 'node:zlib'
 import { modeOf, startCluster } from '../cluster.ts'
 import { exporterLogOf, startExporter } from '../demo/exporter.ts'
 import { BUILT } from '../exporter.ts'
+import { Prng } from '../prng.ts'
 import { createTestTopic } from '../test-topic.ts'
 import type { Cluster, Unit } from '../types.ts'
-import { randomFrom } from './random.ts'
 import type { Act, Night, Verb } from './truth.ts'
 
 export interface Plan {
@@ -72,7 +72,7 @@ class RandomActs {
   readonly #cluster: Cluster
   readonly #plan: Plan
   readonly #print: (line: string) => void
-  readonly #random: () => number
+  readonly #random: Prng
   readonly #acts: Act[] = []
   /** For each process, the time before which it must not get another fault. */
   readonly #busy = new Map<string, number>()
@@ -82,7 +82,7 @@ class RandomActs {
     this.#cluster = cluster
     this.#plan = plan
     this.#print = print
-    this.#random = randomFrom(plan.seed)
+    this.#random = new Prng(plan.seed)
     this.#processes = cluster.roles.flatMap((role) => nodes.map((id) => `${role}${id}`))
   }
 
@@ -100,7 +100,7 @@ class RandomActs {
       done++
       running.push(this.#breakAndRepair(fault.verb, fault.processes, fault.forMs))
       // A third of the faults are followed by the next one within a second.
-      const share = this.#random()
+      const share = this.#random.next()
       const eachMs = (minutes * 60_000) / faults
       await sleep(share < 0.33 ? share * 3000 : share * 1.8 * eachMs)
     }
@@ -112,22 +112,21 @@ class RandomActs {
 
   /** Draws a fault. Returns undefined if one of its processes is down or has only just recovered. */
   #drawFault(): { verb: Verb; processes: string[]; forMs: number } | undefined {
-    const pick = <T>(list: readonly T[]): T => list[Math.floor(this.#random() * list.length)] as T
-    const kind = this.#random()
-    const id = pick(nodes)
+    const kind = this.#random.next()
+    const id = this.#random.pick(nodes)
     const ofNode = this.#processes.filter((name) => name.endsWith(String(id)))
     const ofRole = (role: string): string[] => this.#processes.filter((name) => name.startsWith(role))
-    const verb = pick(['stop', 'kill', 'pause'] as const)
-    const isRestart = verb !== 'pause' && this.#random() < 0.2
-    const forMs = isRestart ? 0 : minOutageMs + this.#random() * (maxOutageMs - minOutageMs)
+    const verb = this.#random.pick(['stop', 'kill', 'pause'] as const)
+    const isRestart = verb !== 'pause' && this.#random.next() < 0.2
+    const forMs = isRestart ? 0 : minOutageMs + this.#random.next() * (maxOutageMs - minOutageMs)
     const fault =
       kind < 0.08
-        ? { verb: pick(['stop', 'kill'] as const), processes: ofRole('kafka'), forMs }
+        ? { verb: this.#random.pick(['stop', 'kill'] as const), processes: ofRole('kafka'), forMs }
         : kind < 0.22
           ? { verb: 'cut' as const, processes: ofNode, forMs: Math.max(forMs, minOutageMs) }
           : kind < 0.4
             ? { verb, processes: ofNode, forMs }
-            : { verb, processes: [kind < 0.72 ? `kafka${id}` : pick(this.#processes)], forMs }
+            : { verb, processes: [kind < 0.72 ? `kafka${id}` : this.#random.pick(this.#processes)], forMs }
     return fault.processes.every((name) => (this.#busy.get(name) ?? 0) < Date.now()) ? fault : undefined
   }
 

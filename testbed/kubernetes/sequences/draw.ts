@@ -1,5 +1,5 @@
 /** What a seed draws. Brokers and exporters are named by position, because their pods and nodes change. */
-import { Dice } from '../../nights/random.ts'
+import { Prng } from '../../prng.ts'
 import type { Timing } from '../fake-kafka.ts'
 
 export type Act =
@@ -23,7 +23,7 @@ export interface Sequence {
 }
 
 export function drawSequence(seed: number, brokers: number): Sequence {
-  const dice = new Dice(seed)
+  const dice = new Prng(seed)
   const broker = () => dice.integer(0, brokers - 1)
   const exporter = () => dice.integer(0, 1)
   const seconds = (min: number, max: number) => dice.integer(min, max) * 1_000

@@ -2,7 +2,7 @@
  * Generates a night's cluster and its script of failures from a random seed. Nothing here depends on what happens while
  * the night is played.
  */
-import { Dice } from '../random.ts'
+import { Prng } from '../../prng.ts'
 import { drawEpisode, drawImpairedEpisode } from './episodes.ts'
 import { drawLife, madeOperable } from './life.ts'
 import {
@@ -40,7 +40,7 @@ export interface Overrides {
 }
 
 export function drawNight(seed: number, overrides: Overrides = {}): NightPlan {
-  const { setup, episodes: drawn } = drawScript(new Dice(seed), overrides)
+  const { setup, episodes: drawn } = drawScript(new Prng(seed), overrides)
   const firstOutage = overrides.operates === true ? drawn.findIndex(({ name }) => name === 'mistake') : 0
   const episodes = drawn.map((plain, index) => {
     const episode =
@@ -50,7 +50,7 @@ export function drawNight(seed: number, overrides: Overrides = {}): NightPlan {
   return { seed, setup: { ...setup, hasCanary: overrides.hasCanary ?? setup.hasCanary }, episodes }
 }
 
-function drawScript(dice: Dice, overrides: Overrides): Omit<NightPlan, 'seed'> {
+function drawScript(dice: Prng, overrides: Overrides): Omit<NightPlan, 'seed'> {
   const drawn = drawSetup(dice, overrides)
   if (overrides.operates === true) {
     const operable = madeOperable(dice, drawn)
@@ -82,7 +82,7 @@ function withExporterRestart(episode: Episode, seed: number): Episode {
   return { ...episode, moves: [...moves.slice(0, index), wait, ...restart, wait, ...moves.slice(index)] }
 }
 
-function madeImpairable(dice: Dice, setup: Setup): Setup {
+function madeImpairable(dice: Prng, setup: Setup): Setup {
   // Each write to a frozen disk blocks one request thread. With Kafka's default of 8 the broker stops answering within
   // seconds, and with 64 it goes on answering.
   const impairable = { requestThreads: dice.pick([8, 64, 64]) }
@@ -90,7 +90,7 @@ function madeImpairable(dice: Dice, setup: Setup): Setup {
   return { ...setup, proxied: undefined, impairable, hasCanary: dice.chance(0.5) }
 }
 
-function drawSetup(dice: Dice, overrides: Overrides): Setup {
+function drawSetup(dice: Prng, overrides: Overrides): Setup {
   const { coordination: overridden } = overrides
   const drawnVersion = dice.pick(
     VERSIONS.filter((version) => overridden === undefined || coordinationsOf(version).includes(overridden)),
@@ -121,7 +121,7 @@ function coordinationsOf(kafka: string): readonly Coordination[] {
   return ['combined', 'separate']
 }
 
-function drawBrokers(dice: Dice, kafka: string): BrokerPlan[] {
+function drawBrokers(dice: Prng, kafka: string): BrokerPlan[] {
   const racks = dice.pick([[], [], ['a', 'b'], ['a', 'b', 'c']])
   const common = dice.pick([1, 1, 2])
   const isRollingOut = dice.chance(0.35) && hasMinIsrByBroker(kafka)
@@ -133,7 +133,7 @@ function drawBrokers(dice: Dice, kafka: string): BrokerPlan[] {
 }
 
 function drawTopic(
-  dice: Dice,
+  dice: Prng,
   brokers: readonly number[],
   { name, partitions, factor }: { name: string; partitions: number; factor: number },
 ): TopicPlan {

@@ -3,7 +3,7 @@
  * after another". The seed chooses the servers, the signals, the pauses and how the episode ends. Episodes contain no
  * expected answers.
  */
-import type { Dice } from '../random.ts'
+import type { Prng } from '../../prng.ts'
 import {
   brokerProcess,
   brokersOf,
@@ -25,10 +25,10 @@ import {
   type Target,
 } from './plan.ts'
 
-type Shape = (dice: Dice, setup: Setup) => Move[]
+type Shape = (dice: Prng, setup: Setup) => Move[]
 
 /** A night's first episode is an outage, because an outage's alerts need more than a minute to resolve. */
-export function drawEpisode(dice: Dice, setup: Setup, index: number): Episode {
+export function drawEpisode(dice: Prng, setup: Setup, index: number): Episode {
   const outages = ['cascade', 'cascade', 'cascade', 'blackout'] as const
   const risks = ['degraded', 'degraded', 'quorum', 'settings', 'two callers'] as const
   const ofSetup = setup.proxied === undefined ? [] : (['proxy', 'proxy'] as const)
@@ -38,7 +38,7 @@ export function drawEpisode(dice: Dice, setup: Setup, index: number): Episode {
 }
 
 /** A broker stays alive and does not work. Any three episodes in a row have a frozen disk and a blocked network. */
-export function drawImpairedEpisode(dice: Dice, setup: Setup, index: number): Episode {
+export function drawImpairedEpisode(dice: Prng, setup: Setup, index: number): Episode {
   const network = ['cannot fetch', 'not fetched from', 'isolated'] as const
   const types = [['frozen disk'], network, ['link', 'link', 'slow']] as const
   const type = dice.pick<Impairment['type']>(types[index % types.length] ?? [])
@@ -68,8 +68,8 @@ const fault = (verb: Extract<Move, { do: 'fault' }>['verb'], ...processes: Proce
 export const wait = (ms: number): Move => ({ do: 'wait', ms })
 const failover: Move = { do: 'await', what: 'failover' }
 const sync: Move = { do: 'await', what: 'sync' }
-const sometimes = (dice: Dice, probability: number, moves: Move[]): Move[] => (dice.chance(probability) ? moves : [])
-export const stopOrKill = (dice: Dice, ...processes: Process[]): Move =>
+const sometimes = (dice: Prng, probability: number, moves: Move[]): Move[] => (dice.chance(probability) ? moves : [])
+export const stopOrKill = (dice: Prng, ...processes: Process[]): Move =>
   fault(dice.pick(['stop', 'kill']), ...processes)
 
 /**
@@ -212,14 +212,14 @@ const cascade: Shape = (dice, setup) => {
 
 const shapes = { rolling, degraded, quorum, settings, 'two callers': twoCallers, proxy, blackout, cascade }
 
-function restartExporter(dice: Dice): Move[] {
+function restartExporter(dice: Prng): Move[] {
   return [
     { do: 'exporter', verb: dice.pick(['stop', 'kill']) },
     { do: 'exporter', verb: 'start' },
   ]
 }
 
-function drawMinIsrChange(dice: Dice, setup: Setup): MinIsrChange {
+function drawMinIsrChange(dice: Prng, setup: Setup): MinIsrChange {
   const scope = dice.pick(['topic', 'topic', 'cluster', hasMinIsrByBroker(setup.kafka) ? 'broker' : 'cluster'] as const)
   if (scope !== 'topic') {
     return { scope, name: scope === 'broker' ? `${dice.pick(setup.brokers).id}` : 'all', value: dice.pick([1, 2, 2]) }
@@ -228,7 +228,7 @@ function drawMinIsrChange(dice: Dice, setup: Setup): MinIsrChange {
   return { scope, name: topic.name, value: dice.pick([replicas.length, dice.integer(1, replicas.length)]) }
 }
 
-function ask(dice: Dice, target: Target, fixed: Partial<AskMove> = {}): AskMove {
+function ask(dice: Prng, target: Target, fixed: Partial<AskMove> = {}): AskMove {
   const drawn = { accepts: dice.chance(0.85), replacesDisk: dice.chance(0.3), restarts: dice.chance(0.4) }
   return { do: 'ask', target, retryForMs: 0, ...drawn, ...fixed }
 }
@@ -242,7 +242,7 @@ function nameable(setup: Setup): Process[] {
  * A `may-stop` target for one process. If the process has several names (id or address, for example), one is chosen at
  * random.
  */
-export function targetOf(dice: Dice, setup: Setup, process: Process): Target {
+export function targetOf(dice: Prng, setup: Setup, process: Process): Target {
   const node = nodeOf(process)
   const names: Target['names'][number][] = []
   if (isBroker(process)) names.push(['broker', `${node}`])
@@ -253,7 +253,7 @@ export function targetOf(dice: Dice, setup: Setup, process: Process): Target {
 }
 
 /** A `may-stop` target that is usually the process itself, and sometimes its whole host or rack. */
-function targetAround(dice: Dice, setup: Setup, process: Process): Target {
+function targetAround(dice: Prng, setup: Setup, process: Process): Target {
   const node = nodeOf(process)
   const rack = setup.brokers.find(({ id }) => id === node)?.rack
   if (dice.chance(0.15) && rack !== undefined) {

@@ -1,5 +1,5 @@
 /** Draws a night with operations: the life of a well configured cluster, which ends with an operator's mistake. */
-import type { Dice } from '../random.ts'
+import type { Prng } from '../../prng.ts'
 import { stopOrKill, targetOf, wait } from './episodes.ts'
 import { EVALUATION_MS } from './judges/alert-comes.ts'
 import { WARNING_WAIT_SECONDS } from './judges/alerts.ts'
@@ -22,7 +22,7 @@ const HOLD_MS = WARNING_WAIT_SECONDS * 1_000 + EVALUATION_MS
 /** One calm poll of the metadata, and a second for the exporter to act on it. */
 const POLL_MS = 6_000
 
-export function madeOperable(dice: Dice, setup: Setup): Setup {
+export function madeOperable(dice: Prng, setup: Setup): Setup {
   const topic = (name: string, partitions: number, factor: number): TopicPlan => ({
     name,
     assignment: Array.from({ length: partitions }, () => dice.shuffled(VOTER_NODES).slice(0, factor)),
@@ -41,7 +41,7 @@ export function madeOperable(dice: Dice, setup: Setup): Setup {
   }
 }
 
-export function drawLife(dice: Dice, setup: Setup): Episode[] {
+export function drawLife(dice: Prng, setup: Setup): Episode[] {
   // A combined node cannot leave a static quorum.
   const removed = setup.coordination === 'combined' || dice.chance(0.5) ? ADDED_BROKER : dice.pick(VOTER_NODES)
   const remaining = brokersOf(setup).filter((broker) => broker !== brokerProcess(removed))
@@ -58,12 +58,12 @@ const operate = (operation: Operation): Move => ({ do: 'operate', operation })
 const finishReassignment = operate({ type: 'finish-reassignment' })
 const minIsr = (name: string, value: number): Move => ({ do: 'min-isr', change: { scope: 'topic', name, value } })
 
-function takeTurn(dice: Dice, setup: Setup, process: Process, restarts: boolean): Move {
+function takeTurn(dice: Prng, setup: Setup, process: Process, restarts: boolean): Move {
   const target = targetOf(dice, setup, process)
   return { do: 'ask', target, retryForMs: 40_000, accepts: false, replacesDisk: false, restarts }
 }
 
-function firstStart(dice: Dice, { firstBrokers = [] }: Setup): Move[] {
+function firstStart(dice: Prng, { firstBrokers = [] }: Setup): Move[] {
   const late = dice.shuffled(VOTER_NODES.filter((id) => !firstBrokers.includes(id)))
   return [
     wait(dice.pick([0, HOLD_MS, HOLD_MS])),
@@ -74,7 +74,7 @@ function firstStart(dice: Dice, { firstBrokers = [] }: Setup): Move[] {
 }
 
 /** The operator loses patience with the throttle, raises it, and forgets it. */
-function growing(dice: Dice): Move[] {
+function growing(dice: Prng): Move[] {
   const topic = 'orders'
   return [
     operate({ type: 'add-broker', broker: ADDED_BROKER }),
@@ -90,7 +90,7 @@ function growing(dice: Dice): Move[] {
 }
 
 /** Each change comes in the order that keeps the topic writable. */
-function replicationFactor(dice: Dice): Move[] {
+function replicationFactor(dice: Prng): Move[] {
   const topic = 'payments'
   const change = (factor: number): Move[] => [
     operate({ type: 'replication-factor', topic, factor }),
@@ -100,7 +100,7 @@ function replicationFactor(dice: Dice): Move[] {
   return [...change(3), minIsr(topic, 2), ...(dice.chance(0.5) ? back : [])]
 }
 
-function maintenance(dice: Dice, setup: Setup): Episode {
+function maintenance(dice: Prng, setup: Setup): Episode {
   const brokers = dice.shuffled(brokersOf(setup))
   const replace = (process: Process): Move[] => [
     takeTurn(dice, setup, process, false),
@@ -113,7 +113,7 @@ function maintenance(dice: Dice, setup: Setup): Episode {
   return { name: 'rolling restart', moves: [...restarts, { do: 'await', what: 'health' }, { do: 'rebalance' }] }
 }
 
-function shrinking(dice: Dice, setup: Setup, broker: number): Move[] {
+function shrinking(dice: Prng, setup: Setup, broker: number): Move[] {
   const moves = [operate({ type: 'drain', broker }), finishReassignment, wait(POLL_MS)]
   if (dice.chance(0.5)) moves.push(takeTurn(dice, setup, brokerProcess(broker), false))
   moves.push(operate({ type: 'remove-broker', broker }), wait(HOLD_MS))
@@ -124,7 +124,7 @@ function shrinking(dice: Dice, setup: Setup, broker: number): Move[] {
 }
 
 /** Comes last, because its alerts go on firing for more than a minute, and would hide false ones. */
-function mistake(dice: Dice, brokers: readonly Process[]): Move[] {
+function mistake(dice: Prng, brokers: readonly Process[]): Move[] {
   const twoAtOnce = [stopOrKill(dice, ...dice.shuffled(brokers).slice(0, 2))]
   const strictMinIsr = [minIsr('orders', 3), stopOrKill(dice, dice.pick(brokers))]
   return [...dice.pick([twoAtOnce, strictMinIsr]), { do: 'await-alert' }]
