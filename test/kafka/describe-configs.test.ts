@@ -18,7 +18,7 @@ describe('DescribeConfigs', () => {
     const call = describeConfigsCall(supports(0, version), 'topic', ['a', 'b'], ['x', 'y'])
     if (call === undefined) throw new Error('no call')
     expect(call).toMatchObject({ api: 'DescribeConfigs', version, flexible: version >= 4 })
-    const requested = requestedConfigs({ ...call, clientId: '' })
+    const requested = requestedConfigs(call)
     expect(requested).toEqual(['a', 'b'].map((name) => ({ type: 2, name, keys: ['x', 'y'] })))
   })
 
