@@ -233,6 +233,8 @@ topic: { exclude: '^_' }
 Quote a YAML value that contains \` #\` or starts with \`#\`, \`*\`, \`&\`, \`!\`, \`@\` or \`%\`. An unquoted \` #\` starts a comment and
 truncates a password.
 
+To have your editor check the file, begin it with \`# yaml-language-server: $schema=PATH/config.schema.json\`. The schema is in the root of the repository and of the package.
+
 \`--config.check\` prints the effective configuration as YAML, without secrets. For an invalid configuration it lists every error
 and exits with 2. Likely mistakes, such as an expired certificate or an ignored option, cause warnings. See also [reload](running.md#reload).
 
