@@ -11,9 +11,10 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# The exporter's configuration file, with any key of docs/options.md. Pass passwords in env or in files instead.
+# The exporter's configuration file, with any key of docs/options.md. Helm refuses an unknown key.
+# Do not write passwords here: pass them in env or in mounted files.
 # For many clusters in one exporter, list them under clusters (docs/fleet.md). The running exporter reloads a change
-# within about two minutes. Only web, server, evictions, kubernetes, state and log.format restart the pod.
+# within about two minutes. A change of web, server, evictions, kubernetes, state, config or log.format restarts the pod.
 config:
   kafka:
     # Required: several bootstrap servers, such as [broker1:9092, broker2:9092].
@@ -24,24 +25,28 @@ config:
   # canary: { topic: kafka-ha-canary, create-topic: true }
 
 # Named groups of clusters, such as one for each region. Each group gets its own Deployment, Service and state.
-# A group's values are merged over those of this file, and its lists replace them. It may set config, env, volumes,
-# volumeMounts, positionsVolume, persistence, replicas, resources, evictions, networkPolicy and the pod settings.
+# A group's values are merged over those of this file, but a list is replaced as a whole. A group may set config, env,
+# volumes, volumeMounts, positionsVolume, persistence, replicas, resources, evictions, networkPolicy and the pod settings.
 # With an Alertmanager, config.alert.labels.job defaults to the group's Prometheus job.
 #   eu:
 #     config: { clusters: { payments: { kafka: { server: [p1:9092, p2:9092] } } } }
 #     nodeSelector: { topology.kubernetes.io/region: eu-west-1 }
 groups: {}
 
-# Exporters for each group, or for config. Use 2 with evictions. Each has its own Deployment and Service (NAME, NAME-2,
-# ...), and they share their turns. Each sends the direct alerts of config, so a webhook gets every message from each.
+# The number of exporters that watch the same clusters. Use 2 with evictions. Each replica has its own Deployment and
+# Service (NAME, NAME-2, ...). Every replica sends its own alerts, so with 2, config.alert.webhook gets each message twice.
 replicas: 1
 
 kubernetes:
-  # Whether the exporter uses the Kubernetes API: it keeps turns in a Lease, and watches the pods in evictions.namespaces.
-  # auto: with evictions or several replicas, unless rbac.create is false.
+  # Whether the exporter uses the Kubernetes API. With the API, replicas share their turns (restart locks) in a Lease,
+  # and watch the pods in evictions.namespaces.
+  # auto: true if evictions are enabled or there are several replicas, unless rbac.create is false. If the installed
+  #   release already runs that way without the API, helm upgrade leaves the API off. Argo CD and helm template cannot
+  #   see the installed release, so set true or false there (docs/kubernetes.md#upgrades).
   enabled: auto
 rbac:
-  # Creates the Roles for that (SECURITY.md). If you grant them yourself, also set kubernetes.enabled to true.
+  # Creates the Roles that the exporter needs for the Kubernetes API (SECURITY.md). To grant the permissions yourself,
+  # set this to false and kubernetes.enabled to true.
   create: true
 
 # Environment variables. Take passwords from existing Secrets:
@@ -91,13 +96,13 @@ rules:
   # The URL of your copy of docs/runbooks.md, to which each alert links. The exporter serves a copy at /runbook.
   runbooks: ''
   # The next settings are those of `kafka-ha-exporter rules` (docs/alerts.md#adapting-the-rules).
-  # Only the exporters with these target labels, as in 'namespace="kafka",job=~"pay.*"'.
+  # Restricts the rules to the exporters with these target labels, as in 'namespace="kafka",job=~"pay.*"'.
   selector: ''
   # The labels that distinguish clusters. kafka_cluster is always one of them.
   clusterLabels: [job, namespace, cluster, kafka_cluster]
   # Added to every alert, as in { team: streaming }.
   alertLabels: {}
-  # By alert name, as in { KafkaBrokerDown: critical, KafkaHaLogsBehind: 'off' }.
+  # Changes an alert's severity or disables it, as in { KafkaBrokerDown: critical, KafkaHaLogsBehind: 'off' }.
   severities: {}
   # How often the rules for outages run, from 5s to 60s.
   interval: 5s
@@ -124,14 +129,17 @@ evictions:
   # hostPath, local disks), do not accept only-copy.
   accept: []
   # What happens while the exporter is unreachable. Ignore allows every eviction. Fail refuses every eviction in these
-  # namespaces. Only Fail never allows an unchecked eviction.
+  # namespaces. Choose Fail if no eviction may go unchecked.
   failurePolicy: Ignore
   # true: one webhook, on the Service NAME-webhook, calls any ready replica. false: Kubernetes calls every replica.
-  # auto: true with several replicas, failurePolicy Fail and the Kubernetes API, unless image.tag or secretName is set.
+  # auto: true if there are several replicas, failurePolicy is Fail, the exporter uses the Kubernetes API, and neither
+  #   image.tag nor secretName is set.
   sharedWebhook: auto
-  # With several replicas, a PodDisruptionBudget keeps one of them running. Kubernetes cannot evict a pod that has two,
-  # so Helm leaves it out if it finds yours. With a tool that only renders the chart, disable it in that case.
-  disruptionBudget: true
+  # With several replicas, a PodDisruptionBudget keeps one of them running. Kubernetes cannot evict a pod that has two
+  # budgets, so the chart adds none if yours already covers the exporter. Argo CD and helm template cannot see your
+  # budget: if you have one, set false there.
+  # auto: true, unless an upgrade leaves the Kubernetes API off (see kubernetes.enabled).
+  disruptionBudget: auto
   # How long Kubernetes waits for the exporter's response. The exporter takes up to 4 s, and more on a busy node. Set at
   # most 10: a replica that hangs delays an allowed eviction this long, and an unused turn ends after 12 s.
   timeoutSeconds: 8
@@ -140,8 +148,8 @@ evictions:
   # Label selectors do not work here, because an Eviction object does not carry its pod's labels.
   matchConditions: []
   # By default the chart generates a ten-year certificate and reuses it. Tools that only render the chart, such as Argo
-  # CD, would generate a new certificate each time. For those tools, name a Secret with tls.crt and tls.key for
-  # NAME_OF_THE_SERVICE.NAMESPACE.svc, with one such name for each Service.
+  # CD, would generate a new certificate each time. For those tools, name a Secret with tls.crt and tls.key.
+  # The certificate must list SERVICE.NAMESPACE.svc for each of the chart's Services.
   secretName: ''
   # The CA certificate for that Secret, in base64. With cert-manager, set this annotation instead:
   #   { cert-manager.io/inject-ca-from: NAMESPACE/CERTIFICATE }

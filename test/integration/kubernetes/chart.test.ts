@@ -9,13 +9,15 @@ import { parse } from 'yaml'
 import { FakeKafka } from '../../../testbed/kubernetes/fake-kafka.ts'
 import type { Fields, KubeObject } from '../../../testbed/kubernetes/objects.ts'
 import type { InstallOptions, World } from '../../../testbed/kubernetes/world.ts'
-import { runOrThrow, type Finished } from '../../../testbed/run.ts'
+import { runOrThrow } from '../../../testbed/run.ts'
 import {
   at,
-  evict,
   EVICTED,
   expectRefusal,
-  FOREVER_MS,
+  expectProtection,
+  judges,
+  list,
+  outputOf,
   protect,
   protectedKafka,
   REFUSED,
@@ -31,6 +33,7 @@ const earlier = { chart: resolve('test/fixtures/earlier-chart'), checkout: earli
 const chart = resolve('deploy/helm/kafka-ha-exporter')
 const NAME = 'exporter-kafka-ha-exporter'
 const flags = ['--reuse-values']
+const withApi = { kubernetes: { enabled: true } }
 const persistence = { enabled: true }
 /** For tests of the objects alone. Their worlds have no nodes, so no pod starts. */
 const unused = { bootstrap: ['127.0.0.1:1'] }
@@ -39,32 +42,6 @@ function valuesFor(world: World, { bootstrap }: Pick<FakeKafka, 'bootstrap'>, ow
   // --reuse-values would keep the earlier default of 5 s, which a busy machine can miss.
   const evictions = { enabled: true, namespaces: [world.namespace], failurePolicy: 'Fail', timeoutSeconds: 8, ...own }
   return { replicas: 2, config: { kafka: { server: bootstrap } }, evictions }
-}
-
-async function outputOf(command: Promise<Finished>): Promise<string> {
-  const { code, stdout, stderr } = await command
-  expect(code, stderr).toBe(0)
-  return stdout
-}
-
-async function list<T = KubeObject>(world: World, group: string, kind: string): Promise<readonly T[]> {
-  return (await world.plane.api.get<{ items: T[] }>(`${group}/namespaces/${world.exporterNamespace}/${kind}`)).items
-}
-
-/** The Services that the API server calls for a server's eviction. */
-async function judges({ plane, exporterNamespace }: World): Promise<readonly string[]> {
-  const { items } = await plane.api.get<{
-    items: { webhooks: [{ clientConfig: { service: { name: string; namespace: string } } }] }[]
-  }>('/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations')
-  const services = items.map(({ webhooks }) => webhooks[0].clientConfig.service)
-  return services.flatMap(({ name, namespace }) => (namespace === exporterNamespace ? name : [])).sort()
-}
-
-/** Evicts one broker, which stays out of sync. No second one may follow. */
-async function expectProtection(world: World, kafka: FakeKafka, name = 'kafka'): Promise<void> {
-  kafka.timing = { ...kafka.timing, catchUpMs: FOREVER_MS }
-  await evict(world, `${name}-0`)
-  await expectRefusal(world, `${name}-1`, /denied the request/)
 }
 
 /** Creates a Secret with a certificate for these Services. Returns the values under `evictions` that use it. */
@@ -107,12 +84,12 @@ async function renderAndApply(
 }
 
 describe.concurrent.for([3, 4] as const)('an upgrade with Helm %i', scenarioOptions, (helm) => {
-  it('reuses the values, gives two replicas one webhook, and can be rolled back', async (context) => {
+  it('that enables the API gives two replicas one webhook, and can be rolled back', async (context) => {
     const world = await createWorld(context, `upgrade-${helm}`)
     const kafka = await FakeKafka.start(world)
     await world.install(valuesFor(world, kafka), { ...earlier, helm })
 
-    await world.install({}, { helm, flags })
+    await world.install(withApi, { helm, flags })
     expect(await judges(world)).toEqual([`${NAME}-webhook`])
     expect(new Set(world.exporters().map(({ spec }) => spec.nodeName)).size).toBe(2)
     await expectProtection(world, kafka)
@@ -171,7 +148,7 @@ describe.concurrent.for([3, 4] as const)('an upgrade with Helm %i', scenarioOpti
     const names = async () =>
       (await api.get<{ items: KubeObject[] }>(budgets)).items.map(({ metadata }) => metadata.name)
 
-    const notes = await world.install({}, { ...options, flags })
+    const notes = await world.install(withApi, { ...options, flags })
     expect(notes).toContain('The namespace planned does not exist')
     expect(notes).toContain('Your PodDisruptionBudget mine')
     expect(await names()).toEqual(['mine', 'other'])
@@ -191,7 +168,7 @@ describe.concurrent('an upgrade', scenarioOptions, () => {
     const kafka = await FakeKafka.start(world)
     const values = { ...valuesFor(world, kafka), image: { tag: '1.0.0' } }
     await world.install(values, { ...earlier, helm: 3, wait: false })
-    expect(await world.install(values, { ...earlier, chart })).toContain('image.tag is set')
+    expect(await world.install({ ...values, ...withApi }, { ...earlier, chart })).toContain('image.tag is set')
     expect(await judges(world)).toEqual([NAME, `${NAME}-2`])
     await expectProtection(world, kafka)
   })
@@ -207,7 +184,7 @@ describe.concurrent('an upgrade', scenarioOptions, () => {
       codes.add((await world.evict('kafka-1')).code)
       return world.exporters().every(({ metadata }) => !old.has(metadata.uid))
     }
-    await Promise.all([world.install({}, { flags }), until('the old pods are gone', attempt, 180_000)])
+    await Promise.all([world.install(withApi, { flags }), until('the old pods are gone', attempt, 180_000)])
     expect([...codes]).toEqual([REFUSED])
   })
 
@@ -217,7 +194,7 @@ describe.concurrent('an upgrade', scenarioOptions, () => {
     await world.install({ ...valuesFor(world, kafka), replicas: 1, persistence }, earlier)
     const url = `http://${NAME}.${world.exporterNamespace}.svc:10308/api/v1/may-stop?broker=1&turn=1h`
     await until('the turn', async () => (await fetch(url, { method: 'POST', signal: AbortSignal.timeout(20_000) })).ok)
-    await world.install({ replicas: 2 }, { flags })
+    await world.install({ replicas: 2, ...withApi }, { flags })
     await untilHeld(world, ['broker 1'])
     await expectRefusal(world, 'kafka-1', /turn/)
   })
@@ -231,7 +208,7 @@ describe.concurrent('an upgrade', scenarioOptions, () => {
       groups: { eu: { ...groupOf(eu), replicas: 2 }, us: groupOf(us) },
     }
     await world.install(values, { ...earlier, wait: false })
-    await world.install({}, { flags })
+    await world.install(withApi, { flags })
     expect(await judges(world)).toEqual([`${NAME}-eu-webhook`, `${NAME}-us`])
     await expectProtection(world, us, 'us')
 
@@ -249,7 +226,7 @@ describe.concurrent('an upgrade', scenarioOptions, () => {
     const kafka = await FakeKafka.start(world)
     const own = await certificateFor(world, 'first', [NAME, `${NAME}-2`])
     await world.install(valuesFor(world, kafka, own), { ...earlier, wait: false })
-    expect(await world.install({}, { flags })).toContain(`add ${NAME}-webhook.${world.exporterNamespace}.svc`)
+    expect(await world.install(withApi, { flags })).toContain(`add ${NAME}-webhook.${world.exporterNamespace}.svc`)
     await expectProtection(world, kafka)
 
     const renewed = await certificateFor(world, 'second', [`${NAME}-webhook`])

@@ -8,9 +8,10 @@ import { fetchText } from '../../../testbed/fetch-text.ts'
 import type { AuditedRequest } from '../../../testbed/kubernetes/audit.ts'
 import { FakeKafka, type FakeKafkaOptions } from '../../../testbed/kubernetes/fake-kafka.ts'
 import { GATEWAY } from '../../../testbed/kubernetes/network.ts'
-import { isReady, type Fields, type Pod } from '../../../testbed/kubernetes/objects.ts'
+import { isReady, type Fields, type KubeObject, type Pod } from '../../../testbed/kubernetes/objects.ts'
 import { Plane } from '../../../testbed/kubernetes/plane.ts'
 import { World } from '../../../testbed/kubernetes/world.ts'
+import type { Finished } from '../../../testbed/run.ts'
 import { waitUntil } from '../../../testbed/wait.ts'
 
 export const EVICTED = 201
@@ -196,4 +197,30 @@ export async function listen({ onTestFinished }: TestContext, server: Server): P
   await once(server.listen(0, GATEWAY), 'listening')
   onTestFinished(() => void server.close())
   return `${GATEWAY}:${(server.address() as AddressInfo).port}`
+}
+
+export async function outputOf(command: Promise<Finished>): Promise<string> {
+  const { code, stdout, stderr } = await command
+  expect(code, stderr).toBe(0)
+  return stdout
+}
+
+export async function list<T = KubeObject>(world: World, group: string, kind: string): Promise<readonly T[]> {
+  return (await world.plane.api.get<{ items: T[] }>(`${group}/namespaces/${world.exporterNamespace}/${kind}`)).items
+}
+
+/** The Services that the API server calls for a server's eviction. */
+export async function judges({ plane, exporterNamespace }: World): Promise<readonly string[]> {
+  const { items } = await plane.api.get<{
+    items: { webhooks: [{ clientConfig: { service: { name: string; namespace: string } } }] }[]
+  }>('/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations')
+  const services = items.map(({ webhooks }) => webhooks[0].clientConfig.service)
+  return services.flatMap(({ name, namespace }) => (namespace === exporterNamespace ? name : [])).sort()
+}
+
+/** Evicts one broker, which stays out of sync. No second one may follow. */
+export async function expectProtection(world: World, kafka: FakeKafka, name = 'kafka'): Promise<void> {
+  kafka.timing = { ...kafka.timing, catchUpMs: FOREVER_MS }
+  await evict(world, `${name}-0`)
+  await expectRefusal(world, `${name}-1`, /denied the request/)
 }

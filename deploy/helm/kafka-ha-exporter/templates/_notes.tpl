@@ -9,9 +9,9 @@ Kubernetes now checks with {{ .job }} before it evicts a pod in {{ join ", " .ju
 {{- if not $isReplicated }}
 - No exporter responds while the only replica is down. Set replicas=2.
 {{- else if not .hasBudget }}
-- One drain can evict all replicas, unless your own PodDisruptionBudget covers them.
+- One drain can evict all replicas, unless your own PodDisruptionBudget covers them. Set evictions.disruptionBudget=true.
 {{- else }}{{ with include "exporter.foreignBudget" . }}
-- Your PodDisruptionBudget {{ . }} covers the exporter, so the chart adds none. It must keep one replica available.
+- Your PodDisruptionBudget {{ . }} covers the exporter, so the chart adds none. Your budget must keep one replica available.
 {{- end }}
 {{- end }}
 {{- if ne $evictions.failurePolicy "Fail" }}
@@ -35,27 +35,31 @@ Kubernetes now checks with {{ .job }} before it evicts a pod in {{ join ", " .ju
 {{- $watched := include "exporter.watchedNamespaces" . | fromJsonArray }}
 {{- range $namespace := .judged.namespaces }}
   {{- if not (has $namespace $watched) }}
-- The namespace {{ $namespace }} does not exist, so the exporter may not watch its pods. Once it exists, upgrade this release again.
+- The namespace {{ $namespace }} does not exist, so the exporter has no Role to watch its pods. After you create it, upgrade this release again.
   {{- end }}
   {{- range $.workloads }}
     {{- $isSkipped := false }}
     {{- range .servers.statefulSets }}{{ if and (eq (dir .) $namespace) (has . $.judged.foreignStatefulSets) }}{{ $isSkipped = true }}{{ end }}{{ end }}
     {{- $mayHavePods := and (has $namespace .judged.namespaces) (or (has $namespace .servers.namespaces) (not .servers.isComplete)) }}
     {{- if and .isFirst (ne .job $.job) $mayHavePods (not $isSkipped) (not $evictions.matchConditions) }}
-- It is also called for the pods of {{ .job }} in {{ $namespace }}. Give each group its own evictions.namespaces or evictions.matchConditions.
+- This webhook is also called for the pods of {{ .job }} in {{ $namespace }}. Give each group its own evictions.namespaces or evictions.matchConditions.
     {{- end }}
   {{- end }}
 {{- end }}
 {{- end }}
 {{- if and (not .usesApi) (or $evictions.enabled $isReplicated) }}
 
-{{ .job }} has no access to the Kubernetes API (rbac.create, kubernetes.enabled):
+{{ .job }} has no access to the Kubernetes API{{ if .staysWithoutApi }}, as before this upgrade{{ else }} (rbac.create, kubernetes.enabled){{ end }}:
 {{- if $isReplicated }}
-- The replicas do not share turns. Give may-stop the --url of each.{{ if $evictions.enabled }} A drain of several servers can hang.{{ end }}
+- The replicas do not share turns. Pass one --url for each replica to may-stop.{{ if $evictions.enabled }} A drain of several servers can hang.{{ end }}
 {{- end }}
 {{- if $evictions.enabled }}
 - A terminating pod counts as up, and servers that advertise IP addresses are not protected.
 - A turn stays held after an eviction that did not happen, as when a PodDisruptionBudget refuses it.
+{{- end }}
+{{- if .staysWithoutApi }}
+To share turns in a Lease and watch the pods, upgrade with --set kubernetes.enabled=true, as a user who may create Roles.
+The exporter must then be able to reach the API server. docs/kubernetes.md#upgrades lists what to check first.
 {{- end }}
 {{- else if and .usesApi (not .createsRoles) }}
 
@@ -67,8 +71,6 @@ Grant the service account {{ include "exporter.serviceAccountName" . }} the perm
 If an egress policy blocks the API server, every stop is refused: allow that traffic, or set kubernetes.enabled=false.
 {{- if not .hasLease }}
 image.tag is set. If that image lacks the option --kubernetes.lease, turns are not shared and pods are not watched.
-{{- else if .Release.IsUpgrade }}
-The image must have the option --kubernetes.lease. If you rebuilt it under the same tag, set image.pullPolicy=Always.
 {{- end }}
 {{- end }}
 {{- end }}

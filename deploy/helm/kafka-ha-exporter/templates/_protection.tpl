@@ -4,8 +4,9 @@ that an earlier chart lacked have their defaults here.
 */}}
 
 {{/*
-For the .Values and .job of a group, a JSON object:
+For the .Values, .job and .Release of a group, a JSON object:
   usesApi         its pods get a token, keep their turns in a Lease and watch the servers' pods
+  staysWithoutApi a new release with these values would use the API, but the installed one does not
   createsRoles    the chart grants the permissions for that
   hasLease        usesApi, with an image that is known to support it
   hasBudget       its pods have a PodDisruptionBudget
@@ -17,10 +18,16 @@ For the .Values and .job of a group, a JSON object:
 {{- $isReplicated := gt (int $values.replicas) 1 -}}
 {{- $createsRoles := dig "rbac" "create" true $values -}}
 {{- $usesApi := dig "kubernetes" "enabled" "auto" $values -}}
-{{- if kindIs "string" $usesApi }}{{ $usesApi = and $createsRoles (or $evictions.enabled $isReplicated) }}
+{{- $isShared := dig "sharedWebhook" "auto" $evictions -}}
+{{- $staysWithoutApi := false -}}
+{{- if kindIs "string" $usesApi }}
+  {{- $usesApi = and $createsRoles (or $evictions.enabled $isReplicated) }}
+  {{- /* The API needs permissions, egress and another service account, so an upgrade alone must not switch it on. */}}
+  {{- if and $usesApi (ne (toString $isShared) "true") }}
+    {{- if include "exporter.isInstalledWithoutApi" . }}{{ $usesApi = false }}{{ $staysWithoutApi = true }}{{ end }}
+  {{- end }}
 {{- else if and $usesApi (eq $values.mode "sidecar") }}{{ fail "kubernetes.enabled requires mode deployment" }}{{ end -}}
 {{- $hasLease := and $usesApi (not $values.image.tag) -}}
-{{- $isShared := dig "sharedWebhook" "auto" $evictions -}}
 {{- if kindIs "string" $isShared }}
   {{- /* Kubernetes does not retry a call. With Ignore, a killed replica behind a shared Service would allow evictions. */}}
   {{- $isShared = and $hasLease $isReplicated (eq $evictions.failurePolicy "Fail") (not $evictions.secretName) }}
@@ -30,8 +37,26 @@ For the .Values and .job of a group, a JSON object:
 {{- end -}}
 {{- $service := "" -}}
 {{- if and $isShared $evictions.enabled }}{{ $service = include "exporter.webhookServiceName" . }}{{ end -}}
-{{- $hasBudget := and $evictions.enabled $isReplicated (dig "disruptionBudget" true $evictions) -}}
-{{ toJson (dict "usesApi" $usesApi "createsRoles" (and $usesApi $createsRoles) "hasLease" $hasLease "hasBudget" $hasBudget "webhookService" $service) }}
+{{- $wantsBudget := dig "disruptionBudget" "auto" $evictions -}}
+{{- /* The chart without the API had no budget either. One needs a permission, and blocks the drain of a single node. */}}
+{{- if kindIs "string" $wantsBudget }}{{ $wantsBudget = not $staysWithoutApi }}{{ end -}}
+{{- $hasBudget := and $evictions.enabled $isReplicated $wantsBudget -}}
+{{ toJson (dict "usesApi" $usesApi "staysWithoutApi" $staysWithoutApi "createsRoles" (and $usesApi $createsRoles) "hasLease" $hasLease "hasBudget" $hasBudget "webhookService" $service) }}
+{{- end }}
+
+{{/*
+Not empty if the group already runs with evictions or several replicas, but without a Lease. A forbidden lookup fails the
+release, so this reads only Deployments by name, as Helm itself does. A tool that only renders the chart finds none.
+*/}}
+{{- define "exporter.isInstalledWithoutApi" -}}
+{{- range lookup "apps/v1" "Deployment" .Release.Namespace .job | dig "spec" "template" "spec" "containers" list }}
+  {{- $names := list }}
+  {{- range concat (.env | default list) (.ports | default list) }}{{ $names = append $names .name }}{{ end }}
+  {{- if and (eq .name "kafka-ha-exporter") (not (has "EXPORTER_KUBERNETES_LEASE" $names)) }}
+    {{- if has "evictions" $names }}true
+    {{- else if lookup "apps/v1" "Deployment" $.Release.Namespace (print $.job "-2") }}true{{ end }}
+  {{- end }}
+{{- end -}}
 {{- end }}
 
 {{- define "exporter.webhookServiceName" -}}
