@@ -25,7 +25,7 @@ const minLagMs = 30_000
 const example = '[{group: payments, max-lag: 5m}]'
 const limitKeys = ['max-lag', 'max-records', 'wait', 'severity', 'labels'] as const
 const keys = ['group', 'topic', ...limitKeys, 'ignore'] as const
-type Key = (typeof keys)[number]
+export type LimitKey = (typeof keys)[number]
 
 const hints: ReadonlyMap<string, string> = new Map([
   ...['name', 'consumergroup', 'match'].map((key) => [key, 'did you mean group?'] as const),
@@ -38,9 +38,10 @@ const hints: ReadonlyMap<string, string> = new Map([
 const labelsOfAlerts = ['alertname', 'alertstate', 'agreement', 'problem', 'routing_id']
 
 export function lagLimit(): ValueType<number> {
-  const { parse, placeholder } = duration()
+  const { parse, placeholder, shape } = duration()
   return {
     placeholder,
+    shape,
     parse: (given) => {
       const ms = parse(given)
       if (typeof ms !== 'number' || ms >= minLagMs) return ms
@@ -65,7 +66,7 @@ export function limitEntries(): ValueType<readonly LimitEntry[]> {
     )
     return problems.length > 0 ? problems : (checkTotals(entries) ?? entries)
   }
-  return { placeholder: 'YAML', parse }
+  return { placeholder: 'YAML', shape: 'limits', parse }
 }
 
 function checkTotals(entries: readonly LimitEntry[]): Invalid | undefined {
@@ -83,7 +84,7 @@ function parseEntry(item: unknown, entry: number, refuse: (text: string) => void
   const given = new Map<string, unknown>(Object.entries(item))
   for (const key of given.keys())
     if (!keys.some((known) => known === key)) refuse(`${showName(key)}: unknown key; ${hintFor(key)}`)
-  const read = <T>(key: Key, parse: ValueType<T>['parse']): T | undefined => {
+  const read = <T>(key: LimitKey, parse: ValueType<T>['parse']): T | undefined => {
     if (!given.has(key)) return undefined
     const value =
       given.get(key) === null ? { problem: 'has no value: set one or remove the key' } : parse(given.get(key))

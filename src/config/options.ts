@@ -54,13 +54,13 @@ const alerts = inGroup('Alerts without Prometheus')
 const log = inGroup('Logging')
 const config = inGroup('Configuration')
 
-const anyValue: ValueType<unknown> = { placeholder: 'VALUE', parse: (given) => given }
+const anyValue: ValueType<unknown> = { placeholder: 'VALUE', shape: 'any', parse: (given) => given }
 
 const USE_LOG_LEVEL = "use --log.level to configure the exporter's log"
 
 /**
- * This table generates the flags, the environment variables, the YAML keys, `--help-all` (in this order) and
- * docs/options.md (update it with `npx vitest run test/config/options.test.ts -u`). Each entry has a value type, a help
+ * This table generates the flags, the environment variables, the YAML keys, `--help-all` (in this order),
+ * docs/options.md and config.schema.json (update both with `npm run docs`). Each entry has a value type, a help
  * text and a default. An omitted default is false for a switch and empty otherwise.
  */
 export const OPTIONS = {

@@ -5,7 +5,7 @@ import { isMapping, type ValueType } from './values.ts'
 type Extensions = Readonly<Record<string, string>>
 
 export function saslExtensions(): ValueType<Extensions> {
-  return { placeholder: 'NAME=VALUE', repeatable: true, parse }
+  return { placeholder: 'NAME=VALUE', shape: 'pairs', repeatable: true, parse }
 }
 
 function parse(given: unknown): Extensions | Invalid {

@@ -10,12 +10,27 @@ import { isInvalid, show, type Invalid } from './invalid.ts'
 import { chooseTimeZone } from '../model/time-zone.ts'
 import { isIPv6 } from 'node:net'
 
+/** The YAML values that a type may accept. config.schema.json is generated from these. */
+export type Shape =
+  | 'any'
+  | 'text'
+  | 'text_or_number'
+  | 'switch'
+  | 'duration'
+  | 'list'
+  /** A list of NAME=VALUE, or a mapping of texts. */
+  | 'pairs'
+  | 'waits'
+  | 'limits'
+  | { readonly words: readonly string[]; readonly aliases: readonly string[] }
+
 /** Parses an option's value, which is a string (flag, environment) or any YAML value. */
 export interface ValueType<T> {
   /** Returns the parsed value or an error. A list returns one error per invalid item. */
   readonly parse: (given: unknown) => T | Invalid | readonly Invalid[]
   /** The value's placeholder in `--help`; empty for a switch. */
   readonly placeholder: string
+  readonly shape: Shape
   readonly switch?: true
   /** Marks a switch that cannot be disabled, so `--help` shows no `--no-` form. */
   readonly alwaysOn?: true
@@ -66,14 +81,14 @@ function wordsIn(given: unknown): (string | Invalid)[] {
 }
 
 export function text(placeholder: string, check?: (text: string) => Invalid | undefined): ValueType<string> {
-  return { placeholder, parse: fromText((given) => check?.(given) ?? given) }
+  return { placeholder, shape: 'text', parse: fromText((given) => check?.(given) ?? given) }
 }
 
 /** Errors never include the value, even if it has the wrong type. */
 export function secret(placeholder: string): ValueType<Secret> {
   const parse = (given: unknown): Secret | Invalid =>
     typeof given === 'string' ? new Secret(given) : { problem: 'is not a string; put it in quotes' }
-  return { placeholder, secret: true, parse }
+  return { placeholder, shape: 'text', secret: true, parse }
 }
 
 /** URLs may contain a password or token, so they are secrets and never appear in errors. */
@@ -85,25 +100,33 @@ export function urls(): ValueType<readonly Secret[]> {
       isUrl(word) ? word : { problem: 'is not an http:// or https:// URL (write a comma inside a URL as %2C)' },
     (list): readonly Secret[] => unique(list).map((url) => new Secret(url)),
   )
-  return { placeholder: 'URL', repeatable: true, secret: true, parse }
+  return { placeholder: 'URL', shape: 'list', repeatable: true, secret: true, parse }
 }
+
+/** YAML 1.1 read yes and on as true, and many users still write them. */
+export const switchWords = { on: ['true', 'yes', 'on', '1'], off: ['false', 'no', 'off', '0'] }
 
 export function toggle(): ValueType<boolean> {
   const parse = (given: unknown): boolean | Invalid => {
-    // YAML 1.1 read yes and on as true, and many users still write them.
     const word = ['string', 'boolean', 'number'].includes(typeof given) ? String(given).trim().toLowerCase() : ''
-    if (['true', 'yes', 'on', '1'].includes(word)) return true
-    if (['false', 'no', 'off', '0'].includes(word)) return false
+    if (switchWords.on.includes(word)) return true
+    if (switchWords.off.includes(word)) return false
     return { problem: `${show(given)} is neither true nor false` }
   }
-  return { placeholder: '', switch: true, parse }
+  return { placeholder: '', shape: 'switch', switch: true, parse }
 }
 
 /** A switch that rejects `false` and explains why. */
 export function alwaysOn(reason: string): ValueType<boolean> {
   const { parse } = toggle()
   const problem = `cannot be disabled: ${reason}`
-  return { placeholder: '', switch: true, alwaysOn: true, parse: (given) => parse(given) || { problem } }
+  return {
+    placeholder: '',
+    shape: 'switch',
+    switch: true,
+    alwaysOn: true,
+    parse: (given) => parse(given) || { problem },
+  }
 }
 
 /** Milliseconds, at most a year. */
@@ -114,11 +137,11 @@ export function duration(): ValueType<number> {
       return { problem: `${show(given)} is not a duration: write a number and a unit, as in 30s, 5m or 24h` }
     return ms <= 365 * 86_400_000 ? ms : { problem: `${show(given)} is too long: at most 365d` }
   }
-  return { placeholder: 'DURATION', parse }
+  return { placeholder: 'DURATION', shape: 'duration', parse }
 }
 
 export function pattern(): ValueType<Pattern> {
-  return { placeholder: 'REGEX', parse: fromText(parseGoRegex) }
+  return { placeholder: 'REGEX', shape: 'text', parse: fromText(parseGoRegex) }
 }
 
 /** A case-insensitive enum. `spellings` maps aliases to the canonical words. */
@@ -133,7 +156,7 @@ export function oneOf<const W extends string>(
       new Map(Object.entries(spellings)).get(word) ?? { problem: `${show(given)} is not one of ${words.join(', ')}` }
     )
   })
-  return { placeholder: 'WORD', parse }
+  return { placeholder: 'WORD', shape: { words, aliases: Object.keys(spellings) }, parse }
 }
 
 /** A list from repeated flags or comma-separated values. Duplicates and empty items are dropped. */
@@ -141,7 +164,12 @@ export function words(
   placeholder: string,
   check?: (word: string) => Invalid | undefined,
 ): ValueType<readonly string[]> {
-  return { placeholder, repeatable: true, parse: fromList(wordsIn, (word) => check?.(word) ?? word, unique) }
+  return {
+    placeholder,
+    shape: 'list',
+    repeatable: true,
+    parse: fromList(wordsIn, (word) => check?.(word) ?? word, unique),
+  }
 }
 
 /** Errors do not include the value, because `NAME:PASSWORD` is a likely mistake. */
@@ -157,7 +185,7 @@ export function identities(): ValueType<readonly Identity[]> {
   }
   const itemsIn = (given: unknown) => wordsIn(given).map((word) => (isInvalid(word) ? '' : word))
   const parse = fromList(itemsIn, parseOne, (list: readonly Identity[]) => [...new Set(list)])
-  return { placeholder: 'KIND:NAME', repeatable: true, parse }
+  return { placeholder: 'KIND:NAME', shape: 'list', repeatable: true, parse }
 }
 
 function unique(list: readonly string[]): readonly string[] {
@@ -189,7 +217,7 @@ export function labels(): ValueType<readonly Label[]> {
       return duplicate === undefined ? list : { problem: `sets the label ${show(duplicate)} twice` }
     },
   )
-  return { placeholder: 'NAME=VALUE', repeatable: true, parse, dropIgnored: wordsWithoutName }
+  return { placeholder: 'NAME=VALUE', shape: 'pairs', repeatable: true, parse, dropIgnored: wordsWithoutName }
 }
 
 /**
@@ -239,7 +267,7 @@ export function alertWaits(): ValueType<ReadonlyMap<string, number>> {
     },
     (list) => new Map(list),
   )
-  return { placeholder: 'ALERT=DURATION', repeatable: true, parse }
+  return { placeholder: 'ALERT=DURATION', shape: 'waits', repeatable: true, parse }
 }
 
 /** A list of distinct addresses. An empty list parses to `whenEmpty`, which is an error by default. */
@@ -249,7 +277,7 @@ export function addresses(
 ): ValueType<readonly Address[]> {
   const combine = (list: readonly Address[]) => (list.length === 0 ? whenEmpty : distinct(list))
   const parse = fromList(addressesIn, (word) => parseAddress(word, defaultPort), combine)
-  return { placeholder: 'HOST:PORT', repeatable: true, parse }
+  return { placeholder: 'HOST:PORT', shape: 'list', repeatable: true, parse }
 }
 
 /** Host names are case-insensitive. */
@@ -273,6 +301,7 @@ function addressesIn(given: unknown): (string | Invalid)[] {
 export function optionalAddress(defaultPort: number): ValueType<Address | undefined> {
   return {
     placeholder: 'HOST:PORT',
+    shape: 'text',
     parse: fromText((given) => (given === '' ? undefined : parseAddress(given, defaultPort))),
   }
 }
@@ -294,7 +323,11 @@ export function checkLeaseName(name: string): Invalid | undefined {
 
 export function listenAddress(): ValueType<ListenAddress> {
   const parse = fromText(parseListenAddress)
-  return { placeholder: 'HOST:PORT', parse: (given) => parse(typeof given === 'number' ? String(given) : given) }
+  return {
+    placeholder: 'HOST:PORT',
+    shape: 'text_or_number',
+    parse: (given) => parse(typeof given === 'number' ? String(given) : given),
+  }
 }
 
 interface ZooKeeperServers {
@@ -314,7 +347,7 @@ export function zookeeperServers(defaultPort: number): ValueType<ZooKeeperServer
       return { servers: distinct(list.map(({ address }) => address)), chroot: chroots[0] ?? '/' }
     },
   )
-  return { placeholder: 'HOST:PORT', repeatable: true, parse }
+  return { placeholder: 'HOST:PORT', shape: 'list', repeatable: true, parse }
 }
 
 function parseServerAndChroot(word: string, defaultPort: number): { address: Address; chroot: string } | Invalid {
@@ -328,7 +361,7 @@ function parseServerAndChroot(word: string, defaultPort: number): { address: Add
 
 /** `http://host:8080` or https, with nothing after the port. */
 export function adminServers(): ValueType<readonly string[]> {
-  return { placeholder: 'URL', repeatable: true, parse: fromList(addressesIn, parseAdminServer, unique) }
+  return { placeholder: 'URL', shape: 'list', repeatable: true, parse: fromList(addressesIn, parseAdminServer, unique) }
 }
 
 function parseAdminServer(word: string): string | Invalid {
@@ -390,6 +423,7 @@ const maxPathLength = 4_096
 export function logPaths(): ValueType<readonly string[]> {
   return {
     placeholder: 'PATH',
+    shape: 'list',
     repeatable: true,
     parse: fromList(pathsIn, (path) => checkPath(path) ?? path, unique),
   }

@@ -6,8 +6,10 @@ export const maxClusters = 200
 export const clusterNameRule = 'up to 63 letters, digits and . _ -, beginning with a letter or a digit'
 
 /** Such a name needs no escaping in a URL's path, a file name, a label value or a shell command. */
+export const clusterNamePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/
+
 export function isClusterName(name: string): boolean {
-  return /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/.test(name)
+  return clusterNamePattern.test(name)
 }
 
 /** More names would push the instruction that follows them off the screen. */

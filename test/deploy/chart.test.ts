@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -588,6 +588,44 @@ describe('drain protection', () => {
     expect(recorded.map(({ labels }) => labels)).toEqual(
       expected.map((service) => ({ job: name, namespace: 'default', service })),
     )
+  })
+})
+
+describe('the schema of config', () => {
+  const withFlag = (flag: string) => [...template('1.37.0'), flag]
+
+  it.each(['config', 'config.clusters.a', 'groups.eu.config.clusters.a'])('refuses a misspelled key in %s', (path) => {
+    expect(() => render({ config: { kafka } }, withFlag(`--set=${path}.tls.enabeld=true`))).toThrow(
+      /enabeld.* not allowed/,
+    )
+  })
+
+  it.each([
+    '--set-string=config.tls.enabled=True,config.web.listen-address=9308,config.log.level=DEBUG',
+    '--set=config.tls.enabled=1,config.web.listen-address=9308,config.kafka.version=2',
+    '--set=config.sasl=null,config.log=null,config.tls.enabled=null,config.kafka.labels.team=null',
+    '--set-json=config.group.limits=[{"group":"a","max-records":10000000,"wait":0}]',
+    '--set=config.x-anchors.any=1',
+  ])('accepts %s, and so does the exporter', (flag) => {
+    const [text = ''] = render({ config: { kafka } }, withFlag(flag)).flatMap(({ data }) => data?.['config.yaml'] ?? [])
+    const isDirectory = (path: string) => !path.includes('.')
+    expect(loadConfig(['--config.file=/config.yaml'], {}, () => Buffer.from(text), isDirectory)).toMatchObject({
+      ok: true,
+    })
+  })
+
+  it('applies in a parent chart with global values and a condition', () => {
+    const parent = join(directory, 'parent')
+    cpSync(chart, join(parent, 'charts/exporter.tgz'))
+    const dependencies = [{ name: 'kafka-ha-exporter', version: release, alias: 'ha', condition: 'ha.enabled' }]
+    writeFileSync(
+      join(parent, 'Chart.yaml'),
+      stringify({ apiVersion: 'v2', name: 'parent', version: '1.0.0', dependencies }),
+    )
+    const renderWith = (config: object) =>
+      render({ global: { any: 1 }, ha: { ...safe, enabled: true, config } }, template('1.37.0'), parent)
+    expect(renderWith({ kafka }).filter(({ kind }) => kind === 'Deployment')).toHaveLength(2)
+    expect(() => renderWith({ kafka, tls: { enabeld: true } })).toThrow('enabeld')
   })
 })
 
