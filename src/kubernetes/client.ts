@@ -17,6 +17,9 @@ export interface ApiFailure {
   /** The HTTP status. Absent if there was no usable response: a write may then have been applied. */
   readonly status?: number | undefined
   readonly detail: string
+  /** How long the API server has asked clients to wait. */
+  readonly retryAfterMs?: number | undefined
+  readonly isTooLarge?: true
 }
 
 export type ApiResult<Value> = { readonly ok: true; readonly value: Value } | ApiFailure
@@ -25,6 +28,8 @@ export interface RequestOptions {
   readonly timeoutMs: number
   readonly body?: object
   readonly signal?: AbortSignal | undefined
+  /** Called when the API server has accepted the request, before its body is read. */
+  readonly onAccepted?: () => void
 }
 
 export interface KubernetesClient {
@@ -43,7 +48,12 @@ export interface KubernetesClient {
 
 const serviceAccount = '/var/run/secrets/kubernetes.io/serviceaccount'
 /** Limits a response, or one line of a stream. By default, etcd limits an object to 1.5 MiB. */
-const maxLength = 16 * 2 ** 20
+const maxLength = 4 * 2 ** 20
+/** The length alone does not bound the memory: the three characters `{},` take over 60 bytes once parsed. */
+const maxValues = 150_000
+const tooLarge: ApiFailure = { ok: false, detail: 'the response is too large', isTooLarge: true }
+/** No stop is allowed during the wait, so a wrong header must not last for hours. */
+const maxRetryAfterMs = 120_000
 /** A connection is reused only at once, because load balancers drop idle connections without a reset. */
 const idleMs = 2_000
 
@@ -66,6 +76,10 @@ export function inClusterClient(
 
 export function apiFailure(detail: string, status?: number): ApiFailure {
   return { ok: false, status, detail: withoutControlCharacters(truncate(detail, 400)) }
+}
+
+export function retryAfter(seconds: number | undefined): number | undefined {
+  return seconds !== undefined && seconds > 0 ? Math.min(seconds * 1_000, maxRetryAfterMs) : undefined
 }
 
 class Client implements KubernetesClient {
@@ -91,7 +105,7 @@ class Client implements KubernetesClient {
   }
 
   request(method: 'GET' | 'PUT', path: string, options: RequestOptions): Promise<ApiResult<unknown>> {
-    return this.#exchange(method, path, options, async (response) => ({ ok: true, value: await jsonOf(response) }))
+    return this.#exchange(method, path, options, jsonOf)
   }
 
   stream(path: string, options: RequestOptions, onItem: (item: unknown) => ApiFailure | undefined) {
@@ -101,9 +115,10 @@ class Client implements KubernetesClient {
         const lines = chunk.split('\n')
         lines[0] = rest + (lines[0] ?? '')
         rest = lines.pop() ?? ''
-        if (rest.length > maxLength) return apiFailure('an event is too large')
+        if (rest.length > maxLength) return tooLarge
         for (const line of lines) {
-          const failure = onItem(parseJson(line))
+          const item = parseJson(line)
+          const failure = item.ok ? onItem(item.value) : item
           if (failure !== undefined) return failure
         }
       }
@@ -114,7 +129,7 @@ class Client implements KubernetesClient {
   async #exchange(
     method: string,
     path: string,
-    { timeoutMs, body, signal }: RequestOptions,
+    { timeoutMs, body, signal, onAccepted }: RequestOptions,
     consume: (response: IncomingMessage) => Promise<ApiResult<unknown>>,
   ): Promise<ApiResult<unknown>> {
     if (signal?.aborted === true) return apiFailure('the request was cancelled')
@@ -122,9 +137,16 @@ class Client implements KubernetesClient {
     const exchange = async (): Promise<ApiResult<unknown>> => {
       const response = await this.#send(method, path, body, cancel.signal)
       const { statusCode: status = 0 } = response
-      if (status >= 200 && status <= 299) return consume(response)
-      const message = errorBody.safeParse(await jsonOf(response).catch(() => undefined)).data?.message
-      return apiFailure(`HTTP ${status}${message === undefined ? '' : `: ${message}`}`, status)
+      if (status >= 200 && status <= 299) {
+        onAccepted?.()
+        return consume(response)
+      }
+      const error = await jsonOf(response).catch(() => undefined)
+      const message = error?.ok === true ? errorBody.safeParse(error.value).data?.message : undefined
+      // The API server sends seconds, but a proxy may send a date.
+      const wait = response.headers['retry-after'] ?? ''
+      const retryAfterMs = retryAfter(/^\d+$/.test(wait) ? Number(wait) : (Date.parse(wait) - this.now()) / 1_000)
+      return { ...apiFailure(`HTTP ${status}${message === undefined ? '' : `: ${message}`}`, status), retryAfterMs }
     }
     const settled = exchange().catch((error: unknown) => apiFailure(messageOf(error)))
     const result = await deadline(settled, timeoutMs, signal)
@@ -159,22 +181,31 @@ class Client implements KubernetesClient {
 
 const errorBody = z.object({ message: z.string() })
 
-async function jsonOf(response: IncomingMessage): Promise<unknown> {
+async function jsonOf(response: IncomingMessage): Promise<ApiResult<unknown>> {
   let text = ''
   for await (const chunk of response as AsyncIterable<string>) {
     text += chunk
-    if (text.length > maxLength) throw new Error('the response is too large')
+    if (text.length > maxLength) return tooLarge
   }
   return parseJson(text)
 }
 
 /** The parser's own message quotes the text, and a pod's specification can contain secrets. */
-function parseJson(text: string): unknown {
+function parseJson(text: string): ApiResult<unknown> {
+  if (hasTooManyValues(text)) return tooLarge
   try {
-    return JSON.parse(text)
+    return { ok: true, value: JSON.parse(text) }
   } catch {
-    throw new Error('the response is not JSON')
+    return apiFailure('the response is not JSON')
   }
+}
+
+/** Each nested value follows a bracket or a comma. Those inside strings are counted too. */
+function hasTooManyValues(text: string): boolean {
+  const separator = /[[{,]/g
+  let count = 0
+  while (count <= maxValues && separator.test(text)) count++
+  return count > maxValues
 }
 
 function messageOf(error: unknown): string {

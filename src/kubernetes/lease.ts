@@ -73,7 +73,7 @@ export function leaseAccess(client: KubernetesClient, name: string): LeaseAccess
   }
 }
 
-function failure({ status, detail }: ApiFailure): LeaseFailure {
+function failure({ status, detail, retryAfterMs }: ApiFailure): LeaseFailure {
   if (status === 409) return { ok: false, kind: 'conflict', detail }
-  return { ok: false, kind: status === 403 ? 'denied' : 'unreachable', detail }
+  return { ok: false, kind: status === 403 ? 'denied' : 'unreachable', detail, retryAfterMs }
 }

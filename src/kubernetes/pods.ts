@@ -99,6 +99,7 @@ export class PodWatch implements PodReader {
         else if (this.get(pod)?.uid === pod.uid) namespace.table.delete(pod.name)
         if (isDeleted || pod.isTerminating) this.#notify()
       },
+      onResumed: () => this.#setAccess(namespace, 'watching'),
       onFailure: ({ status, detail }) => {
         const isDenied = !namespace.wasListed && (status === 403 || namespace.access === 'denied')
         this.#setAccess(namespace, isDenied ? 'denied' : 'failing', detail)

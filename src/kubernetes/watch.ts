@@ -1,9 +1,10 @@
 /**
- * Follows a collection of Kubernetes objects: lists it in pages, watches it, and lists it again after any failure.
+ * Follows a collection of Kubernetes objects: lists it in pages, watches it, and lists it again after a failure.
+ * After 429 Too Many Requests it waits and continues where it was, because a list would add to the server's load.
  */
 import * as z from 'zod'
 import { deadline } from '../net/deadline.ts'
-import { apiFailure, type ApiFailure, type ApiResult, type KubernetesClient } from './client.ts'
+import { apiFailure, retryAfter, type ApiFailure, type ApiResult, type KubernetesClient } from './client.ts'
 
 /** The callbacks must not throw. */
 export interface Watcher<Item> {
@@ -12,22 +13,26 @@ export interface Watcher<Item> {
   /** The whole collection. It replaces all that was reported before, and ends a failure. */
   onList(items: readonly Item[]): void
   onEvent(item: Item, isDeleted: boolean): void
-  /** Changes are missed from now until the next `onList`. */
+  /** Changes are missed from now until the next `onList` or `onResumed`. */
   onFailure(failure: ApiFailure): void
+  /** Ends a failure. The changes that were missed follow as events. */
+  onResumed?(): void
 }
 
 type Query = Readonly<Record<string, string>>
 
 const pageSize = 100
 const maxPages = 2_000
+/** Bounds the memory. Kubernetes itself is tested with far fewer pods in one namespace. */
+const maxItems = 20_000
 const pageTimeoutMs = 10_000
 /** The API server ends each watch after this time. That is the only sign that a silent connection is still alive. */
 const watchSeconds = 30
 const watchTimeoutMs = (watchSeconds + 5) * 1_000
 const minPauseMs = 500
 const maxPauseMs = 4_000
-/** Rights are rarely added later, and each refusal is a line in the audit log. */
-const maxForbiddenPauseMs = 30_000
+/** A missing permission or an oversized list rarely changes, and each attempt costs the API server. */
+const maxLastingPauseMs = 30_000
 
 const pageSchema = z.object({
   metadata: z.object({ resourceVersion: z.string(), continue: z.string().optional() }),
@@ -35,7 +40,12 @@ const pageSchema = z.object({
 })
 const eventSchema = z.object({ type: z.string(), object: z.unknown() })
 const versioned = z.object({ metadata: z.object({ resourceVersion: z.string() }) })
-const errorSchema = z.object({ code: z.number(), message: z.string() })
+const errorSchema = z.object({
+  code: z.number(),
+  message: z.string(),
+  details: z.object({ retryAfterSeconds: z.number().optional() }).optional(),
+})
+const tooLong = apiFailure('the list is too long')
 
 /** Resolves when `signal` is aborted. */
 export async function watch<Item>(
@@ -48,24 +58,40 @@ export async function watch<Item>(
   const urlOf = (more: Query): string => `${path}?${new URLSearchParams({ ...query, ...more }).toString()}`
   const pause = (ms: number) => deadline(new Promise<never>(() => undefined), ms, signal)
   let failures = 0
+  let size = 0
+
+  async function backOff(failure: ApiFailure): Promise<void> {
+    watcher.onFailure(failure)
+    const isLasting = failure.status === 403 || failure.isTooLarge === true || failure === tooLong
+    const ownMs = Math.min(minPauseMs * 2 ** failures++, isLasting ? maxLastingPauseMs : maxPauseMs)
+    await pause(Math.max(ownMs, failure.retryAfterMs ?? 0) * (1 + Math.random() / 4))
+  }
 
   /** Returns the version of the list. */
   async function list(): Promise<ApiResult<string>> {
     const items: Item[] = []
     let next = ''
+    let limit = pageSize
     for (let pages = 0; pages < maxPages; pages++) {
-      const url = urlOf({ limit: String(pageSize), ...(next !== '' && { continue: next }) })
+      const url = urlOf({ limit: String(limit), ...(next !== '' && { continue: next }) })
       const response = await client.request('GET', url, { timeoutMs: pageTimeoutMs, signal })
-      if (!response.ok) return response
+      if (!response.ok) {
+        if (response.status === 429) await backOff(response)
+        else if (response.isTooLarge === true && limit > 1) limit = Math.ceil(limit / 5)
+        else return response
+        continue
+      }
       const page = pageSchema.safeParse(response.value).data
       if (page === undefined) return apiFailure('the response is not a list')
+      if (items.length + (page.items?.length ?? 0) > maxItems) return tooLong
       items.push(...(page.items ?? []).map((object) => watcher.select(object)).filter((item) => item !== undefined))
       next = page.metadata.continue ?? ''
       if (next !== '') continue
+      size = items.length
       watcher.onList(items)
       return { ok: true, value: page.metadata.resourceVersion }
     }
-    return apiFailure('the list is too long')
+    return tooLong
   }
 
   async function follow(listVersion: string): Promise<ApiFailure> {
@@ -75,20 +101,29 @@ export async function watch<Item>(
       const version = versioned.safeParse(object).data?.metadata.resourceVersion
       if (type === 'ERROR' || version === undefined) {
         const error = errorSchema.safeParse(object).data
-        return apiFailure(error?.message ?? 'the response is not a watch event', error?.code)
+        const failure = apiFailure(error?.message ?? 'the response is not a watch event', error?.code)
+        return { ...failure, retryAfterMs: retryAfter(error?.details?.retryAfterSeconds) }
       }
+      size += Number(type === 'ADDED') - Number(type === 'DELETED')
+      if (size > maxItems) return tooLong
       resourceVersion = version
       const item = type === 'BOOKMARK' ? undefined : watcher.select(object)
       if (item !== undefined) watcher.onEvent(item, type === 'DELETED')
       return undefined
     }
+    let isInterrupted = false
+    const onAccepted = (): void => {
+      if (isInterrupted) watcher.onResumed?.()
+    }
     for (;;) {
       const earliestNext = pause(minPauseMs)
       const timeoutSeconds = String(watchSeconds)
       const url = urlOf({ watch: 'true', allowWatchBookmarks: 'true', resourceVersion, timeoutSeconds })
-      const result = await client.stream(url, { timeoutMs: watchTimeoutMs, signal }, onItem)
-      if (!result.ok) return result
-      failures = 0
+      const result = await client.stream(url, { timeoutMs: watchTimeoutMs, signal, onAccepted }, onItem)
+      isInterrupted = !result.ok
+      if (result.ok) failures = 0
+      else if (result.status === 429) await backOff(result)
+      else return result
       await earliestNext
     }
   }
@@ -97,11 +132,8 @@ export async function watch<Item>(
     const listed = await list()
     const failure = listed.ok ? await follow(listed.value) : listed
     if (signal.aborted) return
-    failures++
     // 410 Gone is routine: the API server no longer has the changes since our version.
-    if (failure.status === 410 && failures === 1) continue
-    watcher.onFailure(failure)
-    const longestMs = failure.status === 403 ? maxForbiddenPauseMs : maxPauseMs
-    await pause(Math.min(minPauseMs * 2 ** (failures - 1), longestMs) * (1 + Math.random() / 4))
+    if (failure.status === 410 && failures === 0) failures++
+    else await backOff(failure)
   }
 }

@@ -20,6 +20,8 @@ export interface LeaseFailure {
   /** After `unreachable`, a write may or may not have been applied. */
   readonly kind: 'conflict' | 'denied' | 'unreachable'
   readonly detail: string
+  /** How long the API server has asked clients to wait. */
+  readonly retryAfterMs?: number | undefined
 }
 
 export type LeaseResult<Value> = { readonly ok: true; readonly value: Value } | LeaseFailure

@@ -217,7 +217,7 @@ export class LeasedTurns {
       return
     }
     const { kind, detail: problem } = result
-    this.#retryAt = this.#deps.clock().mono + retryMs[kind]
+    this.#retryAt = this.#deps.clock().mono + Math.max(retryMs[kind], result.retryAfterMs ?? 0)
     if (kind === 'denied') this.#areRightsProven = false
     else if (before === 'unused' && !this.#hasShared) return
     const state = kind === 'denied' && !this.#hasShared ? 'unused' : 'failing'

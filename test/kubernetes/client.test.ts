@@ -77,3 +77,22 @@ it.each([-3_600_000, 3_600_000])("follows an API server's clock that differs by 
   await client.request('GET', '/', options)
   expect(Math.abs(client.now() - Date.now() - ms)).toBeLessThan(6_000)
 })
+
+it.each([
+  ['30', 30_000],
+  ['86400', 120_000],
+  ['Fri, 01 Jan 2100 00:00:00 GMT', 120_000],
+  ['soon', undefined],
+])('reads Retry-After: %s', async (wait, retryAfterMs) => {
+  const client = await clientOf((_, response) => response.writeHead(429, { 'retry-after': wait }).end())
+  expect(await client.request('GET', '/', options)).toMatchObject({ status: 429, retryAfterMs })
+})
+
+it.each([
+  ['characters', `"${'a'.repeat(5e6)}"`],
+  ['values', `[${'{},'.repeat(1e5)}1]`],
+])('does not parse a response or an event with too many %s', async (_, body) => {
+  const client = await clientOf((_, response) => response.end(`${body}\n`))
+  expect(await client.request('GET', '/', options)).toMatchObject({ isTooLarge: true })
+  expect(await client.stream('/', options, () => undefined)).toMatchObject({ isTooLarge: true })
+})

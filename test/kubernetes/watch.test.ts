@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { apiFailure, type ApiResult, type KubernetesClient } from '../../src/kubernetes/client.ts'
+import { apiFailure, type ApiFailure, type ApiResult, type KubernetesClient } from '../../src/kubernetes/client.ts'
 import { watch } from '../../src/kubernetes/watch.ts'
 
 const object = (name: string, resourceVersion = '1') => ({ metadata: { name, resourceVersion } })
@@ -9,7 +9,7 @@ const page = (names: readonly string[], next = ''): ApiResult<unknown> => ({
 })
 
 /** Plays a minute. The last page repeats, and a watch beyond `streams` stays open. Returns all that happened. */
-async function play(pages: ApiResult<unknown>[], streams: (readonly unknown[])[]): Promise<readonly string[]> {
+async function play(pages: ApiResult<unknown>[], streams: (unknown[] | ApiFailure)[]): Promise<readonly string[]> {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   const seen: string[] = []
@@ -18,12 +18,15 @@ async function play(pages: ApiResult<unknown>[], streams: (readonly unknown[])[]
     namespace: 'kafka',
     now: Date.now,
     request(_, path) {
+      if (parameter(path, 'limit') !== '100') seen.push(`limit ${parameter(path, 'limit')}`)
       seen.push(`page ${parameter(path, 'continue')}`)
       return Promise.resolve((pages.length > 1 ? pages.shift() : pages[0]) ?? page([]))
     },
-    stream(path, _, onItem) {
+    stream(path, { onAccepted }, onItem) {
       seen.push(`watch ${parameter(path, 'resourceVersion')}`)
       const events = streams.shift()
+      if (events !== undefined && !Array.isArray(events)) return Promise.resolve(events)
+      onAccepted?.()
       if (events === undefined) return new Promise(() => undefined)
       return Promise.resolve(events.map(onItem).at(-1) ?? { ok: true, value: undefined })
     },
@@ -32,6 +35,7 @@ async function play(pages: ApiResult<unknown>[], streams: (readonly unknown[])[]
     select: (raw) => (raw as ReturnType<typeof object>).metadata.name,
     onList: (names) => seen.push(`list ${names.join()}`),
     onEvent: (name, isDeleted) => seen.push(`${isDeleted ? 'deleted' : 'changed'} ${name}`),
+    onResumed: () => seen.push('resumed'),
     onFailure: ({ detail }) => seen.push(detail),
   }
   void watch(client, '/pods', {}, watcher, new AbortController().signal)
@@ -61,4 +65,39 @@ it('reports no list of which a page is missing', async () => {
 it('slows down without the rights', async () => {
   const seen = await play([apiFailure('forbidden', 403)], [])
   expect(seen.filter((step) => step === 'forbidden')).toHaveLength(7)
+})
+
+/** A second wait ends after the minute. */
+const busy = { ...apiFailure('busy', 429), retryAfterMs: 31_000 }
+
+it('resumes a watch after 429, without a new list', async () => {
+  const seen = await play([page(['a'])], [[{ type: 'BOOKMARK', object: object('', '9') }], busy])
+  expect(seen).toEqual(['page -', 'list a', 'watch 5', 'watch 9', 'busy', 'watch 9', 'resumed'])
+})
+
+it('continues a list at the refused page', async () => {
+  const seen = await play([page(['a'], 'more'), busy, page(['b'])], [])
+  expect(seen).toEqual(['page -', 'page more', 'busy', 'page more', 'list a,b', 'watch 5'])
+})
+
+it.each([
+  ['429', busy],
+  ['503', { ...busy, status: 503 }],
+  ['an event', [{ type: 'ERROR', object: { code: 429, message: 'busy', details: { retryAfterSeconds: 31 } } }]],
+])('waits for as long as %s asks', async (_, refusal) => {
+  const seen = await play([page([])], [refusal, refusal, refusal])
+  expect(seen.filter((step) => step.startsWith('watch'))).toHaveLength(2)
+})
+
+it('asks for smaller pages if one is too large, and fails only at a single object', async () => {
+  const large = { ...apiFailure('large'), isTooLarge: true } as const
+  const steps = async (pages: ApiResult<unknown>[]) => (await play(pages, [])).filter((step) => step !== 'page -')
+  expect(await steps([large, page(['a'])])).toEqual(['limit 20', 'list a', 'watch 5'])
+  expect((await steps([large])).slice(0, 4)).toEqual(['limit 20', 'limit 4', 'limit 1', 'large'])
+})
+
+it('bounds the objects that pages and events add', async () => {
+  const names = Array<string>(20_000).fill('')
+  expect(await play([page(names, 'more'), page(['a'])], [])).toContain('the list is too long')
+  expect(await play([page(names)], [[{ type: 'ADDED', object: object('a') }]])).toContain('the list is too long')
 })
