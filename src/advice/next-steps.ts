@@ -238,7 +238,7 @@ export const problemsOf = memoize((situation: Situation): readonly Problem[] => 
     const isPlanned = faults.some((fault) => fault.isPlanned)
     return plansFor(situation, kind, faults).map((plan): Problem => {
       const ordered = inSafeOrder(situation, withoutLockedOut(situation, plan.steps))
-      const steps = isPlanned ? withoutMaintenanceStarts(ordered, serversInMaintenance(situation.turns)) : ordered
+      const steps = isPlanned ? withoutMaintenanceStarts(ordered, serversInMaintenance(situation)) : ordered
       return {
         kind,
         ...plan,
@@ -580,8 +580,8 @@ function logDirs(situation: Situation, faults: Faults): readonly Plan[] {
     .map((advice) => ({ brokers: [advice.disk.broker], ...advice }))
 }
 
-function waitForMaintenance({ turns }: Situation): readonly Step[] {
-  const { brokers, controllers, zookeepers } = serversInMaintenance(turns)
+function waitForMaintenance(situation: Situation): readonly Step[] {
+  const { brokers, controllers, zookeepers } = serversInMaintenance(situation)
   const waitFor = (kind: Step['kind'], ids: readonly string[]): readonly Step[] => {
     const targets = ids.map((id) => ({ id, name: kind === 'controller' ? `controller ${id}` : id }))
     return ids.length === 0 ? [] : [{ action: 'wait', kind, targets, needed: ids.length, reason: 'maintenance' }]
@@ -600,7 +600,7 @@ function catchingUp(
   situation: Situation,
   { brokers, detail: { unlisted } }: ShownFault<'catching_up'>,
 ): readonly Plan[] {
-  const planned = serversInMaintenance(situation.turns).brokers
+  const planned = serversInMaintenance(situation).brokers
   const hasOwnProblem = (id: number): boolean => planned.has(id) || blockedFollowers(situation).has(id)
   if (brokers.length > 0 && brokers.every(hasOwnProblem)) return []
   if (unlisted.length > 0) return [{ brokers: unlisted, steps: [brokerStep('wait', unlisted, 'registering')] }]

@@ -298,7 +298,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   },
   managed: { why: 'The provider runs the servers.', words: providerWords },
   maintenance: {
-    why: 'This stop was planned with may-stop.',
+    why: 'This stop was planned with may-stop, or Kubernetes is restarting the pod.',
     words: (step) => ({
       instruction: `Wait for ${targetsText(step)}: ${byNumber(step, 'it is', 'they are')} in maintenance.`,
       why: '',

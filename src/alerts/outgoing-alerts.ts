@@ -150,7 +150,7 @@ const clusterTextsOf = memoize((state: State): Omit<StatusSummary, 'downBrokers'
   }
 })
 
-export function statusSummaryOf(state: State, maintenance: Stop = serversInMaintenance(state.turns)): StatusSummary {
+export function statusSummaryOf(state: State, maintenance: Stop = serversInMaintenance(state)): StatusSummary {
   return { ...clusterTextsOf(state), downBrokers: downBrokers(state).filter((id) => !maintenance.brokers.has(id)) }
 }
 

@@ -162,7 +162,7 @@ export class AlertSender {
 
     const clusterId = state.judgement.clusterId
     const ofPeers = this.#peers.map((peer) => peer.maintenance(at))
-    const maintenance = mergeStops([serversInMaintenance(state.turns), ...ofPeers])
+    const maintenance = mergeStops([serversInMaintenance(state), ...ofPeers])
     this.#conditions = withMaintenance(this.#conditions, state.conditions, state, maintenance)
     this.#followClock(state)
     const before = withInherited(this.#alerts, this.#takeInherited(clusterId), at)

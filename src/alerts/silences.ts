@@ -100,7 +100,7 @@ export class Silences {
       endsAt: serverTime(now.wall + leaseMs),
       matchers: matchersOf(silence).map(([name, value]) => ({ name, value, isRegex: false })),
       createdBy: 'kafka-ha-exporter',
-      comment: 'Maintenance: a server was stopped cleanly within its may-stop turn.',
+      comment: 'Maintenance: a server was stopped cleanly within its may-stop turn, or with its pod.',
     }
     const reply = await this.#endpoint.send({ method: 'POST', path: '/silences', body, timeoutMs })
     if (!reply.ok && !this.#hasFailed) {

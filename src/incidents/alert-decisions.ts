@@ -45,7 +45,7 @@ export const noDecisions: Decisions = {
 
 /** `waits` is as for `nextAlerts`. */
 export function nextDecisions(before: Decisions, situation: Watched, waits: ReadonlyMap<string, number>): Decisions {
-  const maintenance = serversInMaintenance(situation.turns)
+  const maintenance = serversInMaintenance(situation)
   const known: Decision[] = []
   const unchecked = new Set<AlertName>()
   const decide = (agreement: Agreement): readonly Alert[] => {

@@ -79,7 +79,7 @@ export function nextAlerts(
   situation: Watched,
   now: Instant,
   waits: ReadonlyMap<string, number> = new Map(),
-  maintenance: Stop = serversInMaintenance(situation.turns),
+  maintenance: Stop = serversInMaintenance(situation),
   minSeverity: AlertRule['severity'] = 'warning',
 ): readonly Alert[] {
   const conditions = conditionsOf(situation, maintenance, alertingKinds, openAlerts(before))

@@ -18,7 +18,8 @@ const sameLossMs = 1
 /** Updates the losses from the failover records, and appends the servers that have gone down since. */
 export function nextLosses(before: readonly Loss[], state: Observed): readonly Loss[] {
   const now = state.at.wall
-  const maintenance = serversInMaintenance(state.turns)
+  // A pod's restart does not count here, because an incident treats the impact of a turn as accepted.
+  const maintenance = serversInMaintenance({ turns: state.turns })
   const members = newestMembers(state)
   const withTurn = (loss: Loss): Loss =>
     isInMaintenance(loss, maintenance, state) ? { ...loss, isInTurn: true } : loss

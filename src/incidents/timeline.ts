@@ -179,7 +179,8 @@ export function readingsOf(sample: Sample, state: Observed, losses: readonly Los
   ]
 }
 
-function serverReading(server: Server, loss: Loss | undefined, { judgement, turns }: Observed): Reading {
+function serverReading(server: Server, loss: Loss | undefined, state: Observed): Reading {
+  const { judgement, turns, podRestarts = [] } = state
   const id = server.kind === 'broker' ? Number(server.id) : Number.NaN
   if (server.state === 'unknown') return unknown
   if (server.state === 'down') {
@@ -189,7 +190,9 @@ function serverReading(server: Server, loss: Loss | undefined, { judgement, turn
     const unexplained = loss?.hasEnded === true ? 'down' : 'no response'
     return { ...down, state: 'critical', label: cause === 'unknown' ? unexplained : lossVerbOf({ ...loss, cause }) }
   }
-  const isInMaintenance = loss ? isPlanned(loss) : turns.length > 0 && serversInMaintenance(turns).brokers.has(id)
+  const isInMaintenance = loss
+    ? isPlanned(loss)
+    : turns.length + podRestarts.length > 0 && serversInMaintenance(state).brokers.has(id)
   const degraded = judgement.degradation?.brokers.get(id)
   if (degraded !== undefined && !isInMaintenance) {
     return { phase: 'degraded', state: 'warning', label: degradedLabels[degraded.reason], since: degraded.since }

@@ -6,7 +6,7 @@ import { turnFields } from '../journal/turns.ts'
 import { parseDuration } from '../model/instant.ts'
 import type { LeaseResult } from '../model/lease.ts'
 import { sharedReadMs } from '../model/refresh.ts'
-import { maxTextLength, maxTurnMs, serversIn, serversText } from '../model/turns.ts'
+import { maxTextLength, defaultTurnMs, maxTurnMs, serversIn, serversText } from '../model/turns.ts'
 import type { ServerName, Turn, TurnEviction } from '../model/turns.ts'
 import { list, truncate, withoutControlCharacters } from '../model/text.ts'
 import type { LeasedTurns, TurnChange } from '../state/leased-turns.ts'
@@ -77,7 +77,6 @@ export const doubts = {
   reload: 'Not known: the configuration was reloaded, and the brokers have not confirmed the state yet.',
 }
 
-const defaultTurn = '5m'
 /** How long may-stop waits for the state file to be written before it answers yes. The caller may reboot this host right afterwards. */
 const saveTimeoutMs = 500
 /** The deadline of a request that needs the Lease, unless the caller sets one. */
@@ -317,7 +316,8 @@ function releaseOf(state: State, query: URLSearchParams, holder: string | undefi
 }
 
 function durationOf(query: URLSearchParams): number | undefined {
-  const ms = parseDuration(query.get('turn') ?? defaultTurn)
+  const given = query.get('turn')
+  const ms = given === null ? defaultTurnMs : parseDuration(given)
   return ms !== undefined && ms <= maxTurnMs ? ms : undefined
 }
 

@@ -53,7 +53,7 @@ export function alertFamilies(exporterState: () => ExporterState = () => ({})): 
     ),
     gauge(
       'kafka_ha_alert_planned',
-      `1 while maintenance keeps an alert pending. Present only on the exporter that granted the turn. ${aggregation.max}`,
+      `1 while maintenance keeps an alert pending. Present only on the exporter that granted the turn or watches the pod. ${aggregation.max}`,
       [...ofAlert, 'agreement'],
       (state) =>
         decisions(state).known.flatMap((decision) => (decision.isPlanned ? [decisionSeries(decision, 1)] : [])),

@@ -44,7 +44,7 @@ export const conditionFamilies: readonly Family[] = [
   ),
   gauge(
     'kafka_ha_trouble_planned',
-    `1 while maintenance explains the condition, which then raises no alert. Also has no_broker_margin and no_quorum_margin. Present only on the exporter that granted the turn. ${aggregation.max}`,
+    `1 while maintenance explains the condition, which then raises no alert. Also has no_broker_margin and no_quorum_margin. Present only on the exporter that granted the turn or watches the pod. ${aggregation.max}`,
     ['trouble', 'broker', 'kind'],
     (state) =>
       faultsOf(state, [...alerting, 'no_broker_margin', 'no_quorum_margin'])

@@ -1,5 +1,5 @@
 /** What the exporter knows of Kubernetes pods. kubernetes/pods.ts reads them, and verdicts/servers/pods.ts matches them. */
-import type { ServerName } from './turns.ts'
+import type { ServerName, TurnServer } from './turns.ts'
 
 export interface PodName {
   readonly namespace: string
@@ -60,6 +60,17 @@ export interface Placement {
   readonly home: PodName | undefined
   /** A pod that disappeared at this time (`mono` ms), while its server was still running. */
   readonly deleted: { readonly pod: Pod; readonly at: number } | undefined
+}
+
+/** The deletion of a pod whose servers have no turn. verdicts/servers/pod-restarts.ts follows it. */
+export interface PodRestart {
+  readonly pod: Pod
+  /** Empty if the deletion can no longer be maintenance. */
+  readonly servers: readonly TurnServer[]
+  /** When the maintenance ends at the latest, in `mono` ms. */
+  readonly until: number
+  /** Whether current facts show that no client is affected. */
+  readonly isHarmless: boolean
 }
 
 export interface ServerPods {

@@ -153,6 +153,7 @@ export interface Turn {
   readonly grant?: string | undefined
 }
 
+export const defaultTurnMs = 300_000
 /** Limits the duration of a turn, so that a typo cannot block other callers for years. */
 export const maxTurnMs = 7 * 86_400_000
 export const maxTurns = 1_000

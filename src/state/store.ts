@@ -9,7 +9,7 @@
 import type { ClientFiles } from '../model/client-files.ts'
 import type { GroupLimits } from '../model/group-limits.ts'
 import type { Clock, Instant } from '../model/instant.ts'
-import type { ServerPods } from '../model/pods.ts'
+import type { PodRestart, ServerPods } from '../model/pods.ts'
 import type { SourceStatus } from '../model/source-status.ts'
 import type { ClockStep, WithClockSteps } from '../model/time-shift.ts'
 import type { Topology } from '../model/topology.ts'
@@ -24,6 +24,7 @@ import { withMaintenance } from '../verdicts/faults/maintenance.ts'
 import { nextTurns, serversInMaintenance } from '../verdicts/turn-phases.ts'
 import { paceMode } from '../verdicts/pace.ts'
 import { repeatsTopology } from '../verdicts/partitions/topology.ts'
+import { nextPodRestarts } from '../verdicts/servers/pod-restarts.ts'
 import { steadyUntil } from '../verdicts/steady.ts'
 import { maxJudgementGapMs, nextLedger, emptyLedger, type Ledger } from '../verdicts/ledger/ledger.ts'
 import { isSameCondition, nextConditions, type ConditionState } from '../verdicts/faults/conditions.ts'
@@ -48,6 +49,7 @@ export interface State extends WithClockSteps {
   readonly conditions: readonly ConditionState[]
   readonly turns: readonly Turn[]
   readonly pods?: ServerPods | undefined
+  readonly podRestarts?: readonly PodRestart[] | undefined
   readonly failovers: FailoverHistory
   readonly ledger: Ledger
   /** The configured bootstrap servers, as `host:port`. */
@@ -412,12 +414,15 @@ export class Store {
       isNeeded,
       adding,
     )
-    const conditions = withMaintenance(before.conditions, measured, facts, serversInMaintenance(turns))
+    const { pods } = before
+    const podRestarts =
+      pods && nextPodRestarts(before.podRestarts ?? [], { ...facts, conditions: measured, turns, pods })
+    const conditions = withMaintenance(before.conditions, measured, facts, serversInMaintenance({ turns, podRestarts }))
     const isStarting = at.mono < this.#startupEndsAt
     this.#restoredConditions = this.#restoredConditions.filter(
       (restored) => isStarting && !conditions.some((current) => current.holds && isSameCondition(current, restored)),
     )
-    const situation = { at, view: fresh, history, judgement, conditions, turns }
+    const situation = { at, view: fresh, history, judgement, conditions, turns, podRestarts }
     const ledger = nextLedger(before.ledger, before, situation)
     const failovers = nextFailovers(before.failovers, before, { ...situation, ledger })
     this.#state = { ...before, ...situation, failovers, ledger, sources }

@@ -19,6 +19,7 @@ import { usageSentences } from '../advice/room-text.ts'
 import type { DiskProblem } from '../verdicts/brokers/disks.ts'
 import { faultsOf, severityAbout, shownFaults } from '../verdicts/faults/faults.ts'
 import { runbookOf } from '../verdicts/faults/kinds.ts'
+import { restartingPodsOf } from './restarting-pods.ts'
 import { serversInMaintenance } from '../verdicts/turn-phases.ts'
 import { health as states } from '../verdicts/partitions/health.ts'
 import type { Situation } from '../verdicts/situation.ts'
@@ -276,11 +277,13 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     return { text }
   },
   maintenance: (situation, { steps, serves }) => {
-    const servers = serversText(serversIn(serversInMaintenance(situation.turns)))
+    const servers = serversText(serversIn(serversInMaintenance(situation)))
     const are = steps.flatMap(({ targets }) => targets).length === 1 ? 'is' : 'are'
     if (!serves) return { text: `${capitalize(servers)} ${are} in maintenance.`, advice: '' }
     const text = `Serving, with ${servers} in maintenance.${replicaLagSuffix(situation)}${marginSuffix(situation)}`
-    return { text, advice: 'Nothing to do: this stop was planned with may-stop.' }
+    const pods = restartingPodsOf(situation)?.map(({ pod }) => `pod ${pod}`)
+    const why = pods === undefined ? 'this stop was planned with may-stop' : `Kubernetes is restarting ${list(pods)}`
+    return { text, advice: `Nothing to do: ${why}.` }
   },
 }
 

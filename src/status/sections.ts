@@ -171,8 +171,9 @@ const stateStyles = { up: 'ok', down: 'critical', unknown: 'quiet' } as const
 const namesOnNode = { broker: 'broker', zookeeper: 'ZooKeeper', controller: 'controller' } as const
 
 /** One line for a node: `Broker 1 answers`, or for a shared host `kafka1: broker 1 answers; ZooKeeper follows`. */
-function nodeLine({ name, servers }: NodeStatus, { turns = [] }: Status): Line {
-  const planned = turns.flatMap((turn) => turn.servers.filter(({ isInMaintenance }) => isInMaintenance))
+function nodeLine({ name, servers }: NodeStatus, { turns = [], restartingPods = [] }: Status): Line {
+  const inTurns = turns.flatMap((turn) => turn.servers.filter(({ isInMaintenance }) => isInMaintenance))
+  const planned = [...inTurns, ...restartingPods.flatMap((pod) => pod.servers)]
   const isPlanned = (server: ServerStatus): boolean =>
     planned.some(({ kind, id }) => kind === server.kind && (id === server.address || `broker ${id}` === server.name))
   const isAlone = servers.length === 1

@@ -163,7 +163,7 @@ export function brokerText(state: State, id: number, { omitsState = false } = {}
       ...(broker.isFenced ? ['is fenced: it leads nothing until it has caught up'] : []),
     ].join(', ')
   }
-  const planned = serversInMaintenance(state.turns).brokers.has(id) ? 'in maintenance, ' : ''
+  const planned = serversInMaintenance(state).brokers.has(id) ? 'in maintenance, ' : ''
   const { session } = broker
   if (session.isStarting === true) return `${planned}${startText(session)}`
   if (session.isStopping === true)

@@ -11,6 +11,7 @@ import type { FailoverStatus } from './failovers.ts'
 import type { Finding } from './finding.ts'
 import type { BrokenPartitions } from './partitions.ts'
 import type { NodeStatus } from './servers.ts'
+import type { RestartingPod } from './restarting-pods.ts'
 import type { TurnStatus } from './turns.ts'
 import type { ServiceName } from '../model/service.ts'
 import type { MigrationStatus } from './migration.ts'
@@ -41,6 +42,8 @@ export interface Status {
   readonly failovers?: readonly FailoverStatus[] | undefined
   /** Absent only in the response of an older exporter. */
   readonly turns?: readonly TurnStatus[] | undefined
+  /** The pods whose servers are in maintenance without a turn. Absent if there is none. */
+  readonly restartingPods?: readonly RestartingPod[] | undefined
   readonly changes: readonly Change[]
   readonly margin?: MarginStatus | undefined
   /** Absent if the canary is off, or has no current result. */

@@ -17,6 +17,7 @@ import { nodesOf } from './servers.ts'
 import { serviceStatusOf } from './service-text.ts'
 import type { ConsumerLagStatus, LogsStatus, Status } from './status-json.ts'
 import { stepsOf } from './steps.ts'
+import { restartingPodsOf } from './restarting-pods.ts'
 import { turnsOf } from './turns.ts'
 import { diagnosisLabels } from './group-diagnosis.ts'
 import { wordingOf } from './groups.ts'
@@ -91,6 +92,7 @@ export function statusOf(state: State, about: About, findings = statusFindings(s
     groupsInTrouble: troubleStatus(state),
     failovers: failoversOf(state.failovers.records.slice(-maxFailovers), state),
     turns: turnsOf(state),
+    restartingPods: restartingPodsOf(state),
     changes: lastChanges(changes, logs?.events ?? []),
     margin: margins && { leader: margins.leader.all, acksAll: margins.acksAll.all },
     canary: canary && {

@@ -5,7 +5,7 @@
 import { addressText } from '../model/address.ts'
 import type { ClientFiles } from '../model/client-files.ts'
 import type { Instant } from '../model/instant.ts'
-import type { ServerPods } from '../model/pods.ts'
+import type { PodRestart, ServerPods } from '../model/pods.ts'
 import type { Failure, FailureReason } from '../model/result.ts'
 import type { Turn } from '../model/turns.ts'
 import type { View } from '../model/view.ts'
@@ -25,6 +25,7 @@ export interface Situation {
   readonly turns: readonly Turn[]
   /** Undefined unless the exporter watches Kubernetes pods. */
   readonly pods?: ServerPods | undefined
+  readonly podRestarts?: readonly PodRestart[] | undefined
   /** The enabled sources by name. Undefined while the store is still judging. */
   readonly sources?: ReadonlyMap<string, SourceStatus>
   readonly clientFiles?: ClientFiles | undefined

@@ -11,7 +11,8 @@ type Rule = (situation: Situation) => boolean
 const noConditionHolds: Rule = ({ conditions }) =>
   conditions.every(({ holds, heldSince }) => holds !== true && heldSince === undefined)
 
-const nobodyHasATurn: Rule = ({ turns }) => turns.length === 0
+const noRestartIsFollowed: Rule = ({ turns, podRestarts = [] }) =>
+  turns.length === 0 && podRestarts.every(({ servers }) => servers.length === 0)
 
 const allBrokersAreUp: Rule = ({ judgement, history }) =>
   judgement.reachable === true &&
@@ -47,7 +48,7 @@ const noCanaryRuns: Rule = ({ view }) => view.canary === undefined
 
 const rules: readonly Rule[] = [
   noConditionHolds,
-  nobodyHasATurn,
+  noRestartIsFollowed,
   allBrokersAreUp,
   allVotersServe,
   allReplicasAreInSync,

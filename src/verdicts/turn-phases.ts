@@ -3,10 +3,12 @@
  *
  * A server is in maintenance if it stopped cleanly during a turn. The turn must be neither forced nor expired.
  * Maintenance lasts while the server is down, starts and catches up. A crash is never maintenance.
+ * servers/pod-restarts.ts applies the same phases to a pod that is deleted without a turn.
  */
 import { addressText } from '../model/address.ts'
 import { listOf } from '../model/int-lists.ts'
 import { probeResponsesOf } from '../model/liveness.ts'
+import type { PodRestart } from '../model/pods.ts'
 import type { FailureReason } from '../model/result.ts'
 import { topicsByName, type Partitions } from '../model/topology.ts'
 import {
@@ -35,12 +37,21 @@ import { isQuorumNeeded } from './migration/phase.ts'
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
 
 /** The servers that are in maintenance now. Pass only unexpired turns, such as `Situation.turns`. */
-export function serversInMaintenance(turns: readonly Turn[]): Stop {
-  return stopOf(turns.flatMap((turn) => turn.servers.filter((server) => isInMaintenance(turn, server))))
+export function serversInMaintenance({ turns, podRestarts = [] }: Pick<Situation, 'turns' | 'podRestarts'>): Stop {
+  const inTurns = turns.flatMap((turn) => turn.servers.filter((server) => isInMaintenance(turn, server)))
+  return stopOf([...inTurns, ...podRestarts.flatMap(maintainedIn)])
 }
 
-export function isInMaintenance({ isForced }: Turn, { phase, exit }: TurnServer): boolean {
-  return !isForced && exit === 'clean' && (phase === 'down' || phase === 'catching_up')
+export function maintainedIn({ servers, isHarmless }: PodRestart): readonly TurnServer[] {
+  return isHarmless ? servers.filter(isRestartingCleanly) : []
+}
+
+export function isInMaintenance({ isForced }: Turn, server: TurnServer): boolean {
+  return !isForced && isRestartingCleanly(server)
+}
+
+function isRestartingCleanly({ phase, exit }: TurnServer): boolean {
+  return exit === 'clean' && (phase === 'down' || phase === 'catching_up')
 }
 
 /**
@@ -68,7 +79,7 @@ export function nextTurns(turns: readonly Turn[], moment: Moment): readonly Turn
   return open.map((turn) => ({ ...turn, servers: followServers(turn.servers, moment) }))
 }
 
-function followServers(servers: readonly TurnServer[], moment: Moment): readonly TurnServer[] {
+export function followServers(servers: readonly TurnServer[], moment: Moment): readonly TurnServer[] {
   const brokers = new Map(
     servers.filter(({ kind }) => kind === 'broker').map((broker) => [broker.id, followBroker(broker, moment)]),
   )
@@ -129,6 +140,10 @@ function followStoppedBroker(broker: TurnServer, moment: Moment): TurnServer {
   if (hasStopped(seen)) return followBroker({ ...enterPhase(broker, 'catching_up', moment), seen: {} }, moment)
   // The broker never stopped: the exporter had merely lost contact with it. So the planned stop is still to come.
   return followBroker({ ...enterPhase(broker, 'running', moment), seen: { ledBefore: seen.ledBefore } }, moment)
+}
+
+export function isUp(server: ServerName, moment: Moment): boolean {
+  return reachOf(server, moment).state === 'up'
 }
 
 export function isDown(server: ServerName, moment: Moment): boolean {

@@ -19,11 +19,6 @@ export function withJudgement(state: State, verdicts: Partial<Judgement>): State
     isNeeded,
     judgement.partitions?.adding,
   )
-  const conditions = withMaintenance(
-    state.conditions,
-    measured,
-    { ...state, judgement },
-    serversInMaintenance(state.turns),
-  )
+  const conditions = withMaintenance(state.conditions, measured, { ...state, judgement }, serversInMaintenance(state))
   return { ...state, judgement, conditions }
 }

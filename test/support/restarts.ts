@@ -87,7 +87,7 @@ export class Restarts extends TestStore {
   }
 
   get maintenance(): readonly (number | string)[] {
-    const { brokers, controllers, zookeepers } = serversInMaintenance(this.state.turns)
+    const { brokers, controllers, zookeepers } = serversInMaintenance(this.state)
     return [...brokers, ...controllers, ...zookeepers]
   }
 }

@@ -49,7 +49,7 @@ type InputOf<Kind extends FaultKind> = [Kind] extends [ClusterKind] ? Situation 
 export function faultsOf<Kind extends FaultKind>(
   situation: InputOf<Kind>,
   kinds: readonly Kind[],
-  maintenance: Stop = serversInMaintenance(situation.turns),
+  maintenance: Stop = serversInMaintenance(situation),
 ): readonly Fault<Kind>[] {
   const detector = new Detector(situation, maintenance)
   return kinds.flatMap((kind) => detector.all(kind)) as readonly Fault[] as readonly Fault<Kind>[]
@@ -60,12 +60,16 @@ export function shownFaults<Kind extends FaultKind>(
   situation: InputOf<Kind>,
   kinds: readonly Kind[],
 ): readonly ShownFault<Kind>[] {
-  return new Detector(situation, serversInMaintenance(situation.turns)).shown(kinds) as readonly ShownFault<Kind>[]
+  return new Detector(situation, serversInMaintenance(situation)).shown(kinds) as readonly ShownFault<Kind>[]
+}
+
+export function hasOutage(situation: Situation): boolean {
+  return new Detector(situation, serversInMaintenance(situation)).shown(outageKinds).length > 0
 }
 
 /** Whether the metadata and the probes show an outage. Failures of the canary are then its effect. */
 export function isOutageInMetadata(situation: Situation): boolean {
-  return new Detector(situation, serversInMaintenance(situation.turns)).shown(metadataOutageKinds).length > 0
+  return new Detector(situation, serversInMaintenance(situation)).shown(metadataOutageKinds).length > 0
 }
 
 /** A test for the partitions that an outage affects. undefined for other kinds. */

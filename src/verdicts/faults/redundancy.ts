@@ -71,7 +71,7 @@ function neededQuorums(situation: Situation) {
   return [...situation.judgement.quorums].filter(([kind]) => isQuorumNeeded(situation, kind))
 }
 
-/** Servers were shut down cleanly during a turn, and have not caught up yet. */
+/** Servers were shut down cleanly during a turn or with their pod, and have not caught up yet. */
 export function inMaintenance(_: Situation, { maintenance }: Context): readonly Detection[] {
   return isEmpty(maintenance) ? [] : [{ ...present, brokers: [...maintenance.brokers] }]
 }

@@ -40,10 +40,10 @@ const unknown = { kind: 'unknown', level: 'unknown' } as const
 const maintenance = { kind: 'maintenance', level: 'maintenance' } as const
 
 export function brokerCondition(situation: Watched, id: number): BrokerCondition {
-  const { judgement, turns } = situation
+  const { judgement } = situation
   const broker = judgement.brokers.get(id)
   if (broker === undefined || broker.state === 'unknown') return unknown
-  const isPlanned = serversInMaintenance(turns).brokers.has(id)
+  const isPlanned = serversInMaintenance(situation).brokers.has(id)
   if (broker.state === 'down') return isPlanned ? maintenance : silentCondition(broker)
   if (broker.degraded) return { kind: 'degraded', level: isImpaired(broker.degraded) ? 'critical' : 'warning' }
   if (judgement.registrations.lost.includes(id)) return { kind: 'not_registered', level: 'critical' }
@@ -109,7 +109,8 @@ function probedMember(situation: Situation, server: QuorumServer, name: string |
   }
 }
 
-function probedCondition({ judgement, turns }: Situation, server: QuorumServer, id: string): MemberCondition {
+function probedCondition(situation: Situation, server: QuorumServer, id: string): MemberCondition {
+  const { judgement } = situation
   const isZookeeper = server.kind === 'zookeeper'
   if (server.state === 'up') {
     const quorum = judgement.quorums.get(isZookeeper ? 'zookeeper' : 'kraft')
@@ -117,7 +118,7 @@ function probedCondition({ judgement, turns }: Situation, server: QuorumServer, 
     return quorum?.absent.includes(id) === true ? { kind: 'not_in_quorum', level: 'warning' } : up
   }
   if (server.state === 'unknown' && !isOutsideQuorum(server)) return unknown
-  if (serversInMaintenance(turns)[isZookeeper ? 'zookeepers' : 'controllers'].has(id)) return maintenance
+  if (serversInMaintenance(situation)[isZookeeper ? 'zookeepers' : 'controllers'].has(id)) return maintenance
   if (server.state === 'unknown') return { kind: 'not_serving', level: 'warning' }
   return { kind: server.reason === 'refused' ? 'down' : 'no_answer', level: 'critical' }
 }
@@ -126,7 +127,7 @@ function probedCondition({ judgement, turns }: Situation, server: QuorumServer, 
 function unprobedControllers(situation: Situation): readonly QuorumMember[] {
   const quorum = situation.judgement.quorums.get('kraft')
   const isKnown = quorum?.available === true && quorum.servingVoters !== undefined
-  const planned = serversInMaintenance(situation.turns).controllers
+  const planned = serversInMaintenance(situation).controllers
   const separate = (kraftVoters(situation) ?? []).flatMap(({ id, isCombined }) => (isCombined ? [] : [String(id)]))
   return separate.map((id) => {
     const isAbsent = quorum?.absent.includes(id) === true

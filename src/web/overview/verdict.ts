@@ -52,9 +52,10 @@ ${
 }
 
 /** The status has no level for maintenance. It reports a warning, which comes after all other findings. */
-export function shownLevel({ level, findings, turns = [] }: Status): Level {
+export function shownLevel({ level, findings, turns = [], restartingPods }: Status): Level {
   const problems = findings.filter(({ severity }) => severity !== 'note')
-  const isPlanned = turns.some(({ servers }) => servers.some(({ isInMaintenance }) => isInMaintenance))
+  const isPlanned =
+    restartingPods !== undefined || turns.some(({ servers }) => servers.some(({ isInMaintenance }) => isInMaintenance))
   return level === 'warning' && isPlanned && problems.length <= 1 ? 'maintenance' : level
 }
 

@@ -1,15 +1,48 @@
 /** An upgrade of all nodes under real Kafka, judged by a producer with acks=all and no retries. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
+import type { Status } from '../../../src/status/status-json.ts'
 import { createTopic } from '../../../testbed/client.ts'
 import { PARTITIONS, TOPIC } from '../../../testbed/drills/degraded/outage.ts'
 import { isTerminating } from '../../../testbed/kubernetes/objects.ts'
 import { RealKafka } from '../../../testbed/kubernetes/real-kafka.ts'
 import { NumberedProducer } from '../../../testbed/witness/numbered.ts'
-import { at, drainPastDeadReplica, onNodes, protect, scenarioOptions, turnsAt, until, useWorlds } from './scenario.ts'
+import type { World } from '../../../testbed/kubernetes/world.ts'
+import {
+  at,
+  drainPastDeadReplica,
+  onNodes,
+  protect,
+  read,
+  scenarioOptions,
+  turnsAt,
+  until,
+  useWorlds,
+} from './scenario.ts'
 
 const createWorld = useWorlds()
 /** The default request timeout of Kafka's Java client. */
 const MAX_STALL_MS = 30_000
+
+/** Deletes a pod as an operator does, without an eviction, and keeps its successor pending for `awayMs`. */
+async function expectMaintenance(world: World, name: string, awayMs: number): Promise<void> {
+  const readAll = (path: string) => Promise.all(world.exporters().map((pod) => read(pod, path)))
+  const restarting = async () =>
+    (await readAll('/api/v1/status'))
+      .flatMap((text) => (JSON.parse(text) as Status).restartingPods ?? [])
+      .map(({ pod }) => pod)
+  await onNodes(world, [], async () => {
+    await world.deletePod(name)
+    await until(`both exporters show ${name} in maintenance`, async () => (await restarting()).length === 2)
+    await sleep(awayMs)
+    expect(await restarting()).toEqual(Array(2).fill(`${world.namespace}/${name}`))
+    for (const text of await readAll('/metrics')) {
+      expect(text).toMatch(/^kafka_ha_alert_planned\{/m)
+      expect(text.match(/^kafka_ha_alert_state\{.*"KafkaBrokerDown".* 2$/m)).toBeNull()
+    }
+  })
+  await until(`${name} is back`, async () => (await restarting()).length === 0)
+}
 
 // Controllers need a check of their own, because they are in no ISR: https://github.com/adobe/koperator/pull/310
 it.for([
@@ -17,7 +50,7 @@ it.for([
   { layout: 'combined controllers', voters: 'kafka' },
   { layout: 'ZooKeeper', voters: 'zookeeper' },
 ] as const)(
-  'all nodes are drained at once while an exporter is killed, with $layout',
+  'all nodes are drained at once while an exporter is killed, and then pods are rolled, with $layout',
   scenarioOptions,
   async ({ voters }, context) => {
     const world = await createWorld(context, `real-${voters}`, 6)
@@ -63,6 +96,10 @@ it.for([
     expect(kafka.fewestVoters).toBe(2)
     expect(producer.longestStallMs).toBeLessThan(MAX_STALL_MS)
     expect(await producer.countLost(kafka)).toBe(0)
+
+    // One layout outlasts the 40 s after which KafkaBrokerDown would fire.
+    await expectMaintenance(world, 'kafka-1', voters === 'kafka' ? 45_000 : 10_000)
+    if (voters !== 'kafka') await expectMaintenance(world, `${voters}-1`, 10_000)
 
     // The producer must notice the same stops without the webhook. Combined, they would cost the quorum that shrinks the ISR.
     if (voters === 'kafka') return
