@@ -54,6 +54,7 @@ export const printedLinks: Readonly<Record<string, string>> = {
   'docs/install.md': '## Memory',
   'docs/install.md#systemd': 'access to files',
   'docs/kubernetes.md': 'kafka_ha_server_pod_found',
+  'docs/kubernetes.md#upgrades': 'kubernetes.enabled: true',
   'docs/log-events.md': 'kafka_ha_log_events_total',
   'docs/logs.md': '(analyze.md)',
   'docs/may-stop.md': '(kubernetes.md',

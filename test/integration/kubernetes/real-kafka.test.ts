@@ -38,7 +38,7 @@ async function expectMaintenance(world: World, name: string, awayMs: number): Pr
     expect(await restarting()).toEqual(Array(2).fill(`${world.namespace}/${name}`))
     for (const text of await readAll('/metrics')) {
       expect(text).toMatch(/^kafka_ha_alert_planned\{/m)
-      expect(text.match(/^kafka_ha_alert_state\{.*"KafkaBrokerDown".* 2$/m)).toBeNull()
+      expect(text.match(/^kafka_ha_alert_state\{.*"KafkaBrokerDown".* 2$/gm)).toBeNull()
     }
   })
   await until(`${name} is back`, async () => (await restarting()).length === 0)
