@@ -11,9 +11,6 @@ COPY src ./src
 ARG REVISION=""
 ENV REVISION=${REVISION}
 RUN npm run build && node scripts/sbom.mjs manifests /bundled && mkdir /state
-# Optional packages for authentication, such as PACKAGES=@aws-sdk/credential-provider-node.
-ARG PACKAGES=""
-RUN mkdir -p /beside/node_modules && npm install --prefix /beside --ignore-scripts ${PACKAGES}
 
 # Kerberos support: the npm package, compiled for the target platform, and MIT's kinit and kvno with their libraries.
 FROM node:24-trixie-slim AS kerberos
@@ -49,7 +46,6 @@ COPY --from=build /app/dist ./dist
 # Only a package.json for each package of dist/sbom.cdx.json, because Syft ignores an SBOM in an image by default.
 COPY --from=build /bundled ./bundled
 COPY LICENSE ./
-COPY --from=build /beside/node_modules ./node_modules
 COPY --from=kerberos /files /
 # Served as /runbook.
 COPY docs/runbooks.md ./docs/runbooks.md

@@ -20,6 +20,8 @@ const { metafile } = await build({
   format: 'esm',
   platform: 'node',
   target: 'node20.19',
+  // A lazily imported CommonJS module loses its named exports, and the AWS SDK imports its providers lazily.
+  mainFields: ['module', 'main'],
   define: {
     'process.env.BUILT_VERSION': JSON.stringify(version),
     'process.env.BUILT_REVISION': JSON.stringify(process.env.REVISION ?? gitRevision()),

@@ -29,14 +29,23 @@ export function bundledPackages({ outputs }) {
 /** The licences of bundled packages require that their notices ship with every copy. */
 export function licenseNotices(packages) {
   const texts = packages.map(({ name, version, license, directory }) => {
-    const files = readdirSync(directory).filter((file) => /^(licen[cs]e|copying|notice)/i.test(file))
+    const files = licenseFiles(directory)
+    // Some packages of the AWS SDK are published without the licence file of their common repository.
+    if (files.length === 0 && name.startsWith('@aws-sdk/') && license === 'Apache-2.0')
+      files.push(...licenseFiles('node_modules/@aws-sdk/core'))
     if (files.length === 0) throw new Error(`${directory} has no licence: dist/ must not include it`)
-    const text = files.map((file) => readFileSync(join(directory, file), 'utf8').trim()).join('\n\n')
+    const text = files.map((file) => readFileSync(file, 'utf8').trim()).join('\n\n')
     return `${name} ${version} (${license})\n\n${text}\n`
   })
   return ['The files in this directory include code from the following packages.\n', ...texts].join(
     `\n${'-'.repeat(80)}\n\n`,
   )
+}
+
+function licenseFiles(directory) {
+  return readdirSync(directory)
+    .filter((file) => /^(licen[cs]e|copying|notice)/i.test(file))
+    .map((file) => join(directory, file))
 }
 
 /** A CycloneDX 1.5 document. It has no timestamp and no random part, so equal inputs give equal bytes. */

@@ -94,11 +94,7 @@ export function signedToken(credentials: AwsCredentials, region: string, now = n
 async function findCredentials(region: string): Promise<AwsCredentials> {
   const fromEnvironment = keysInEnvironment()
   if (fromEnvironment) return fromEnvironment
-  const { defaultProvider } = await import('@aws-sdk/credential-provider-node').catch(() => {
-    throw new Error(
-      "AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY is not set, and AWS's profiles and roles need a package: npm install --global @aws-sdk/credential-provider-node",
-    )
-  })
+  const { defaultProvider } = await import('@aws-sdk/credential-provider-node')
   const requestHandler = {
     connectionTimeout: lookupTimeoutMs,
     requestTimeout: lookupTimeoutMs,
