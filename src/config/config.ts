@@ -179,8 +179,6 @@ export interface ListenAddress {
 export interface TlsPolicy {
   /** Verify the certificate chain, but not the host name. */
   readonly skipsHostName?: true
-  /** As in Java, each certificate of `ca` is a trust anchor, even that of an intermediate CA or of a broker. */
-  readonly allowsPartialChain?: true
   readonly minVersion?: 'TLSv1.3'
   /** OpenSSL's names, separated by colons. */
   readonly ciphers?: string

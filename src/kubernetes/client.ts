@@ -11,6 +11,7 @@ import * as z from 'zod'
 import { systemClock, type Clock, type Instant } from '../model/instant.ts'
 import { truncate, withoutControlCharacters } from '../model/text.ts'
 import { deadline } from '../net/deadline.ts'
+import { httpsRequest } from '../net/trust.ts'
 
 export interface ApiFailure {
   readonly ok: false
@@ -163,7 +164,7 @@ class Client implements KubernetesClient {
       ...(body && { 'content-type': 'application/json' }),
     }
     const sentAt = this.#clock()
-    const request = https.request({ ...this.#target, ca: this.#read('ca.crt'), method, path, headers, signal })
+    const request = httpsRequest({ ...this.#target, ca: this.#read('ca.crt'), method, path, headers, signal })
     // An error event can still occur after the response, and it would crash the process without a listener.
     request.on('error', () => undefined)
     request.end(body && JSON.stringify(body))

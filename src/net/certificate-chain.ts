@@ -1,19 +1,23 @@
 /** Reads the certificate chain of a TLS server, and that of the exporter's own client certificate. */
-import { X509Certificate } from 'node:crypto'
+import type { X509Certificate } from 'node:crypto'
 import tls from 'node:tls'
 import type { Address } from '../model/address.ts'
 import { invalidIn, validityText, type Certificate, type Chain, type ChainReading } from '../model/certificates.ts'
-import { pemBlocks } from '../model/pem.ts'
 import { failed, success, type Failure, type Result } from '../model/result.ts'
 import { truncate, withoutControlCharacters } from '../model/text.ts'
-import { openSocket, secureContextOf } from './socket.ts'
+import { openSocket, tlsContextOf } from './socket.ts'
+import {
+  certificatesIn,
+  dateErrorOf,
+  isIssuedBy,
+  isValidAt,
+  maxChainLength,
+  peerCertificates,
+  type Trust,
+} from './trust.ts'
 
-/** Java's default limit (jdk.tls.maxCertificateChainLength). */
-const maxChainLength = 10
 /** A certificate may expire between OpenSSL's check, which counts whole seconds, and ours. */
 const verificationSlackMs = 5_000
-
-const dateErrors: ReadonlySet<string> = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID'])
 
 export type PresentedChain = Pick<ChainReading, 'chain' | 'isRejected'>
 
@@ -27,19 +31,26 @@ export async function presentedChain(
   deadlineMs: number,
 ): Promise<Result<PresentedChain>> {
   const startedAt = Date.now()
-  const { secureContext, trusted } = parsed(options)
+  const { secureContext, trust, trusted } = parsed(options)
   const opened = await openSocket(address, { ...options, secureContext, rejectUnauthorized: false }, deadlineMs)
   if (!opened.ok) return opened
   const socket = opened.value
   try {
     if (!(socket instanceof tls.TLSSocket)) return failed('tls', 'the connection does not use TLS')
-    const path = pathOf(certificatesOf(socket), trusted, startedAt)
-    // If OpenSSL accepts the chain, it has found a way around an expired CA, such as through the system's store.
-    const isUsed = ({ notAfter }: Certificate): boolean =>
-      !socket.authorized || notAfter > startedAt - verificationSlackMs
+    const presented = peerCertificates(socket)
+    const path = pathOf(presented, trusted, startedAt)
+    const anchor = path.findIndex(({ fingerprint }) =>
+      trusted.some((each) => each.fingerprint256 === fingerprint && isValidAt(each, startedAt)),
+    )
+    // If OpenSSL accepts the chain, it has found a way around an expired CA, such as through the system's store. But it
+    // stops at the first trusted certificate, and other clients may trust only the root above that.
+    const isUsed = ({ notAfter }: Certificate, i: number): boolean =>
+      !socket.authorized || notAfter > startedAt - verificationSlackMs || (anchor >= 0 && i > anchor)
     const chain = path.filter(isUsed)
     if (chain.length === 0) return failed('tls', 'the server presented no readable certificate')
-    const isRejected = options.rejectUnauthorized !== false && dateErrors.has(String(socket.authorizationError))
+    const isRejected =
+      options.rejectUnauthorized !== false &&
+      dateErrorOf(String(socket.authorizationError), presented, trust) !== undefined
     return success({ chain, isRejected })
   } finally {
     // A broker logs a failed authentication if the connection is reset before it has read the end of the handshake.
@@ -81,37 +92,33 @@ function isRejectionByPeer({ reason, detail, sign, hasPeerResponded }: Failure, 
   return reason === 'closed' && !isTolerated && (sign !== 'closed_in_handshake' || hasPeerResponded === true)
 }
 
-function certificatesOf(socket: tls.TLSSocket): readonly X509Certificate[] {
-  const found = new Map<object, X509Certificate>()
-  // The object is empty if there is no certificate, and a root is its own issuer.
-  let next = socket.getPeerCertificate(true) as Partial<tls.DetailedPeerCertificate> | null | undefined
-  while (next?.raw !== undefined && !found.has(next) && found.size < maxChainLength) {
-    found.set(next, new X509Certificate(next.raw))
-    next = next.issuerCertificate
-  }
-  return [...found.values()]
-}
-
 /**
- * The path from the first certificate to its root. Like a client, it prefers a trusted CA to a presented one, so it
- * leaves out a cross-signed root, and the old copy of a CA that was renewed with the same key.
+ * The path from the first certificate to its root. Like a client, it takes the trusted path that lasts longest. So it
+ * leaves out a needless cross-signed root, and the old copy of a CA that was renewed with the same key.
  */
 function pathOf(presented: readonly X509Certificate[], trusted: readonly X509Certificate[], now: number): Chain {
-  const path = presented.slice(0, 1)
+  type Path = readonly X509Certificate[]
   const outdated = new Set<X509Certificate>()
-  for (const subject of path) {
-    if (subject.checkIssued(subject) || path.length === maxChainLength) break
-    const issuerIn = (candidates: readonly X509Certificate[]): X509Certificate | undefined =>
+  const completed = (path: Path): Path => {
+    const subject = path.at(-1)
+    if (subject === undefined || subject.checkIssued(subject) || path.length === maxChainLength) return path
+    const issuerIn = (candidates: Path): X509Certificate | undefined =>
       candidates
-        .filter((each) => !path.includes(each) && subject.checkIssued(each) && subject.verify(each.publicKey))
+        .filter((each) => !path.includes(each) && isIssuedBy(subject, each))
         .sort((a, b) => usableUntil(b, now) - usableUntil(a, now))[0]
-    const offered = issuerIn(presented)
-    const issuer = issuerIn(trusted) ?? (trusted.includes(subject) ? undefined : offered)
-    if (issuer === undefined) break
-    path.push(issuer)
-    if (offered !== undefined && usableUntil(offered, now) > usableUntil(issuer, now)) outdated.add(issuer)
+    const [known, offered] = [issuerIn(trusted), issuerIn(presented)]
+    if (known === undefined)
+      return offered === undefined || trusted.includes(subject) ? path : completed([...path, offered])
+    if (offered !== undefined && usableUntil(offered, now) > usableUntil(known, now)) {
+      const other = completed([...path, offered])
+      const rest = other.slice(path.length)
+      const lastsLonger = rest.every((each) => usableUntil(each, now) > usableUntil(known, now))
+      if (lastsLonger && rest.some((each) => trusted.includes(each))) return other
+      outdated.add(known)
+    }
+    return completed([...path, known])
   }
-  return path
+  return completed(presented.slice(0, 1))
     .map((each): Certificate => ({ ...describe(each), ...(outdated.has(each) && { isOutdatedCopy: true }) }))
     .filter(({ notBefore, notAfter }) => !Number.isNaN(notAfter - notBefore))
 }
@@ -134,6 +141,7 @@ function describe(certificate: X509Certificate): Certificate {
 
 interface Parsed {
   readonly secureContext: tls.SecureContext
+  readonly trust: Trust
   readonly trusted: readonly X509Certificate[]
   readonly own: Chain
 }
@@ -143,15 +151,15 @@ let bundledRoots: readonly X509Certificate[] | undefined
 
 function parsed(options: tls.ConnectionOptions): Parsed {
   const { ca, cert = '' } = options
-  const secureContext = secureContextOf(options)
+  const { secureContext, trust } = tlsContextOf(options)
   const known = parsedByContext.get(secureContext)
   if (known !== undefined) return known
   const trusted = ca === undefined ? (bundledRoots ??= parsePem(tls.rootCertificates.join('\n'))) : parsePem(String(ca))
-  const result = { secureContext, trusted, own: pathOf(parsePem(String(cert)), trusted, Date.now()) }
+  const result = { secureContext, trust, trusted, own: pathOf(parsePem(String(cert)), trusted, Date.now()) }
   parsedByContext.set(secureContext, result)
   return result
 }
 
 function parsePem(text: string): readonly X509Certificate[] {
-  return pemBlocks(text).flatMap(({ label, pem }) => (label.endsWith('CERTIFICATE') ? new X509Certificate(pem) : []))
+  return certificatesIn(text).map(({ certificate }) => certificate)
 }

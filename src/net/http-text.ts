@@ -3,8 +3,10 @@
  */
 import { once } from 'node:events'
 import http from 'node:http'
-import https from 'node:https'
+import type https from 'node:https'
+import { urlToHttpOptions } from 'node:url'
 import { bypassesProxy } from './proxy.ts'
+import { httpsRequest } from './trust.ts'
 
 interface Options extends http.RequestOptions {
   /** TLS options for https:// URLs. */
@@ -36,7 +38,10 @@ export async function httpText(
   const target = new URL(url)
   // Only Node's global agents use a proxy. `agent: false` creates a new agent, which connects directly.
   const routed = bypassesProxy(target, process.env) ? { ...options, agent: false } : options
-  const request = target.protocol === 'https:' ? https.request(url, { ...tls, ...routed }) : http.request(url, routed)
+  const request =
+    target.protocol === 'https:'
+      ? httpsRequest({ ...urlToHttpOptions(target), ...tls, ...routed })
+      : http.request(url, routed)
   // An error event can still occur after the response, and it would crash the process without a listener.
   request.on('error', () => undefined)
   request.end(body)

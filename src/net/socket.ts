@@ -9,6 +9,7 @@ import { deadline, unblockedNow } from './deadline.ts'
 import { firstAnswer } from './first-answer.ts'
 import { addressesOf, prefer } from './lookup.ts'
 import { networkFailure } from './network-failure.ts'
+import { reportDateErrors, trustOf, type Trust } from './trust.ts'
 
 /**
  * If an address does not respond within this time, the next address is tried (RFC 8305). With many addresses the delay
@@ -86,16 +87,23 @@ async function connectToAny(addresses: readonly string[], port: number, until: n
   return inTime === undefined || failure === undefined ? failed('timeout', '') : { ok: false, failure }
 }
 
-const contexts = new WeakMap<tls.ConnectionOptions, tls.ConnectionOptions & { readonly context: tls.SecureContext }>()
+interface TlsContext {
+  readonly secureContext: tls.SecureContext
+  readonly trust: Trust
+}
+
+const contexts = new WeakMap<tls.ConnectionOptions, tls.ConnectionOptions & TlsContext>()
 
 /** Parsing a bundle of CAs costs far more than a handshake. A renewal changes the options in place. */
-export function secureContextOf(options: tls.ConnectionOptions): tls.SecureContext {
+export function tlsContextOf(options: tls.ConnectionOptions, now = Date.now()): TlsContext {
   const { ca, cert, key } = options
   const known = contexts.get(options)
-  if (known !== undefined && known.ca === ca && known.cert === cert && known.key === key) return known.context
-  const context = tls.createSecureContext({ ciphers: tls.DEFAULT_CIPHERS, ...options })
-  contexts.set(options, { ...options, context })
-  return context
+  const isCurrent = known !== undefined && known.trust.from <= now && now < known.trust.until
+  if (isCurrent && known.ca === ca && known.cert === cert && known.key === key) return known
+  const trust = trustOf(ca, now)
+  const secureContext = tls.createSecureContext({ ciphers: tls.DEFAULT_CIPHERS, ...options, ...trust.options })
+  contexts.set(options, { ...options, secureContext, trust })
+  return { secureContext, trust }
 }
 
 /** Performs the TLS handshake. Returns undefined if the handshake times out. */
@@ -108,13 +116,9 @@ async function secureSocket(
   const servername = net.isIP(host) === 0 ? host : ''
   let socket: tls.TLSSocket
   try {
-    socket = tls.connect({
-      servername,
-      ...secure,
-      secureContext: secure.secureContext ?? secureContextOf(secure),
-      host,
-      socket: plain,
-    })
+    const context = secure.secureContext === undefined ? tlsContextOf(secure) : undefined
+    socket = tls.connect({ servername, secureContext: context?.secureContext, ...secure, host, socket: plain })
+    if (context !== undefined) reportDateErrors(socket, context.trust)
   } catch (error) {
     // `tls.connect` throws for an invalid host name, which a broker may advertise.
     plain.destroy()

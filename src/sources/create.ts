@@ -308,7 +308,6 @@ function tlsOptions(tls: ClientTls): ConnectionOptions['tls'] {
     rejectUnauthorized: !tls.insecureSkipVerify,
     ...(tls.serverName !== undefined && { servername: tls.serverName }),
     ...(tls.ca && { ca: tls.ca.pem }),
-    ...(tls.allowsPartialChain && { allowPartialTrustChain: true }),
     ...(tls.skipsHostName && { checkServerIdentity: () => undefined }),
     ...(tls.minVersion && { minVersion: tls.minVersion }),
     ...(tls.ciphers !== undefined && { ciphers: tls.ciphers }),

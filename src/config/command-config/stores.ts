@@ -45,7 +45,7 @@ export function storedTlsOf(
   const stores = new Stores(properties, files)
   const ca = replaced.ca ? undefined : stores.trusted()
   const client = replaced.client ? undefined : stores.client(ca)
-  return { ...tlsPolicy(properties), ...(ca && { ca, allowsPartialChain: true }), ...(client && { client }) }
+  return { ...tlsPolicy(properties), ...(ca && { ca }), ...(client && { client }) }
 }
 
 class Stores {

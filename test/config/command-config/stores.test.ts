@@ -132,7 +132,7 @@ describe('the trusted certificates', () => {
     ['continued lines', () => ssl(`ssl.truststore.certificates=${inline(tls.ca)}`), () => text(tls.ca)],
     ["librdkafka's key", () => ssl(`ssl.ca.location=${tls.ca}`), () => text(tls.ca)],
   ])('come from %s', (_, properties, pem) => {
-    expect(kafkaOf(properties()).tls).toMatchObject({ ca: { pem: pem() }, allowsPartialChain: true })
+    expect(kafkaOf(properties()).tls).toMatchObject({ ca: { pem: pem() } })
   })
 
   it('come from --tls.ca-file if it is set, and the store is not read', () => {
