@@ -18,6 +18,9 @@ const leaf = issue('leaf', { by: root })
 const oldLeaf = issue('leaf', { by: root, ...expired })
 const futureLeaf = issue('leaf', { by: root, fromMs: dayMs })
 const belowIntermediate = issue('leaf', { by: intermediate })
+const renewed = issue('intermediate', { isCa: true, by: root, keys: intermediate.keys })
+const expiring = issue('intermediate', { isCa: true, by: root, keys: intermediate.keys, untilMs: dayMs })
+const renewedChain = [belowIntermediate, renewed]
 const selfSigned = issue('leaf', expired)
 
 async function serve(chain: readonly Issued[], options: tls.TlsOptions = {}) {
@@ -42,6 +45,18 @@ it.each<[what: string, presented: Issued[], trusted: Issued[], chain: Issued[], 
   ['an expired root that is not presented', [leaf], [oldCopy], [leaf, oldCopy], true],
   ['a root that was renewed with its key', [leaf, oldCopy], [oldCopy, root], [leaf, root], false],
   ['a cross-signed root that is not used', [leaf, crossSigned, oldRoot], [oldRoot, root], [leaf, root], false],
+  ['only the issuing CA', [...renewedChain, root], [renewed], renewedChain, false],
+  ['an expired copy of the intermediate', renewedChain, [intermediate, root], [...renewedChain, root], false],
+  ['an expiring copy that is not needed', renewedChain, [expiring, root], [...renewedChain, root], false],
+  ['an expiring copy that is the only anchor', renewedChain, [expiring], [belowIntermediate, expiring], false],
+  [
+    'an expired copy that is needed',
+    [belowIntermediate],
+    [intermediate, root],
+    [belowIntermediate, intermediate, root],
+    true,
+  ],
+  ['an expired root that other clients may need', renewedChain, [renewed, oldCopy], [...renewedChain, oldCopy], false],
   ['an unknown CA', [leaf, root], [oldRoot], [leaf, root], false],
 ])('reads the chain with %s', async (_, presented, trusted, chain, isRejected) => {
   const { address } = await serve(presented)
