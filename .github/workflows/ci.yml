@@ -58,7 +58,8 @@ jobs:
     timeout-minutes: 180
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
-        with: { persist-credentials: false }
+        # The upgrade tests build earlier releases from the history.
+        with: { persist-credentials: false, fetch-depth: 0 }
       - uses: actions/setup-node@53b83947a5a98c8d113130e565377fae1a50d02f # v6.3.0
         with: { node-version: 24, cache: npm }
       - uses: actions/setup-java@be666c2fcd27ec809703dec50e508c2fdc7f6654 # v5.2.0
@@ -91,6 +92,15 @@ jobs:
           registry: ghcr.io
           username: ${{ github.actor }}
           password: ${{ github.token }}
+      - name: Refuse to overwrite a released image, which a rollback needs
+        id: candidate
+        run: |
+          image="ghcr.io/${GITHUB_REPOSITORY,,}"
+          if docker buildx imagetools inspect "$image:${GITHUB_REF_NAME#v}"; then
+            echo "::error::$GITHUB_REF_NAME has an image already: release a new version"
+            exit 1
+          fi
+          echo "tag=$image:sha-$GITHUB_SHA" >>"$GITHUB_OUTPUT"
       - uses: docker/metadata-action@c299e40c65443455700f0fdfc63efafe5b349051 # v5.10.0
         id: names
         with:
@@ -108,7 +118,7 @@ jobs:
           push: true
           provenance: mode=max
           sbom: true
-          tags: ${{ steps.names.outputs.tags }}
+          tags: ${{ steps.candidate.outputs.tag }}
           labels: ${{ steps.names.outputs.labels }}
       # The digest is that of the image index, so the signature also covers the provenance and the SBOM.
       - name: Sign the image with the identity of this workflow
@@ -124,6 +134,14 @@ jobs:
           helm package deploy/helm/kafka-ha-exporter
           helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
           helm push "kafka-ha-exporter-$VERSION.tgz" "oci://ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts"
+      # This comes last, so that the job can be repeated after an earlier step has failed.
+      - name: Tag the image with its version
+        env:
+          DIGEST: ${{ steps.image.outputs.digest }}
+          TAGS: ${{ steps.names.outputs.tags }}
+        run: |
+          mapfile -t tags <<<"$TAGS"
+          docker buildx imagetools create "${tags[@]/#/--tag=}" "ghcr.io/${GITHUB_REPOSITORY,,}@$DIGEST"
 
   # Uses a trusted publisher on npmjs.com instead of a token. npm allows a trusted publisher only for an existing
   # package, so publish the first version manually.
@@ -143,3 +161,41 @@ jobs:
         run: npm pkg set "repository.url=git+https://github.com/$GITHUB_REPOSITORY.git"
       - name: Publish, with pre-releases such as 1.0.0-rc.1 under the dist-tag next
         run: npm publish --provenance --access public --tag "$([[ $GITHUB_REF_NAME == *-* ]] && echo next || echo latest)"
+
+  release:
+    if: startsWith(github.ref, 'refs/tags/v')
+    needs: [image]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    permissions: { contents: write }
+    steps:
+      - name: Create the release on GitHub, unless the tag was made with one
+        env:
+          GH_REPO: ${{ github.repository }}
+          GH_TOKEN: ${{ github.token }}
+          IS_PRERELEASE: ${{ contains(github.ref_name, '-') }}
+        run: |
+          gh release view "$GITHUB_REF_NAME" ||
+            gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease="$IS_PRERELEASE" \
+              --notes "See the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md)."
+
+  archive:
+    if: startsWith(github.ref, 'refs/tags/v')
+    needs: [release]
+    strategy:
+      matrix: { runner: [ubuntu-24.04, ubuntu-24.04-arm] }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 15
+    permissions: { contents: write }
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with: { persist-credentials: false }
+      # This Node goes into the archive.
+      - uses: actions/setup-node@53b83947a5a98c8d113130e565377fae1a50d02f # v6.3.0
+        with: { node-version: 24, check-latest: true }
+      - run: npm ci --ignore-scripts
+      - run: npx vitest run --project integration test/integration/archive.test.ts
+      - run: node scripts/archive.mjs
+      - run: gh release upload "$GITHUB_REF_NAME" kafka-ha-exporter-*.tar.gz*
+        env:
+          GH_TOKEN: ${{ github.token }}

@@ -70,7 +70,8 @@ describe('the GitHub workflows', () => {
     const { jobs } = parse(read('.github/workflows/ci.yml')) as {
       readonly jobs: Readonly<Record<string, { readonly needs?: readonly string[] }>>
     }
-    const { image, package: npm, ...checks } = jobs
+    const { image, package: npm, release, archive, ...checks } = jobs
+    expect([release?.needs, archive?.needs]).toEqual([['image'], ['release']])
     for (const job of [image, npm]) expect(new Set(job?.needs)).toEqual(new Set(Object.keys(checks)))
   })
 })

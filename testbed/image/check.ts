@@ -8,6 +8,7 @@ import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { startFakeAws } from '../fake-aws.ts'
 import { FakeCluster } from '../fake-kafka/cluster/cluster.ts'
 
 interface ImageConfig {
@@ -96,12 +97,27 @@ async function checkExporter(container: string, { Entrypoint, Healthcheck }: Ima
   }
 }
 
+async function checkAwsRole(container: string, { Entrypoint }: ImageConfig): Promise<void> {
+  const aws = await startFakeAws()
+  // The fake accepts any file as the token.
+  const role = { AWS_ROLE_ARN: 'arn:aws:iam::123456789012:role/exporter', AWS_WEB_IDENTITY_TOKEN_FILE: '/app/LICENSE' }
+  const env = Object.entries({ ...aws.env, ...role }).map(([name, value]) => `--env=${name}=${value}`)
+  try {
+    await buildah('run', ...env, container, '--', ...Entrypoint, 'check', '--fail-on=never', ...aws.flags)
+    assert.deepEqual([...aws.signers], ['AssumeRoleWithWebIdentity'])
+    passed('it authenticates with an AWS role')
+  } finally {
+    aws.stop()
+  }
+}
+
 const inspected = JSON.parse(await buildah('inspect', '--type=image', image)) as { Docker: { config: ImageConfig } }
 const shape = { brokers: 3, partitions: 6, topicPartitions: 3, replicas: 3, port: 0 }
 const { brokers } = await FakeCluster.start({ ...shape, versions: '3.9', mode: 'zookeeper', order: 'stable' })
 const created = await buildah('from', '--pull-never', image)
 try {
   await checkContents(created, inspected.Docker.config)
+  await checkAwsRole(created, inspected.Docker.config)
   const servers = brokers.map(({ listener }) => `127.0.0.1:${listener.port}`)
   await checkExporter(created, inspected.Docker.config, servers.join())
 } finally {

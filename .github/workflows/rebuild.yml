@@ -1,0 +1,62 @@
+# Rebuilds the image of the latest release, so that it gets the fixes of Node and Debian. Each rebuild has a tag of its
+# own. The tag of the release, such as 1.1.0, never moves, because a rollback needs that image.
+name: Rebuild the image
+on:
+  schedule: [{ cron: '43 5 * * 3' }]
+  workflow_dispatch:
+
+permissions: { contents: read }
+
+jobs:
+  image:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    permissions: { contents: read, packages: write, id-token: write }
+    env:
+      GH_REPO: ${{ github.repository }}
+    steps:
+      - name: Find the latest release
+        id: release
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          tag=$(gh release view --json tagName --jq .tagName)
+          echo "tag=$tag" >>"$GITHUB_OUTPUT"
+          echo "image=ghcr.io/${GITHUB_REPOSITORY,,}:${tag#v}-$(date -u +%Y%m%d%H%M%S)" >>"$GITHUB_OUTPUT"
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        id: source
+        with: { ref: 'refs/tags/${{ steps.release.outputs.tag }}', persist-credentials: false }
+      - uses: docker/setup-qemu-action@c7c53464625b32c7a7e944ae62b3e17d2b600130 # v3.7.0
+      - uses: docker/setup-buildx-action@8d2750c68a42422c14e847fe6c8ac0403b4cbd6f # v3.12.0
+      - uses: docker/login-action@c94ce9fb468520275223c153574b00df6fe4bcc9 # v3.7.0
+        with:
+          registry: ghcr.io
+          username: ${{ github.actor }}
+          password: ${{ github.token }}
+      - uses: sigstore/cosign-installer@faadad0cce49287aee09b3a48701e75088a2c6ad # v4.0.0
+      - uses: docker/build-push-action@10e90e3645eae34f1e60eeb005ba3a3d33f178e8 # v6.19.2
+        id: image
+        with:
+          context: .
+          platforms: linux/amd64,linux/arm64
+          build-args: |
+            REVISION=${{ steps.source.outputs.commit }}
+            SOURCE=${{ github.server_url }}/${{ github.repository }}
+          pull: true
+          push: true
+          provenance: mode=max
+          sbom: true
+          tags: ${{ steps.release.outputs.image }}
+      - name: Try the image, sign it, and move the tags MAJOR.MINOR and latest
+        env:
+          DIGEST: ${{ steps.image.outputs.digest }}
+          GH_TOKEN: ${{ github.token }}
+          TAG: ${{ steps.release.outputs.tag }}
+        run: |
+          image="ghcr.io/${GITHUB_REPOSITORY,,}" version="${TAG#v}"
+          docker run --rm --network=none "$image@$DIGEST" --config.check
+          docker run --rm --network=none --entrypoint=/nodejs/bin/node "$image@$DIGEST" -e 'require("kerberos")'
+          cosign sign --yes "$image@$DIGEST"
+          # A release that appeared during the build keeps these tags.
+          test "$(gh release view --json tagName --jq .tagName)" = "$TAG"
+          docker buildx imagetools create --tag "$image:${version%.*}" --tag "$image:latest" "$image@$DIGEST"
