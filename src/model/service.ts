@@ -69,6 +69,7 @@ export const serviceTraits = {
   'confluent-cloud': serverless,
   'confluent-platform': kafka,
   aiven: { ...kafka, ...managed },
+  'google-cloud': { ...kafka, ...managed, hasDisks: false },
   'event-hubs': { ...serverless, replication: 'hidden' },
   redpanda,
   'redpanda-cloud': { ...redpanda, ...managed, ...placesReplicas, hidesInternals: true },

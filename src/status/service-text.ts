@@ -14,6 +14,7 @@ const titles: Readonly<Record<ServiceName, string>> = {
   'confluent-cloud': 'Confluent Cloud',
   'confluent-platform': 'Confluent Platform',
   aiven: 'Aiven',
+  'google-cloud': 'Google Cloud Managed Service for Apache Kafka',
   'event-hubs': 'Azure Event Hubs',
   redpanda: 'Redpanda',
   'redpanda-cloud': 'Redpanda Cloud',

@@ -183,6 +183,7 @@ const hostPatterns: readonly (readonly [ServiceName, RegExp])[] = [
   ['msk', /\.kafka\.[a-z]{2}(-[a-z]+){1,2}-\d\.amazonaws\.com(\.cn)?\.?$/i],
   ['confluent-cloud', /\.confluent\.cloud\.?$/i],
   ['aiven', /\.aivencloud\.com\.?$/i],
+  ['google-cloud', /\.managedkafka\.([\w-]+\.)+cloud\.goog\.?$/i],
   ['event-hubs', eventHubsHost],
   ['redpanda-cloud', /\.cloud\.redpanda\.com\.?$/i],
   ['warpstream', /\.warpstream\.com\.?$/i],

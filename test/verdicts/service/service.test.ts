@@ -109,6 +109,8 @@ describe('recognition', () => {
     ['AutoMQ with local disks', { broker: { 'elasticstream.enable': 'false' } }, 'kafka'],
     ['a declaration against the signs', { ...redpanda, declared: 'kafka' }, 'kafka'],
     ['a declaration without signs', { declared: 'msk-express' }, 'msk-express'],
+    ["Google's service", { server: 'bootstrap.a.europe-west1.managedkafka.shop-1.cloud.goog:9092' }, 'google-cloud'],
+    ["Kafka under another of Google's names", { server: 'kafka.endpoints.shop-1.cloud.goog:9092' }, 'kafka'],
     ['a host name', { server: 'b-1.a.b.c2.kafka.cn-north-1.amazonaws.com.cn:9092' }, 'msk'],
     [
       'an id before a config',

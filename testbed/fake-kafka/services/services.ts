@@ -147,6 +147,18 @@ const aiven: Service = {
   },
 }
 
+const googleDomain = 'mock.us-central1.managedkafka.mock-project.cloud.goog'
+
+/** Apache Kafka in three zones: docs.cloud.google.com/managed-service-for-apache-kafka/docs/overview */
+const googleCloud: Service = {
+  ...kafka,
+  isManaged: true,
+  bootstrapHost: `bootstrap.${googleDomain}`,
+  // Assumed: the names of the brokers and racks, and that clients may see the quorum.
+  host: (id) => `broker-${id}.${googleDomain}`,
+  racks: ['us-central1-a', 'us-central1-b', 'us-central1-c'],
+}
+
 const eventHubs: Service = {
   isManaged: true,
   // One broker, which is the controller and leads partitions without replicas:
@@ -261,6 +273,7 @@ export const services = {
   'confluent-cloud': confluentCloud,
   'confluent-platform': confluentPlatform,
   aiven,
+  'google-cloud': googleCloud,
   'event-hubs': eventHubs,
   redpanda,
   warpstream,
