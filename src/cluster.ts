@@ -288,9 +288,10 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
   }
 }
 
-function storeSettings({ kafka, canary, groups, sources: enabled }: Config) {
+function storeSettings({ name, kafka, canary, groups, reload, sources: enabled }: Config) {
+  const path = (kafka.tls ?? kafka.sasl) && reload.file
   return {
-    clientFiles: clientFilesOf(kafka),
+    clientFiles: { ...clientFilesOf(kafka), ...(path !== undefined && { configFile: { path, cluster: name } }) },
     bootstrapServers: kafka.servers.map(addressText),
     declaredService: kafka.service,
     brokerRetentionMs: kafka.brokerRetentionMs,

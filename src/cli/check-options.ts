@@ -1,6 +1,10 @@
 /** The flags of `check`, and its help. All other flags are the exporter's, and are passed on to the configuration. */
 import { thresholds, type Threshold } from '../check/result.ts'
+import { parseFlags } from '../config/flags.ts'
+import { optionNamed } from '../config/options.ts'
+import { hasCredentials } from '../config/redacted.ts'
 import { parseDuration } from '../model/instant.ts'
+import { shellWord } from '../model/shell.ts'
 import { fullList } from '../model/text.ts'
 
 export const checkHelp = `usage: kafka-ha-exporter check [<flags>]
@@ -94,4 +98,22 @@ export function parseCheckOptions(argv: readonly string[]): CheckOptions {
     exporterFlags,
     problems,
   }
+}
+
+/** The flags that read the same cluster again, quoted for a shell. Secrets are left out, because reports get shared. */
+export function flagsToRepeat(
+  { exporterFlags, assumesQuorum, timeoutMs }: CheckOptions,
+  cluster: string | undefined,
+): readonly string[] {
+  const given = [...parseFlags(exporterFlags).given].flatMap(([name, { value }]) => {
+    if (typeof value === 'boolean') return `--${value ? '' : 'no-'}${name}`
+    if (optionNamed(name).type.secret === true || hasCredentials(value)) return []
+    return [value].flat().map((each) => `--${name}=${shellWord(String(each))}`)
+  })
+  return [
+    ...given,
+    ...(cluster === undefined ? [] : [`--cluster=${shellWord(cluster)}`]),
+    ...(assumesQuorum ? ['--assume-quorum'] : []),
+    ...(timeoutMs === undefined ? [] : [`--timeout=${Math.ceil(timeoutMs / 1_000)}`]),
+  ]
 }

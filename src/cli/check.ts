@@ -19,7 +19,7 @@ import { exitCodes } from '../status/exit-codes.ts'
 import { noPlan } from '../risks/fix-steps.ts'
 import { riskReportOf, type Reassignment } from '../risks/report.ts'
 import { buildInfo } from './build-info.ts'
-import { checkHelp, parseCheckOptions, type CheckOptions } from './check-options.ts'
+import { checkHelp, flagsToRepeat, parseCheckOptions, type CheckOptions } from './check-options.ts'
 import { jsonText, print } from './output.ts'
 import { columnsOf, ProgressLine, type Output } from './progress.ts'
 import { withReadiness } from '../check/migration.ts'
@@ -134,14 +134,16 @@ function clusterNamed(name: string, clusters: ReadonlyMap<string, Config> | unde
 async function reviewed(
   observation: Observation,
   config: Config,
-  { planFile, failOn }: CheckOptions,
+  options: CheckOptions,
   hasPlan: boolean,
 ): Promise<CheckResult> {
-  const review = riskReportOf(observation.state, { planFile })
+  const { planFile, failOn } = options
+  const checkFlags = flagsToRepeat(options, config.name)
+  const review = riskReportOf(observation.state, { planFile, checkFlags })
   if (planFile === undefined) return resultOf(observation, review, { version, config, failOn })
   const plan = await settlePlan(planFile, review.reassignment, observation, hasPlan)
   // No command may name a file that was not written.
-  const shown = plan.state === 'written' ? review : riskReportOf(observation.state)
+  const shown = plan.state === 'written' ? review : riskReportOf(observation.state, { checkFlags })
   return resultOf(observation, shown, { version, config, failOn, plan })
 }
 

@@ -77,7 +77,7 @@ export function describeConfig(config: object): string {
   return stringify(printable(config), { lineWidth: 0, aliasDuplicateObjects: false })
 }
 
-function hasCredentials(value: unknown): boolean {
+export function hasCredentials(value: unknown): boolean {
   if (typeof value === 'string') return withoutCredentials(value) !== value
   return typeof value === 'object' && value !== null && Object.values(value).some(hasCredentials)
 }

@@ -39,6 +39,8 @@ import { areReplicasCopies, type Service } from '../model/service.ts'
 export interface ReviewOptions {
   /** The file to which the caller writes `planFileText`. Without it, the first step is to write the plan. */
   readonly planFile?: string | undefined
+  /** The flags with which `check` read this cluster, quoted for a shell. */
+  readonly checkFlags?: readonly string[]
 }
 
 /** One step of the fixes. A step is safe only after the steps before it. */
@@ -442,14 +444,20 @@ function reassignmentSteps(context: Context, reassignment: Reassignment): readon
   ]
 }
 
-function writePlanCommand({ state }: Context): string {
-  const commandConfig = state.clientFiles?.ofExporter
-  return [
-    'kafka-ha-exporter check',
-    ...state.bootstrapServers.slice(0, 1).map((server) => `--kafka.server=${shellWord(server)}`),
-    ...(commandConfig === undefined ? [] : [`--command-config=${shellWord(commandConfig)}`]),
-    `--write-plan=${defaultPlanFile}`,
-  ].join(' ')
+function writePlanCommand({ state, options }: Context): string {
+  const flags = options.checkFlags ?? connectionFlags(state)
+  return ['kafka-ha-exporter check', ...flags, `--write-plan=${defaultPlanFile}`].join(' ')
+}
+
+function connectionFlags({ bootstrapServers, clientFiles }: State): readonly string[] {
+  const { path, cluster } = clientFiles?.configFile ?? {}
+  const target =
+    cluster === undefined
+      ? { 'kafka.server': bootstrapServers[0], 'command-config': clientFiles?.ofExporter }
+      : { cluster }
+  return Object.entries({ 'config.file': path, ...target }).flatMap(([name, value]) =>
+    value === undefined ? [] : `--${name}=${shellWord(value)}`,
+  )
 }
 
 function planCaveats({ state, fixes }: Context): readonly string[] {

@@ -365,6 +365,16 @@ describe('--fail-on', () => {
 describe('--write-plan', () => {
   const fragile = { topics: [topic('single', [1])] }
 
+  it("is suggested with the user's flags and the cluster's name, but without secrets", async () => {
+    const file = join(directory, 'my fleet.yml')
+    const address = (await fakeCluster(fragile)).server.replace('--kafka.server=', '')
+    writeFileSync(file, `clusters: { eu: { kafka: { server: ['${address}'] } } }`)
+    const secrets = ['--sasl.password', 'hunter2', '--sasl.oauthbearer-token-url=https://127.0.0.1/?key=hunter2']
+    const { text } = await run('--json', '--config.file', file, '--no-tls.enabled', '--assume-quorum', ...secrets)
+    expect(text).toContain(`check --config.file='${file}' --no-tls.enabled --cluster=eu --assume-quorum --write-plan=`)
+    expect(text).not.toContain('hunter2')
+  })
+
   it('writes the plan that the commands name, and keeps the earlier one', async () => {
     const file = join(directory, 'fix.json')
     writeFileSync(file, oldPlan)

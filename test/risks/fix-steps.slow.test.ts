@@ -82,6 +82,16 @@ const reference: Setup = {
 }
 const protocol25 = () => ({ 'inter.broker.protocol.version': '2.5-IV0' })
 
+it.each([
+  [undefined, '--kafka.server=kafka1:9092 --command-config=c.properties'],
+  ['eu', '--cluster=eu'],
+])("names a running exporter's configuration file for the cluster %s", (cluster, flags) => {
+  const clientFiles = { ...sharedFile('c.properties'), configFile: { path: 'e.yml', cluster } }
+  expect(review({}, { clientFiles }).steps.flatMap(({ commands }) => commands)).toContain(
+    `kafka-ha-exporter check --config.file=e.yml ${flags} --write-plan=reassignment.json`,
+  )
+})
+
 it('words the steps', async () => {
   const cases: readonly (readonly [string, Setup, Options?])[] = [
     ["the reference test's settings", reference],
