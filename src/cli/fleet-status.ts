@@ -1,5 +1,5 @@
 /** The `status` command for several clusters: combines the answers of several exporters, and prints the list. */
-import { withoutControlCharacters } from '../model/text.ts'
+import { count, withoutControlCharacters } from '../model/text.ts'
 import type { ClusterSummary, FleetStatus } from '../status/fleet.ts'
 import type { Status } from '../status/status-json.ts'
 import { reloadLines, verdictLine, verdictLines } from '../status/text.ts'
@@ -22,7 +22,8 @@ type Answer = { readonly target: Target } & (
 
 /**
  * An exporter that does not respond is listed as unknown, because its clusters may be down. With `--cluster`, those
- * that watch other clusters are left out, and a single remaining answer is returned in full.
+ * that watch other clusters are left out, and a single remaining answer is returned in full. The summary counts
+ * a cluster with several exporters once, at its worst level.
  */
 export async function combinedStatus(targets: readonly Target[]): Promise<Status | Listing> {
   const all = await Promise.all(targets.map(ask))
@@ -32,8 +33,32 @@ export async function combinedStatus(targets: readonly Target[]): Promise<Status
     throw new Error(all.flatMap((answer) => ('error' in answer ? messageOf(answer.error) : [])).join('; '))
   if (first.status !== undefined && others.length === 0) return first.status
   // Loaded only here, because it brings the code that judges a cluster, and `status` must start quickly.
-  const { fleetStatusOf } = await import('../status/fleet.ts')
-  return fleetStatusOf(answers.flatMap(rowsOf), buildInfo.version, Date.now())
+  const { fleetStatusOf, headlineOf, levelOrder } = await import('../status/fleet.ts')
+  const worstFirst = answers
+    .flatMap(reportsOf)
+    .sort((a, b) => levelOrder.indexOf(a.level) - levelOrder.indexOf(b.level))
+  const clusters: Report[] = []
+  for (const report of worstFirst) if (!clusters.some((other) => isSameCluster(report, other))) clusters.push(report)
+  const failed = answers.filter(({ status }) => status === undefined).length
+  const summary = [
+    ...(failed > 0 ? [`No status from ${failed} of ${count(answers.length, 'exporter')}.`] : []),
+    ...(clusters.length > 0 ? [headlineOf(clusters)] : []),
+  ].join(' ')
+  return { ...fleetStatusOf(answers.flatMap(rowsOf), buildInfo.version, Date.now()), summary }
+}
+
+/** What one exporter says about one cluster. */
+type Report = Pick<Status, 'level'> & Pick<Status['cluster'], 'name' | 'id'>
+
+function reportsOf({ status }: Answer): readonly Report[] {
+  if (status === undefined) return []
+  return 'clusters' in status ? status.clusters : [{ ...status.cluster, level: status.level }]
+}
+
+/** Neither key is enough alone: regions reuse names, and many KRaft clusters have the ID of some tutorial. */
+function isSameCluster(a: Report, b: Report): boolean {
+  const known = (['name', 'id'] as const).filter((key) => a[key] !== undefined && b[key] !== undefined)
+  return known.length > 0 && known.every((key) => a[key] === b[key])
 }
 
 function ask(target: Target): Promise<Answer> {
@@ -51,7 +76,18 @@ function rowsOf(answer: Answer): readonly Row[] {
   const ofProcess = { exporter, reloadFailedAt: answer.status.reloadFailedAt }
   if ('clusters' in answer.status) return answer.status.clusters.map((row) => ({ ...row, ...ofProcess }))
   const { level, summary, advice, highRisk } = answer.status
-  return [{ name: namesOf(answer.status)[0] ?? unnamed, ...ofProcess, path, level, summary, advice, highRisk }]
+  return [
+    {
+      name: namesOf(answer.status)[0] ?? unnamed,
+      id: reportsOf(answer)[0]?.id,
+      ...ofProcess,
+      path,
+      level,
+      summary,
+      advice,
+      highRisk,
+    },
+  ]
 }
 
 /** Nagios shows only the first line, so it also names the worst cluster. */

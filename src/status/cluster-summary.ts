@@ -11,6 +11,7 @@ export function clusterSummary(name: string, status: Status, state: State): Clus
   const brokers = brokerTally(overviewNodes(state))
   return {
     name,
+    id: status.cluster.id,
     path: clusterPath(name),
     level: status.level,
     summary: status.summary,

@@ -19,6 +19,8 @@ export interface FleetStatus extends Pick<Status, 'reloadFailedAt'> {
 
 export interface ClusterSummary extends Pick<Status, 'level' | 'summary' | 'advice' | 'highRisk'> {
   readonly name: string
+  /** Kafka's cluster ID. */
+  readonly id?: string | undefined
   /** Where the cluster's routes are, below the exporter's address: `/clusters/NAME`. */
   readonly path: string
   /** The first of the cluster's next steps: `Start broker 2.` */
@@ -51,7 +53,7 @@ export function fleetStatusOf(summaries: readonly ClusterSummary[], version: str
 
 const levelTexts = { critical: 'critical', warning: 'with a warning', unknown: 'unknown', ok: 'OK' } as const
 
-function headlineOf(clusters: readonly ClusterSummary[]): string {
+export function headlineOf(clusters: readonly Pick<ClusterSummary, 'level'>[]): string {
   if (clusters.length === 0) return 'No cluster is configured.'
   const tallies = levelOrder
     .map((level) => ({ level, number: clusters.filter((cluster) => cluster.level === level).length }))

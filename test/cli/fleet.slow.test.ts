@@ -91,6 +91,26 @@ describe('status', () => {
     }
   })
 
+  it.each<[string, Status['cluster'], Status['cluster'], number]>([
+    ['one ID', { id: 'x' }, { id: 'x' }, 1],
+    ['one name, and an exporter that has not reached Kafka', { name: 'a', id: 'x' }, { name: 'a' }, 1],
+    ['one name in two regions', { name: 'a', id: 'x' }, { name: 'a', id: 'y' }, 2],
+    ['a copied ID', { name: 'a', id: 'x' }, { name: 'b', id: 'x' }, 2],
+    ['neither name nor ID', {}, {}, 2],
+  ])('counts the clusters of two exporters with %s', async (_, a, b, clusters) => {
+    const exporter = (cluster: Status['cluster'], level: Level) =>
+      serve(routes(depsWith({ status: () => ({ ...STATUS, level, cluster }) })))
+    const { text } = await status('--json', await exporter(a, 'ok'), await exporter(b, 'critical'))
+    const summary = clusters === 1 ? '1 cluster: 1 critical.' : '2 clusters: 1 critical and 1 OK.'
+    expect(JSON.parse(text)).toMatchObject({ summary, clusters: { length: 2 } })
+  })
+
+  it("counts a fleet's replicas once, and a failed exporter as no cluster", async () => {
+    const replica = () => fleet({ a: 'ok', b: 'ok' })
+    const { text } = await status(await replica(), await replica(), await broken())
+    expect(text).toMatch(/^UNKNOWN: No status from 1 of 3 exporters\. 2 clusters: 2 OK\./)
+  })
+
   it('is not OK while one of several exporters fails', async () => {
     const [good, bad] = [await fleet({ a: 'ok' }), await broken()]
     const { code, text } = await status('--json', good, bad)
