@@ -34,6 +34,11 @@ export function joinHtml(items: readonly HtmlValue[], separator: string): Html {
   return markup`${items.map((item, index) => (index === 0 ? item : [trustedHtml(separator), item]))}`
 }
 
+/** Lets a line break before the port of each address, so that a narrow column does not break inside the number. */
+export function withWholePorts(text: string): Html {
+  return joinHtml(text.split(/(?<=\S)(?=:\d{4,5}\b)/), '<wbr>')
+}
+
 function sanitize(value: HtmlValue): HtmlValue {
   if (typeof value === 'string') return withoutControlCharacters(value)
   return Array.isArray(value) ? value.map(sanitize) : value

@@ -128,7 +128,7 @@ const incidentCss = `
 .ir-rows > li { display: grid; gap: 0 12px; margin: 0; padding: 5px 0; border-top: 1px solid var(--line) }
 .ir-rows > li:first-child { border-top: 0 }
 .ir-rows time { font-variant-numeric: tabular-nums }
-.ir-events > li { grid-template-columns: 7.2em 6.5em 8.5em minmax(0, 1fr); align-items: baseline }
+.ir-events > li { grid-template-columns: 7.2em 6.5em 10.5em minmax(0, 1fr); align-items: baseline }
 .ir-events > .ir-omitted { display: block }
 .ir-source { font-weight: 600; color: var(--state, var(--text)) }
 .ir-list > li { grid-template-columns: 13.5em 13em minmax(0, 1fr) 14em; padding: 9px 10px; align-items: baseline }

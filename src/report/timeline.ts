@@ -3,7 +3,7 @@
  * so the same markup is readable on a phone. Each state has its own shape, and a fold-out repeats the chart as text.
  */
 import { elapsedText } from '../model/elapsed.ts'
-import { joinHtml, markup, type Html } from '../model/html.ts'
+import { joinHtml, markup, withWholePorts, type Html } from '../model/html.ts'
 import type { Lane } from '../model/incident.ts'
 import { count, truncate } from '../model/text.ts'
 import type { TimeZone } from '../model/time-zone.ts'
@@ -72,7 +72,7 @@ function rowHtml(row: Row, window: TimeWindow, grid: string, describe: (period: 
   const name = truncate(row.name, maxLabelLength)
   const summary = `${name}: ${states.map((state) => stateNames[state]).join(', ')}`
   const stretched = markup`<svg viewBox="0 0 ${columnCount} 20" preserveAspectRatio="none"><path class="tl-grid" d="${grid}"/>${bars}</svg>`
-  return markup`<div class="tl-row${row.isAffected && ' tl-affected'}"><span class="tl-name">${name}</span><div class="tl-track"><svg role="img" aria-label="${summary}">${stretched}${tooltips}${labels}</svg></div></div>`
+  return markup`<div class="tl-row${row.isAffected && ' tl-affected'}"><span class="tl-name">${withWholePorts(name)}</span><div class="tl-track"><svg role="img" aria-label="${summary}">${stretched}${tooltips}${labels}</svg></div></div>`
 }
 
 /** One row without labels or an axis, for an element of the class `tl`. `text` says what it shows. */

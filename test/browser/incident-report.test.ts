@@ -19,10 +19,20 @@ const availability = {
   topics,
   moreTopics: 3,
 }
+/** Hosts of every length, so that one of them ends just before the edge of each column. */
+const names = Array.from(
+  { length: 28 },
+  (_, i) => `ZooKeeper ${'zookeeper1.kafka.internal.example.com'.slice(0, i + 8)}:21811`,
+)
+const withAddresses = sample.totalOutage({
+  servers: names.map((name) => sample.brokerEpisode(1, 0, 240, { name })),
+  lanes: names.map((name) => sample.laneOf(name, [[0, 'critical', 'down']])),
+})
 const views: readonly (readonly [string, Html])[] = [
   ['a total outage', incidentView(sample.totalOutage(), now)],
   ['an open incident with a gap', incidentView(sample.ongoingOutage(), now)],
   ['a rolling restart', incidentView(sample.rollingRestart(12), now)],
+  ['servers with addresses', incidentView(withAddresses, now)],
   ['hostile names', incidentView(sample.hostileIncident(), now)],
   [
     'the list',
@@ -71,6 +81,21 @@ function clippedText(): string[] {
   return found
 }
 
+/** Runs in the browser. Finds ports whose digits are on two lines. */
+function brokenPorts(): string[] {
+  const found: string[] = []
+  const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT)
+  for (let node = texts.nextNode(); node !== null; node = texts.nextNode()) {
+    for (const { index, 0: port, input } of (node.textContent ?? '').matchAll(/(?<=:)\d{4,5}/g)) {
+      const range = document.createRange()
+      range.setStart(node, index)
+      range.setEnd(node, index + port.length)
+      if (range.getClientRects().length > 1) found.push(input)
+    }
+  }
+  return found
+}
+
 describe.each([
   ['a small phone', 340, 'dark'],
   ['a laptop', 1_440, 'light'],
@@ -80,6 +105,7 @@ describe.each([
     await page.emulateMedia({ colorScheme })
     await show(view)
     expect(await page.evaluate(clippedText)).toEqual([])
+    expect(await page.evaluate(brokenPorts)).toEqual([])
     expect(await page.locator('main script, main img, main [style]').count()).toBe(0)
     await page.evaluate(axe.source)
     const { violations } = await page.evaluate<axe.AxeResults>("axe.run({ resultTypes: ['violations'] })")
