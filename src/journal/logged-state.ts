@@ -2,6 +2,10 @@
  * Remembers what was last logged about each subject (a server or a quorum, for example), so that a persistent fault is
  * logged only once.
  */
+
+/** A server that leaves while it has a fault never becomes healthy, so its entry would stay. */
+const maxSubjects = 10_000
+
 export class LoggedState {
   readonly #last = new Map<string, string | true>()
 
@@ -11,8 +15,10 @@ export class LoggedState {
    */
   hasChanged(subject: string, value: string | boolean | undefined): boolean {
     if (value === undefined || (value || undefined) === this.#last.get(subject)) return false
+    this.#last.delete(subject)
     if (value) this.#last.set(subject, value)
-    else this.#last.delete(subject)
+    const [oldest] = this.#last.keys()
+    if (this.#last.size > maxSubjects && oldest !== undefined) this.#last.delete(oldest)
     return true
   }
 

@@ -41,9 +41,10 @@ export class BrokerIdentity {
   ): Promise<number | undefined> {
     const now = performance.now()
     const until = now + deadlineMs
+    for (const [skipped, end] of this.#skippedUntil) if (end <= now) this.#skippedUntil.delete(skipped)
     const state = this.#identificationOf(connection)
     for (const group of candidates) {
-      if (state.brokerId !== undefined || state.isHopeless || now < (this.#skippedUntil.get(address) ?? 0)) break
+      if (state.brokerId !== undefined || state.isHopeless || this.#skippedUntil.has(address)) break
       const ids = group.filter((id) => !state.triedIds.has(id)).slice(0, maxIds - state.triedIds.size)
       if (ids.length === 0) continue
       for (const id of ids) state.triedIds.add(id)

@@ -153,7 +153,7 @@ export class Session {
     const { counters, tls, timeoutMs, connected, fired } = this.#setup
     const onAuthenticationFailed = (error: Error): 'failed' => {
       counters.failed(server, failed('auth', error.message).failure)
-      if (error.message === kerberosNotAccepted) this.#refusedUntil.set(server, performance.now() + refusedForMs)
+      if (error.message === kerberosNotAccepted) this.#avoid(server)
       return 'failed'
     }
     // Get the Kerberos ticket before connecting, so that no connection is opened if the ticket is unavailable.
@@ -171,7 +171,7 @@ export class Session {
         fired,
         closed: (failure) => {
           counters.failed(server, failure)
-          if (failure.reason === 'auth') this.#refusedUntil.set(server, performance.now() + refusedForMs)
+          if (failure.reason === 'auth') this.#avoid(server)
           closed()
         },
       },
@@ -232,6 +232,12 @@ export class Session {
     this.#credentials = noSession
     this.#lastZxid = 0n
     this.touchedAt = undefined
+  }
+
+  #avoid(server: string): void {
+    const now = performance.now()
+    for (const [other, until] of this.#refusedUntil) if (until <= now) this.#refusedUntil.delete(other)
+    this.#refusedUntil.set(server, now + refusedForMs)
   }
 
   /** Returns how many more ms a server is avoided because it rejected authentication. */

@@ -157,7 +157,8 @@ export class OldestRecords {
       wanted.push({ ...query, i })
     })
     const until = clock().mono + pace.deadlineMs / 4
-    const unthrottled = brokers.filter(({ id }) => mono >= (this.#throttled.get(id) ?? 0))
+    for (const [id, end] of this.#throttled) if (end <= mono) this.#throttled.delete(id)
+    const unthrottled = brokers.filter(({ id }) => !this.#throttled.has(id))
     await this.#remoteReads.locate(wanted, partitions, unthrottled, mono, pace.deadlineMs / 8)
     await forEachRowInSlices(counters, wanted.length, (n) => {
       const query = wanted[n]

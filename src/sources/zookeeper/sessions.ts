@@ -88,6 +88,8 @@ export class SessionsSource implements Source<Sessions> {
     const ensemble = view.zookeeper?.value
     // Skip a load-balanced address, where a different server would respond each time.
     if (ensemble !== undefined) this.#servers = ensemble.loadBalancedAddress === undefined ? ensemble.addresses : []
+    for (const known of [this.#clients, this.#clocks])
+      for (const server of known.keys()) if (!this.#servers.includes(server)) known.delete(server)
     // Report no sessions if the configured chroot belongs to another cluster, because they would be that cluster's
     // sessions.
     if (view.znodes?.value.wrongChroot?.holds === 'other_cluster')

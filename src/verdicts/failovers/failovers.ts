@@ -6,6 +6,7 @@
  * The records are saved in the state file as they are, so their field names must not change.
  */
 import { newEvents } from '../../model/data-loss.ts'
+import { withoutLongGone } from '../../model/former-servers.ts'
 import { emptyHistogram, observe, type Histogram } from '../../model/histogram.ts'
 import { listOf, type IntLists } from '../../model/int-lists.ts'
 import { memoize } from '../../model/memoize.ts'
@@ -162,11 +163,16 @@ export function nextFailovers(last: FailoverHistory, previous: Moment, current: 
   return runs === next.runs ? next : { ...next, runs }
 }
 
+function nextSeen(before: ReadonlySet<string>, added: readonly Server[], all: readonly Server[]): ReadonlySet<string> {
+  const current = new Set(all.map(serverKey))
+  return new Set(withoutLongGone([...before, ...added.map(serverKey)], (key) => current.has(key)))
+}
+
 /** Opens, follows and closes the records. */
 function withServers(before: FailoverHistory, previous: Moment, current: Moment): FailoverHistory {
   const servers = allServers(current)
   const newlySeen = servers.filter((server) => server.state === 'up' && !before.seen.has(serverKey(server)))
-  const seen = newlySeen.length === 0 ? before.seen : new Set([...before.seen, ...newlySeen.map(serverKey)])
+  const seen = newlySeen.length === 0 ? before.seen : nextSeen(before.seen, newlySeen, servers)
   const lost = servers.filter((server) => isNewlyLost(server, before, current))
   const unwritten = current.ledger.unwritten.records - previous.ledger.unwritten.records
   if (!before.records.some(isOpen) && lost.length === 0 && unwritten === 0)

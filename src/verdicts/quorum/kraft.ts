@@ -2,6 +2,7 @@
  * Decides whether a KRaft quorum is available, lost or unknown, and how many more controllers may fail. The evidence is
  * the DescribeQuorum responses of the controllers, or of a broker that forwards the request.
  */
+import { withoutLongGone } from '../../model/former-servers.ts'
 import type { KraftQuorum, QuorumDescription } from '../../model/kraft.ts'
 import {
   countMoving,
@@ -411,7 +412,8 @@ function nextAnswered(
 ): KraftMemory['answered'] {
   if (hasDroppedControllers) return new Set()
   const answering = [...controllers].filter(([, { kind }]) => kind === 'described' || kind === 'not_leader')
-  return new Set([...before, ...answering.map(([address]) => address)])
+  const all = [...before, ...answering.map(([address]) => address)]
+  return new Set(withoutLongGone(all, (address) => controllers.has(address)))
 }
 
 /**

@@ -3,6 +3,7 @@
  * The ensemble's own configuration takes precedence over the flag.
  */
 import { addressText, parseAddressText } from '../../model/address.ts'
+import { withoutLongGone } from '../../model/former-servers.ts'
 import type { Znodes } from '../../model/znodes.ts'
 import {
   newestMembership,
@@ -126,7 +127,8 @@ function nextIdsBySession(
   if (znodes === undefined || znodes.session.id === before.session) return before
   const { session, server } = znodes
   if (!/^0x[0-9a-f]{1,16}$/i.test(session.id)) return { ...before, session: session.id }
-  return { session: session.id, ids: new Map([...before.ids, [server, Number(BigInt(session.id) >> 56n)]]) }
+  const ids = new Map(before.ids).set(server, Number(BigInt(session.id) >> 56n))
+  return { session: session.id, ids: new Map(withoutLongGone(ids, ([address]) => address === server)) }
 }
 
 /**
@@ -162,7 +164,8 @@ function hasUnconfiguredVoters(
 
 function nextAnswered(before: Voters['answered'] = new Set(), { servers }: Ensemble): Voters['answered'] {
   const answering = [...servers].filter(([, { state }]) => state !== 'unreachable' && state !== 'hung')
-  return new Set([...before, ...answering.map(([address]) => address)])
+  const all = [...before, ...answering.map(([address]) => address)]
+  return new Set(withoutLongGone(all, (address) => servers.has(address)))
 }
 
 /** A server in standalone mode is an ensemble of one. */
