@@ -34,9 +34,9 @@ export function joinHtml(items: readonly HtmlValue[], separator: string): Html {
   return markup`${items.map((item, index) => (index === 0 ? item : [trustedHtml(separator), item]))}`
 }
 
-/** Lets a line break before the port of each address, so that a narrow column does not break inside the number. */
-export function withWholePorts(text: string): Html {
-  return joinHtml(text.split(/(?<=\S)(?=:\d{4,5}\b)/), '<wbr>')
+/** Keeps a narrow column from breaking a line inside the port of an address. Needs the CSS class `nowrap`. */
+export function withWholePorts(text: string): HtmlValue {
+  return text.split(/(:\d{4,5}\b)/).map((part, i) => (i % 2 === 0 ? part : markup`<span class="nowrap">${part}</span>`))
 }
 
 function sanitize(value: HtmlValue): HtmlValue {
