@@ -25,6 +25,8 @@ const { metafile } = await build({
   define: {
     'process.env.BUILT_VERSION': JSON.stringify(version),
     'process.env.BUILT_REVISION': JSON.stringify(process.env.REVISION ?? gitRevision()),
+    // This notice is about later releases of the SDK, and would put plain text into a JSON log.
+    'process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED': '"true"',
   },
   // Optional peer dependencies are not bundled. Users who need them install them next to the exporter.
   external: Object.keys(peerDependencies),

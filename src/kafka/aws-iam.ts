@@ -94,8 +94,6 @@ export function signedToken(credentials: AwsCredentials, region: string, now = n
 async function findCredentials(region: string): Promise<AwsCredentials> {
   const fromEnvironment = keysInEnvironment()
   if (fromEnvironment) return fromEnvironment
-  // The SDK is bundled, so its notice about the Node version that its future releases need would only garble the log.
-  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
   const { defaultProvider } = await import('@aws-sdk/credential-provider-node')
   const requestHandler = {
     connectionTimeout: lookupTimeoutMs,
