@@ -34,11 +34,6 @@ export function joinHtml(items: readonly HtmlValue[], separator: string): Html {
   return markup`${items.map((item, index) => (index === 0 ? item : [trustedHtml(separator), item]))}`
 }
 
-/** Keeps a narrow column from breaking a line inside the port of an address. Needs the CSS class `nowrap`. */
-export function withWholePorts(text: string): HtmlValue {
-  return text.split(/(:\d{4,5}\b)/).map((part, i) => (i % 2 === 0 ? part : markup`<span class="nowrap">${part}</span>`))
-}
-
 function sanitize(value: HtmlValue): HtmlValue {
   if (typeof value === 'string') return withoutControlCharacters(value)
   return Array.isArray(value) ? value.map(sanitize) : value

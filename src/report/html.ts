@@ -1,5 +1,5 @@
 /** Lays out one incident as an HTML fragment, for the exporter's page and for `analyze`. Needs the CSS of style.ts. */
-import { joinHtml, markup, withWholePorts, type Html, type HtmlValue } from '../model/html.ts'
+import { joinHtml, markup, type Html, type HtmlValue } from '../model/html.ts'
 import type { Evidence, Incident } from '../model/incident.ts'
 import { capitalize, count } from '../model/text.ts'
 import type { TimeZone } from '../model/time-zone.ts'
@@ -169,7 +169,7 @@ function serversOf(context: Context): Part {
   const rows = incident.servers
     .filter(({ isBrief }) => isBrief !== true)
     .map((server) => [
-      markup`<b>${withWholePorts(capitalize(server.name))}</b> <span class="ir-quiet">${spanText(server, incident, zone)}</span><div>${capitalize(server.causeText)}</div>${evidenceOf(server.evidence)}`,
+      markup`<b>${sentence(capitalize(server.name))}</b> <span class="ir-quiet">${spanText(server, incident, zone)}</span><div>${capitalize(server.causeText)}</div>${evidenceOf(server.evidence)}`,
       amountOf(downtimeText(server, incident, now)),
     ])
   return (
@@ -201,7 +201,7 @@ function entryList(all: readonly Entry[]): Html {
 
 function entryHtml({ time, offset, source, text, tone, evidence }: Entry): Html {
   const when = markup`<time>${time}</time> <span class="ir-quiet nowrap">${offset}</span>`
-  return markup`<li>${when} <span class="ir-source${tone && ` ir-${tone}`}">${withWholePorts(source)}</span> <div class="ir-what">${sentence(text)}${evidenceOf(evidence)}</div></li>\n`
+  return markup`<li>${when} <span class="ir-source${tone && ` ir-${tone}`}">${sentence(source)}</span> <div class="ir-what">${sentence(text)}${evidenceOf(evidence)}</div></li>\n`
 }
 
 function notesHtml(context: Context): Part {

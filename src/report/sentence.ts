@@ -1,8 +1,8 @@
-/** Puts a sentence into HTML so that no line breaks inside a flag (`--kafka.server`) or an amount (`3 min 31 s`). */
+/** Puts a sentence into HTML so that no line breaks inside a flag (`--kafka.server`), a port or an amount (`3 min 31 s`). */
 import { markup, type HtmlValue } from '../model/html.ts'
 
 const amount = String.raw`\d[\d.,]{0,12} (?:ms|s|min|h|days|%|[KMGTP]iB)(?![\w-])`
-const unbreakable = new RegExp(String.raw`(--[\w.-]{0,60}\w|\+?\b${amount}(?: ${amount})?)`)
+const unbreakable = new RegExp(String.raw`(--[\w.-]{0,60}\w|:\d{4,5}\b|\+?\b${amount}(?: ${amount})?)`)
 
 /** An element and not a no-break space, so that copied text can be searched and used in a command. */
 export function sentence(text: string): HtmlValue {
