@@ -37,6 +37,7 @@ function keyed(items: readonly unknown[]): readonly (readonly [string, unknown])
 export function blocksOf(html: string): readonly string[] {
   return html
     .replace(/<svg.*?<\/svg>/gs, '')
+    .replace(/<span class="nowrap">(:\d+)<\/span>/g, '$1')
     .split(/<\/(?:p|h\d|li|tr|div|section|summary|pre)>/)
     .map((block) => block.replace(/(?:<[^>]*>|\s)+/g, ' ').trim())
     .filter((block) => block !== '')

@@ -79,7 +79,7 @@ describe('the chart', () => {
   it('places a bar at its time, and repeats it as text', () => {
     const svg = timelineSvg([crashed(2)], window).toString()
     expect(svg).toContain('<path class="tl-critical" d="M100 10h300"/>')
-    expect(svg).toContain('<li>03:13:44 broker 2: crashed (critical), at least 5 min</li>')
+    expect(svg).toContain('<li>03:13:44 broker 2: crashed (critical), at least <span class="nowrap">5 min</span></li>')
   })
 
   it.each([
