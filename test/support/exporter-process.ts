@@ -31,8 +31,12 @@ export async function startExporter(
     log: () => log,
     isRunning: () => exporter.isRunning,
     metrics: () => exporter.text('/metrics'),
-    stop: async () => void (await exporter.stop()),
-    kill: async () => void (await exporter.stop('SIGKILL')),
+    stop: async () => {
+      await exporter.stop()
+    },
+    kill: async () => {
+      await exporter.stop('SIGKILL')
+    },
     input: exporter.child.stdin,
   }
 }

@@ -3,7 +3,9 @@ import { Exporter, type LaunchOptions } from '../../testbed/exporter.ts'
 
 async function launch(script: string, options: LaunchOptions = {}): Promise<Exporter> {
   const exporter = await Exporter.launch(['--flag'], { command: ['sh', '-c', script, 'sh'], ...options })
-  onTestFinished(async () => void (await exporter.stop('SIGKILL')))
+  onTestFinished(async () => {
+    await exporter.stop('SIGKILL')
+  })
   return exporter
 }
 

@@ -54,7 +54,9 @@ export async function startSite(kind: Kind, everyS: number): Promise<Site> {
     let exporter: Exporter | undefined
     const start = async (): Promise<void> =>
       void (exporter = await startExporter(cluster, BUILT, [...flags, `--alert.webhook=${webhook.url}${DIRECT}/plain`]))
-    const stop = async (): Promise<void> => void (await exporter?.stop())
+    const stop = async (): Promise<void> => {
+      await exporter?.stop()
+    }
     await start()
     undos.push(stop)
     const url = exporter?.url ?? ''
