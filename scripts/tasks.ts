@@ -65,6 +65,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     refresh: onSource('bench/refresh.ts', 'polling the topology and the offsets'),
     render: onSource('bench/render.ts', 'serving /metrics, compared with prom-client'),
     rules: onSource('bench/rules.ts', 'the time that Prometheus spends on the rules'),
+    scrape: onBuild('bench/scrape.ts', 'scrape time, CPU and memory, healthy and in an outage'),
     soak: onBuild('bench/soak.ts', 'growth through faults, reloads and churn'),
   },
 }

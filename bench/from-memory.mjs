@@ -1,0 +1,11 @@
+// The floor for a scrape: serves a copy of an exposition from memory. A PUT replaces the copy.
+import { createServer } from 'node:http'
+import { buffer } from 'node:stream/consumers'
+
+let exposition = Buffer.alloc(0)
+const [host, port] = process.argv.at(-1).replace('--web.listen-address=', '').split(':')
+
+createServer(async (request, response) => {
+  if (request.method === 'PUT') exposition = await buffer(request)
+  response.end(request.method === 'GET' ? exposition : undefined)
+}).listen(Number(port), host)
