@@ -69,16 +69,16 @@ export class Tools {
   async #read(mainClass: string, args: readonly string[]): Promise<Finished> {
     const archive = join(cacheRoot(), 'class-archives', `${this.#distribution.version}-${mainClass}.jsa`)
     // Without -Xlog:disable the JVM's warnings about the archive would be mixed into the tool's output.
-    const runWith = (flag: string): Promise<Finished> =>
-      this.#java(mainClass, args, ['-Xlog:disable', flag], { deadlineMs: DEFAULT_DEADLINE_MS, isLowPriority: true })
+    const runWith = (...flags: readonly string[]): Promise<Finished> =>
+      this.#java(mainClass, args, ['-Xlog:disable', ...flags], { deadlineMs: DEFAULT_DEADLINE_MS, isLowPriority: true })
     if (existsSync(archive)) return runWith(`-XX:SharedArchiveFile=${archive}`)
-    if (this.#archived.has(mainClass)) return this.run(mainClass, args)
+    if (this.#archived.has(mainClass)) return runWith()
     this.#archived.add(mainClass)
     mkdirSync(dirname(archive), { recursive: true })
     const written = `${archive}.${process.pid}`
     try {
       const finished = await runWith(`-XX:ArchiveClassesAtExit=${written}`)
-      if (finished.code !== 0) return await this.run(mainClass, args)
+      if (finished.code !== 0) return await runWith()
       if (existsSync(written)) renameSync(written, archive)
       return finished
     } finally {

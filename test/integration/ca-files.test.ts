@@ -14,7 +14,7 @@ const run = async (program: string, ...args: readonly string[]): Promise<string>
   (await promisify(execFile)(program, args, { timeout: 240_000 })).stdout
 
 beforeAll(async () => {
-  await run('javac', '-d', scratch, 'test/fixtures/java/Handshake.java')
+  await run('java', '-m', 'jdk.compiler/com.sun.tools.javac.Main', '-d', scratch, 'test/fixtures/java/Handshake.java')
   await run('go', 'build', '-o', goClient, 'test/fixtures/go/handshake.go')
 })
 afterAll(() => rmSync(scratch, { recursive: true }))

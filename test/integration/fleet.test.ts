@@ -205,7 +205,9 @@ describe('a ZooKeeper cluster and a KRaft cluster in one process', { timeout: 2 
       'direct: pay KafkaBrokerDown firing',
     )
     const page = webhook.deliveries.find(({ receiver }) => receiver === 'page')
-    expect(page?.annotations['description']).toMatch(/of pay .*\(orders-0\).*To do: .*start broker 1\b/i)
+    expect(page?.annotations['description']).toMatch(
+      /^pay: .*Partition orders-0 has no leader\..*To do: .*start broker 1\b/i,
+    )
     expect(await dashboardRows()).toEqual({ pay: 'PARTLY DOWN', shop: 'SERVING' })
     outage = await outageAsSeen()
     expect(outage.incidents).toMatchObject([{ kind: 'outage', until: null }])
