@@ -2,14 +2,14 @@
  * Upgrades from each earlier release with unchanged values, and back. The releases' charts and exporters are built from
  * the git history, so a shallow clone needs `git fetch --unshallow` first.
  */
-import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { FakeKafka } from '../../../testbed/kubernetes/fake-kafka.ts'
 import type { Fields } from '../../../testbed/kubernetes/objects.ts'
 import type { World } from '../../../testbed/kubernetes/world.ts'
+import { buildRelease } from '../../../testbed/releases.ts'
 import {
   expectProtection,
   expectRefusal,
@@ -29,19 +29,9 @@ const RBAC = '/apis/rbac.authorization.k8s.io/v1'
 const HOW_TO_GET_THE_LEASE = '--set kubernetes.enabled=true'
 
 const releases = mkdtempSync(join(tmpdir(), 'kafka-ha-releases-'))
-beforeAll(() => [BEFORE_LEASES, WITH_LEASES].forEach(build))
+beforeAll(() => [BEFORE_LEASES, WITH_LEASES].forEach((commit) => buildRelease(commit, releases)))
 afterAll(() => rmSync(releases, { recursive: true }))
 const createWorld = useWorlds()
-
-function build(commit: string): void {
-  const cwd = join(releases, commit)
-  const timeout = 120_000
-  mkdirSync(cwd)
-  execFileSync('git', ['archive', `--output=${cwd}.tar`, commit], { timeout })
-  execFileSync('tar', ['-xf', `${cwd}.tar`], { cwd, timeout })
-  symlinkSync(resolve('node_modules'), join(cwd, 'node_modules'))
-  execFileSync(process.execPath, ['scripts/build.mjs'], { cwd, timeout, env: { REVISION: commit } })
-}
 
 /** What an upgrade must not change. */
 async function modeOf(world: World) {
