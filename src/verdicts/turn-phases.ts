@@ -142,8 +142,9 @@ function followStoppedBroker(broker: TurnServer, moment: Moment): TurnServer {
   return followBroker({ ...enterPhase(broker, 'running', moment), seen: { ledBefore: seen.ledBefore } }, moment)
 }
 
-export function isUp(server: ServerName, moment: Moment): boolean {
-  return reachOf(server, moment).state === 'up'
+export function isUpAndInSync(server: ServerName, moment: Moment): boolean {
+  if (reachOf(server, moment).state !== 'up') return false
+  return server.kind !== 'broker' || areAllReplicasInSync(Number(server.id), moment)
 }
 
 export function isDown(server: ServerName, moment: Moment): boolean {

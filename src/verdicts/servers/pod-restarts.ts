@@ -8,7 +8,7 @@ import { defaultTurnMs, isComplete, isSameServer, stopOf, type ServerName } from
 import { hasOutage } from '../faults/faults.ts'
 import { stoppedSmallQuorums } from '../faults/redundancy.ts'
 import type { Situation } from '../situation.ts'
-import { followServers, isUp } from '../turn-phases.ts'
+import { followServers, isUpAndInSync } from '../turn-phases.ts'
 
 /** `situation.conditions` must be as measured, before maintenance excuses any. */
 export function nextPodRestarts(before: readonly PodRestart[], situation: Situation): readonly PodRestart[] {
@@ -20,8 +20,8 @@ export function nextPodRestarts(before: readonly PodRestart[], situation: Situat
     .map(({ pod, servers }) => ({
       pod,
       until: now + defaultTurnMs,
-      // Deleting the pod of a server that has failed does not make the failure planned.
-      servers: servers.every((server) => isUp(server, situation))
+      // Deleting the pod of a server that has failed does not make the failure planned, nor does it restart the time.
+      servers: servers.every((server) => isUpAndInSync(server, situation))
         ? servers.map((server) => ({ ...server, phase: 'running' as const, since: now }))
         : [],
     }))

@@ -48,6 +48,11 @@ describe.each(['zookeeper', 'kraft'] as const)('a pod that is deleted without a 
       'the restarted broker crashes',
       () => stay(stay(stay(deleted(), 5, stopped), 5, { outOfSync: [1] }), 20, { ...killed, outOfSync: [1] }),
     ],
+    ['the broker was out of sync before', () => place(stay(running(mode), 5, { outOfSync: [1] }), terminating)],
+    [
+      'each successor is deleted before it has caught up',
+      () => place(stay(stay(deleted(), 270, stopped), 10, { outOfSync: [1] }), { ...successor, isTerminating: true }),
+    ],
     ['the pod has been terminating for five minutes', () => stay(deleted(), 305, {})],
     ['the address matches another pod too', () => place(running(mode), terminating, successor)],
     ['a forced turn covers the stop', () => deleted().turn([1], { isForced: true })],
