@@ -600,10 +600,18 @@ describe('the schema of config', () => {
     )
   })
 
+  it('does not drop a setting without a value, which would switch off a protection in silence', () => {
+    const resources = render({ config: { kafka, web: { admin: null } } })
+    const [text = ''] = resources.flatMap(({ data }) => data?.['config.yaml'] ?? [])
+    expect(JSON.stringify(loadConfig(['--config.file=/config.yaml'], {}, () => Buffer.from(text)))).toContain(
+      'has no value',
+    )
+  })
+
   it.each([
     '--set-string=config.tls.enabled=True,config.web.listen-address=9308,config.log.level=DEBUG',
     '--set=config.tls.enabled=1,config.web.listen-address=9308,config.kafka.version=2',
-    '--set=config.sasl=null,config.log=null,config.tls.enabled=null,config.kafka.labels.team=null',
+    '--set=config.sasl=null,config.log=null',
     '--set-json=config.group.limits=[{"group":"a","max-records":10000000,"wait":0}]',
     '--set=config.x-anchors.any=1',
   ])('accepts %s, and so does the exporter', (flag) => {

@@ -15,7 +15,8 @@ resources that its replicas share. Without groups and replicas the list has one 
 {{- $owners := dict -}}
 {{- range $group, $own := .Values.groups | default (dict "" dict) }}
   {{- $values := mergeOverwrite (deepCopy (omit $.Values "groups")) (deepCopy $own) }}
-  {{- include "exporter.removeNulls" $values.config }}
+  {{- /* A null section is empty. A null setting in a section stays, because the exporter must refuse it. */}}
+  {{- range $key, $value := $values.config }}{{ if kindIs "invalid" $value }}{{ $_ := unset $values.config $key }}{{ end }}{{ end }}
   {{- /* A volume has exactly one source, so it is replaced and not merged. */}}
   {{- with $own.positionsVolume }}{{ $_ := set $values "positionsVolume" . }}{{ end }}
   {{- if and $group (not $values.config.clusters) }}{{ fail (printf "groups.%s.config.clusters is required: list the clusters of this group" $group) }}{{ end }}
@@ -42,13 +43,6 @@ resources that its replicas share. Without groups and replicas the list has one 
 {{- end -}}
 {{- range $workloads }}{{ $_ := set . "judged" (include "exporter.judgedPods" (merge (dict "workloads" $workloads "Capabilities" $.Capabilities) .) | fromJson) }}{{ end -}}
 {{ toJson $workloads }}
-{{- end }}
-
-{{/* Helm removes a key that is set to null only if values.yaml has it. This removes the others from a mapping, in place. */}}
-{{- define "exporter.removeNulls" -}}
-{{- range $key, $value := . }}
-  {{- if kindIs "invalid" $value }}{{ $_ := unset $ $key }}{{ else if kindIs "map" $value }}{{ include "exporter.removeNulls" $value }}{{ end }}
-{{- end -}}
 {{- end }}
 
 {{/* Renders the named template for each workload. In it, .Values has the group's values, and .workloads lists all workloads. */}}
