@@ -96,8 +96,13 @@ jobs:
         id: candidate
         run: |
           image="ghcr.io/${GITHUB_REPOSITORY,,}"
-          if docker buildx imagetools inspect "$image:${GITHUB_REF_NAME#v}"; then
+          if found=$(docker buildx imagetools inspect "$image:${GITHUB_REF_NAME#v}" 2>&1); then
             echo "::error::$GITHUB_REF_NAME has an image already: release a new version"
+            exit 1
+          fi
+          # Before the first push, the registry may deny access to the package instead of reporting it as missing.
+          if ! grep -qiE 'not found|(manifest|name) unknown|denied|403 Forbidden' <<<"$found"; then
+            echo "::error::Cannot tell whether $GITHUB_REF_NAME has an image: $found"
             exit 1
           fi
           echo "tag=$image:sha-$GITHUB_SHA" >>"$GITHUB_OUTPUT"
