@@ -16,7 +16,7 @@ const statusHelp = `usage: kafka-ha-exporter status [<flags>] [URL...]
 Prints the status page of a running exporter: whether Kafka is serving, and what to do. For several clusters, prints
 one line for each, the worst first.
 
-  URL                  The exporter (default ${defaultUrl}).
+  URL                  The exporter (default ${defaultUrl}). With several, the worst level counts.
   --url=URL            The same as URL, for consistency with may-stop.
   --json               Print the JSON of /api/v1/status instead. The exit code is the same.
 ${connectionHelp}
