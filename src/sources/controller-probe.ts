@@ -4,7 +4,7 @@
 import type { Connection } from '../kafka/connection.ts'
 import { describeClusterCall } from '../kafka/describe-cluster.ts'
 import { describeQuorumCall, readControllerAnswer } from '../kafka/describe-quorum.ts'
-import type { QuorumAnswer } from '../model/kraft.ts'
+import { metadataVersionFeature, metadataVersionName, type QuorumAnswer } from '../model/kraft.ts'
 import { success, type Result } from '../model/result.ts'
 import { featuresCall, type Features } from '../kafka/api-versions.ts'
 
@@ -52,12 +52,20 @@ export async function probeController(
   return answer.ok ? success({ answer: answer.value, clusterId, features }) : answer
 }
 
+/** A controller reports this level (3.0-IV1) until it has replayed the record with its real metadata.version. */
+const placeholderLevel = 1
+
+export function loadedMetadataVersion(features: Features | undefined): string | undefined {
+  const level = features?.finalized.get(metadataVersionFeature) ?? placeholderLevel
+  return level > placeholderLevel ? metadataVersionName(level) : undefined
+}
+
 const knownFeatures = new WeakMap<Connection, Features>()
 
 /** Read once for each connection. A controller in migration mode is asked again until it knows its metadata.version. */
 async function featuresOn(connection: Connection, deadlineMs: number): Promise<Features | undefined> {
   const known = knownFeatures.get(connection)
-  if (known !== undefined && (!known.zkMigrationReady || known.finalized.size > 0)) return known
+  if (known !== undefined && (!known.zkMigrationReady || loadedMetadataVersion(known) !== undefined)) return known
   const call = featuresCall(connection.versions)
   const read = call && (await connection.request(call, deadlineMs))
   if (read?.ok === true) knownFeatures.set(connection, read.value)

@@ -26,7 +26,13 @@ import { isConnectableHost, isLoopback } from '../net/host.ts'
 import type { Poll, Triggers, Source } from './source.ts'
 import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
 import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
-import { probeController, sameControllerView, type ControllerView, type Identities } from './controller-probe.ts'
+import {
+  loadedMetadataVersion,
+  probeController,
+  sameControllerView,
+  type ControllerView,
+  type Identities,
+} from './controller-probe.ts'
 import { forwardedQuorum, type ForwardedQuorum } from './forwarded-quorum.ts'
 import { listedControllers, MigrationControllers } from './migration/controllers.ts'
 import type { ControllerMigration } from '../model/migration.ts'
@@ -157,13 +163,11 @@ export class KraftSource extends BrokerSource<QuorumSetup> implements Source<Kra
       const id = ids?.get(address)
       if (state?.up !== true) return { address, id }
       const { features, clusterId, answer } = state.view
-      const level = features?.finalized.get(metadataVersionFeature)
-      const metadataVersion = level === undefined ? undefined : metadataVersionName(level)
       return {
         address,
         id,
         isReady: features?.zkMigrationReady,
-        metadataVersion,
+        metadataVersion: loadedMetadataVersion(features),
         clusterId,
         isLeader: answer.kind === 'described',
       }
