@@ -29,7 +29,8 @@ describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { 
   const freeMib = (): number => (statfsSync(dataOf(3)).bavail * statfsSync(dataOf(3)).bsize) / mib
   const shown = async (family: string) => series(await exporter.metrics(), family) ?? {}
   const raised = async (family: string) => Object.entries(await shown(family)).filter(([, value]) => value > 0)
-  const advice = async (): Promise<string> => Object.keys(await shown('kafka_ha_advice_info')).join()
+  // These steps are too long for the label of kafka_ha_advice_info.
+  const advice = async () => ((await exporter.json('/api/v1/status')) as { advice: string }).advice
   const check = async () =>
     (await runSubcommand(['check', `--kafka.server=${cluster.bootstrap.join()}`])).stdout.replaceAll(/\s+/g, ' ')
 

@@ -63,9 +63,9 @@ class Site {
     return incidents.map(({ id, from, until }) => ({ id, from, until }))
   }
 
-  /** Each metric name about Kafka, with its label names. */
+  /** Each metric name about Kafka, with its label names. A process has a counter of errors only after an error. */
   metrics = async () => {
-    const lines = (await this.exporter.text('/metrics')).match(/^kafka_.*(?= )/gm) ?? []
+    const lines = (await this.exporter.text('/metrics')).match(/^kafka_(?!ha_source_errors_total).*(?= )/gm) ?? []
     return [...new Set(lines.map((line) => line.replaceAll(/="(?:[^"\\]|\\.)*"/g, '')))]
   }
 

@@ -8,6 +8,7 @@ export interface ExporterProcess {
   log(): string
   isRunning(): boolean
   metrics(): Promise<string>
+  json(path: string): Promise<unknown>
   stop(): Promise<void>
   /** Sends SIGKILL, and resolves when the process has exited. */
   kill(): Promise<void>
@@ -31,6 +32,7 @@ export async function startExporter(
     log: () => log,
     isRunning: () => exporter.isRunning,
     metrics: () => exporter.text('/metrics'),
+    json: (path) => exporter.json(path),
     stop: async () => {
       await exporter.stop()
     },
