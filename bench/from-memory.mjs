@@ -1,4 +1,5 @@
 // The floor for a scrape: serves a copy of an exposition from memory. A PUT replaces the copy.
+import { Buffer } from 'node:buffer'
 import { createServer } from 'node:http'
 import { buffer } from 'node:stream/consumers'
 
