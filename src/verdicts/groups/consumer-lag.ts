@@ -1,4 +1,5 @@
 /** Lists the consumer groups whose oldest unread record is at least a minute old. */
+import { memoize } from '../../model/memoize.ts'
 import type { Situation } from '../situation.ts'
 import { settledMs } from './diagnosis.ts'
 import { judgeGroups } from './states.ts'
@@ -12,12 +13,15 @@ export interface LaggingGroup {
 
 /** Largest lag first. Groups without consumers and abandoned topics come last. undefined without current data. */
 export function groupsBehind(situation: Situation): readonly LaggingGroup[] | undefined {
-  if (situation.view.groups === undefined) return undefined
-  const behind = (judgeGroups(situation) ?? []).flatMap((verdict) => {
+  return situation.view.groups && behindIn(judgeGroups(situation) ?? [])
+}
+
+const behindIn = memoize((verdicts: readonly GroupVerdict[]): readonly LaggingGroup[] => {
+  const behind = verdicts.flatMap((verdict) => {
     const old = verdict.topics.filter(({ ageMs }) => ageMs >= settledMs).sort((a, b) => b.ageMs - a.ageMs)
     const oldest = [old.find(({ isAbandoned }) => !isAbandoned), old.find(({ isAbandoned }) => isAbandoned)]
     return oldest.flatMap((topic) => (topic === undefined ? [] : [{ verdict, topic }]))
   })
   const isUnused = ({ verdict, topic }: LaggingGroup): boolean => topic.isAbandoned || verdict.level === 'idle'
   return behind.sort((a, b) => Number(isUnused(a)) - Number(isUnused(b)) || b.topic.ageMs - a.topic.ageMs)
-}
+})
