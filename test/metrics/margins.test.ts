@@ -47,6 +47,18 @@ describe('a paused follower', () => {
   })
 })
 
+describe('a leader whose port has closed', () => {
+  it('makes the margin for writes negative only while metadata from after the close still names it', () => {
+    const store = healthyStore([led(2)]).receives('liveness', liveness({ 1: up(), 2: down(), 3: up() }))
+    const forWrites = () => shown(store).all(margin)['guarantee=acks_all,scope=all']
+    expect(forWrites()).toBe(0)
+    store.pass(20).receives('topology', topologyOf([led(2)]))
+    expect(forWrites()).toBe(-1)
+    store.pass(250).receives('topology', topologyOf([led(1, [1, 3], 1)]))
+    expect(forWrites()).toBe(0)
+  })
+})
+
 describe('the controller is dead and Kafka has not noticed', () => {
   const store = healthyStore([led(2)]).receives('liveness', liveness({ 1: down(), 2: up(), 3: up() }))
   it('nothing fails over, so no failure is tolerated whatever the ISR says', () => {

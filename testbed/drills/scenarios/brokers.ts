@@ -424,9 +424,23 @@ function restarted(id: 1 | 2 | 3): readonly Step[] {
   ]
 }
 
+/**
+ * With ZooKeeper, a stopping broker can close its port before the others learn of the handover. A producer then waits
+ * for some tenths of a second, so a negative margin for writes is right in that moment.
+ */
+function takesWritesAfterStop(id: 1 | 2 | 3): Hold {
+  return {
+    name: `every partition takes writes once broker ${id} has handed over`,
+    since: { act: `stop kafka${id}`, truth: unregistered(id) },
+    afterS: 1,
+    ...(id < 3 && { until: `stop kafka${id + 1}` }),
+    shows: { 'kafka_ha_broker_failure_margin{guarantee="acks_all",scope="all"}': '>= 0' },
+  }
+}
+
 const ROLLING: Scenario = {
   name: 'ROLLING',
-  title: 'rolling restart of all brokers: no failure margin drops below 0',
+  title: 'rolling restart of all brokers: no partition goes offline or under min ISR',
   plan: 'loopback',
   steps: [STARTS_HEALTHY, ...restarted(1), ...restarted(2), ...restarted(3), ...BACK_TO_HEALTHY],
   bounds: [],
@@ -438,13 +452,13 @@ const ROLLING: Scenario = {
       shows: {
         'kafka_ha_broker_failure_margin{guarantee="leader",scope="all"}': '>= 0',
         'kafka_ha_broker_failure_margin{guarantee="leader",scope="redundant"}': '>= 0',
-        'kafka_ha_broker_failure_margin{guarantee="acks_all",scope="all"}': '>= 0',
         kafka_ha_leaderless_partitions: 0,
         kafka_ha_under_min_isr_partitions: 0,
         'kafka_ha_leader_changes_total{reason="unclean"}': 0,
         'kafka_ha_broker_awaited_partitions{broker="1"}': 0,
       },
     },
+    ...([1, 2, 3] as const).map(takesWritesAfterStop),
   ],
 }
 
