@@ -128,10 +128,11 @@ export class HoldWatch {
 
   step(moment: Moment): void {
     const begun = this.#beginning(moment)
-    const { side, shows, keeps, until, afterS, since } = this.#hold
+    const { side, given, shows, keeps, until, afterS, since } = this.#hold
     if (begun === undefined || !isScrapeOf(side, moment)) return
     // Failed scrapes are reported by `ScrapeWatch`.
     if ((until !== undefined && moment.acts.has(until)) || (side === undefined && moment.metrics === undefined)) return
+    if (given !== undefined && unmet(given, moment, side).length > 0) return
     const before = moment.acts.get(since.act)?.metrics
     const lines = [
       ...unmet(shows, moment, side),

@@ -149,6 +149,8 @@ export interface Hold {
   readonly afterS: number
   /** The act that ends the period. Default: the end of the drill. */
   readonly until?: string
+  /** Checks only the scrapes that show this. */
+  readonly given?: Shown
   readonly shows: Shown
   /** Check the exporter that runs inside this node. */
   readonly side?: number

@@ -424,6 +424,8 @@ function restarted(id: 1 | 2 | 3): readonly Step[] {
   ]
 }
 
+const TAKES_WRITES = { 'kafka_ha_broker_failure_margin{guarantee="acks_all",scope="all"}': '>= 0' } as const
+
 /**
  * With ZooKeeper, a stopping broker can close its port before the others learn of the handover. A producer then waits
  * for some tenths of a second, so a negative margin for writes is right in that moment.
@@ -434,7 +436,7 @@ function takesWritesAfterStop(id: 1 | 2 | 3): Hold {
     since: { act: `stop kafka${id}`, truth: unregistered(id) },
     afterS: 1,
     ...(id < 3 && { until: `stop kafka${id + 1}` }),
-    shows: { 'kafka_ha_broker_failure_margin{guarantee="acks_all",scope="all"}': '>= 0' },
+    shows: TAKES_WRITES,
   }
 }
 
@@ -457,6 +459,13 @@ const ROLLING: Scenario = {
         'kafka_ha_leader_changes_total{reason="unclean"}': 0,
         'kafka_ha_broker_awaited_partitions{broker="1"}': 0,
       },
+    },
+    {
+      name: 'every partition takes writes until a port closes',
+      since: { act: 'stop kafka1' },
+      afterS: 0,
+      given: Object.fromEntries([1, 2, 3].map((id) => [`kafka_ha_broker_up{broker="${id}"}`, 1])),
+      shows: TAKES_WRITES,
     },
     ...([1, 2, 3] as const).map(takesWritesAfterStop),
   ],
