@@ -50,7 +50,7 @@ describe('a paused follower', () => {
 describe('a leader whose port has closed', () => {
   it('makes the margin for writes negative only while metadata from after the close still names it', () => {
     const store = healthyStore([led(2)]).receives('liveness', liveness({ 1: up(), 2: down(), 3: up() }))
-    const forWrites = () => shown(store).all(margin)['guarantee=acks_all,scope=all']
+    const forWrites = () => shown(store).all(margin)?.['guarantee=acks_all,scope=all']
     expect(forWrites()).toBe(0)
     store.pass(20).receives('topology', topologyOf([led(2)]))
     expect(forWrites()).toBe(-1)
