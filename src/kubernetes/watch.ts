@@ -23,8 +23,8 @@ type Query = Readonly<Record<string, string>>
 
 const pageSize = 100
 const maxPages = 2_000
-/** Bounds the memory. Kubernetes itself is tested with far fewer pods in one namespace. */
-const maxItems = 20_000
+/** Also bounds a collection that grows by events, or whose server ignores the page size. */
+const maxItems = pageSize * maxPages
 const pageTimeoutMs = 10_000
 /** The API server ends each watch after this time. That is the only sign that a silent connection is still alive. */
 const watchSeconds = 30
@@ -84,7 +84,10 @@ export async function watch<Item>(
       const page = pageSchema.safeParse(response.value).data
       if (page === undefined) return apiFailure('the response is not a list')
       if (items.length + (page.items?.length ?? 0) > maxItems) return tooLong
-      items.push(...(page.items ?? []).map((object) => watcher.select(object)).filter((item) => item !== undefined))
+      for (const object of page.items ?? []) {
+        const item = watcher.select(object)
+        if (item !== undefined) items.push(item)
+      }
       next = page.metadata.continue ?? ''
       if (next !== '') continue
       size = items.length

@@ -97,7 +97,7 @@ it('asks for smaller pages if one is too large, and fails only at a single objec
 })
 
 it('bounds the objects that pages and events add', async () => {
-  const names = Array<string>(20_000).fill('')
+  const names = Array<string>(200_000).fill('')
   expect(await play([page(names, 'more'), page(['a'])], [])).toContain('the list is too long')
   expect(await play([page(names)], [[{ type: 'ADDED', object: object('a') }]])).toContain('the list is too long')
 })
