@@ -20,6 +20,8 @@ export interface Member {
 export interface Group {
   readonly id: string
   readonly type: GroupType
+  /** `consumer` for consumers, `connect` for the workers of Kafka Connect. Empty if the group never had members. */
+  readonly protocolType?: string | undefined
   /**
    * The state as Kafka spells it: Stable, Empty, PreparingRebalance. Before Kafka 2.6 it is undefined until the group
    * has been described.

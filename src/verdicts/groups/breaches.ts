@@ -6,7 +6,7 @@ import type { Situation } from '../situation.ts'
 import { isAbsent } from './commits.ts'
 import type { Diagnosis } from './diagnosis.ts'
 import { judgeGroups, verdictOnGroup } from './states.ts'
-import { isInUse, isOfTool, pausedMs } from './use.ts'
+import { isInUse } from './use.ts'
 import { worstTopicFirst, type GroupVerdict, type TopicVerdict } from './verdict.ts'
 import { isRebalancing } from '../../model/groups.ts'
 
@@ -44,13 +44,13 @@ const breachesIn = memoize((verdicts: readonly GroupVerdict[], nowMs: number) =>
   const lag: Breach[] = []
   const loss: Breach[] = []
   for (const verdict of verdicts) {
-    if (isFinishedTool(verdict) || (verdict.losses.length === 0 && !isOverLimit(verdict))) continue
+    if (verdict.isRetired || (verdict.losses.length === 0 && !isOverLimit(verdict))) continue
     const { id, use, expectedBy, diagnosis: ofGroup } = verdict
     const breach = (limit: GroupLimit, diagnosis: Diagnosis, topics: readonly TopicVerdict[] = []): Breach => {
       return {
         id,
         limit,
-        begins: !awaitsAssignment(verdict, nowMs) && (expectedBy !== undefined || isInUse(id, use, limit, nowMs)),
+        begins: !verdict.awaitsAssignment && (expectedBy !== undefined || isInUse(id, use, limit, nowMs)),
         verdict,
         diagnosis,
         topics,
@@ -65,16 +65,6 @@ const breachesIn = memoize((verdicts: readonly GroupVerdict[], nowMs: number) =>
   }
   return { lag, loss }
 })
-
-/** Only its first assignment shows which topics a group has dropped. */
-function awaitsAssignment({ group, use }: GroupVerdict, nowMs: number): boolean {
-  if (group === undefined || use.topics.some(({ wasAssigned }) => wasAssigned)) return false
-  return (isRebalancing(group) || group.members === undefined) && nowMs - (group.observedSince ?? nowMs) < pausedMs
-}
-
-/** A console consumer never comes back under the same name. */
-const isFinishedTool = ({ id, use, expectedBy }: GroupVerdict): boolean =>
-  use.isIdle && expectedBy === undefined && isOfTool(id)
 
 const isOverLimit = ({ topics, isMissing }: GroupVerdict): boolean =>
   isMissing || topics.some((topic) => topic.isOverLimit)
@@ -100,15 +90,13 @@ export function exceeds(
 
 /** Whether fresh facts show that the group is within these limits, or was deleted. The id '' asks if all groups are known. */
 export function isWithinLimits(situation: Situation, id: string, applies?: (limit: GroupLimit) => boolean): boolean {
-  return holdsFor(situation, id, (verdict) => isFinishedTool(verdict) || exceeds(verdict, applies) === false)
+  return holdsFor(situation, id, (verdict) => verdict.isRetired || exceeds(verdict, applies) === false)
 }
 
 export function isLossOver(situation: Situation, id: string): boolean {
   return holdsFor(situation, id, (verdict) => {
     const { isReported, totals, losses } = verdict
-    return (
-      isFinishedTool(verdict) || (isReported && totals.unknown === 0 && losses.every(({ limit }) => limit.isIgnored))
-    )
+    return verdict.isRetired || (isReported && totals.unknown === 0 && losses.every(({ limit }) => limit.isIgnored))
   })
 }
 

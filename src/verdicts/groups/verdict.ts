@@ -19,7 +19,7 @@ import { lagOf, noTopicTotals, sumOf, type GroupLag, type Lag, type LagTotals, t
 import { expectsTopic } from './limits.ts'
 import type { StalledGroup } from './stalled-groups.ts'
 import type { TopicUse } from './topic-use.ts'
-import { isMissed, pausedMs, type GroupUse } from './use.ts'
+import { isMissed, isOfTool, pausedMs, type GroupUse } from './use.ts'
 
 export interface TopicVerdict {
   readonly topic: string
@@ -61,6 +61,10 @@ export interface GroupVerdict {
   readonly isMissing: boolean
   /** Fresh facts show the group's offsets, or that it does not exist. */
   readonly isReported: boolean
+  /** The group's consumers will not come back under this id. */
+  readonly isRetired: boolean
+  /** Only its first assignment shows which topics a group has dropped. */
+  readonly awaitsAssignment: boolean
 }
 
 export type Loss = Extract<Diagnosis, { kind: 'records_skipped' }> & { readonly limit: GroupLimit }
@@ -126,7 +130,14 @@ export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs
     expectedBy,
     isMissing,
     isReported,
+    isRetired: use.isIdle && expectedBy === undefined && isOfTool(id),
+    awaitsAssignment: awaitsAssignment(group, use, nowMs),
   }
+}
+
+function awaitsAssignment(group: Group | undefined, use: GroupUse, nowMs: number): boolean {
+  if (group === undefined || use.topics.some(({ wasAssigned }) => wasAssigned)) return false
+  return (isRebalancing(group) || group.members === undefined) && nowMs - (group.observedSince ?? nowMs) < pausedMs
 }
 
 export function worstTopicFirst(a: TopicVerdict, b: TopicVerdict): number {
