@@ -108,9 +108,7 @@ function combinedAssignment(members: readonly Member[]): Assignment | undefined 
 
 function readMembers(reader: Reader, response: Buffer, type: GroupType, version: number): readonly Member[] {
   if (type === 'classic') return readClassicMembers(reader, response, version)
-  if (type !== 'streams') return readConsumerOrShareMembers(reader, type === 'share', version)
-  if (isPresent(reader)) skipFields(reader, topology)
-  return readEach(reader, true, () => readStreamsMember(reader))
+  return type === 'streams' ? readStreamsMembers(reader) : readConsumerOrShareMembers(reader, type === 'share', version)
 }
 
 /** Reads the members of a classic group, starting at protocol_type. */
@@ -171,11 +169,6 @@ function readEach<Read>(reader: Reader, flexible: boolean, readOne: () => Read):
   return reader.list(flexible, 1, undefined, readOne)
 }
 
-/** A nullable structure begins with one byte, which is negative for null. */
-function isPresent(reader: Reader): boolean {
-  return reader.int8() >= 0
-}
-
 function readAssignment(reader: Reader): Assignment {
   const topics = readTopics(reader, true)
   reader.tags(true)
@@ -189,6 +182,11 @@ function readTopics(reader: Reader, flexible: boolean): Assignment {
       return [reader.string(flexible), reader.ids(Infinity, flexible)] as const
     }),
   )
+}
+
+/** A nullable structure begins with one byte, which is negative for null. */
+function isPresent(reader: Reader): boolean {
+  return reader.int8() >= 0
 }
 
 /** Describes fields to skip, in order. A number is a size in bytes, and a nested list is an array of structures. */
@@ -206,26 +204,84 @@ function skipFields(reader: Reader, fields: SkippedFields): void {
 }
 
 const keyValuePairs: SkippedFields = ['string', 'string']
-/** The fields of a Streams topic: name, partitions and replication_factor (6 bytes together), and topic_configs. */
-const topicInfo: SkippedFields = ['string', 6, keyValuePairs]
-/**
- * The fields of a Streams topology: its epoch and its subtopologies. Each subtopology has an id, source topics,
- * repartition sink topics, changelog topics and repartition source topics.
- */
-const topology: SkippedFields = [4, ['string', 'strings', 'strings', topicInfo, topicInfo], 'tags']
+/** The fields of a Streams topic after its name: partitions and replication_factor (6 bytes together), and topic_configs. */
+const topicSettings: SkippedFields = [6, keyValuePairs]
 /** The fields of a task offset: subtopology_id, then partition and offset (12 bytes together). */
 const taskOffsets: SkippedFields = ['string', 12]
 const tasks: SkippedFields = ['string', 'ints']
-/** Active, standby and warm-up tasks. */
-const assignment: SkippedFields = [tasks, tasks, tasks, 'tags']
+/** Tasks times topics, in one group. A small response can describe a very large product. */
+const maxStreamsPartitions = 100_000
 
-function readStreamsMember(reader: Reader): Member {
+interface StreamsTopology {
+  readonly epoch: number
+  /** Subtopology id -> the topics that its tasks read. */
+  readonly inputs: ReadonlyMap<string, readonly string[]>
+}
+
+interface StreamsMember extends Pick<Member, 'clientId' | 'host'> {
+  readonly topologyEpoch: number
+  readonly activeTasks: readonly (readonly [subtopology: string, partitions: readonly number[]])[]
+}
+
+/**
+ * Reads the members of a streams group, starting at the topology. Task N reads partition N of each input of its
+ * subtopology. If the inputs differ in size, the assignment therefore names some partitions that do not exist.
+ */
+function readStreamsMembers(reader: Reader): readonly Member[] {
+  const topology = isPresent(reader) ? readTopology(reader) : undefined
+  const members = readEach(reader, true, () => readStreamsMember(reader))
+  const inputs = topology !== undefined && explainsTasks(topology, members) ? topology.inputs : undefined
+  return members.map(({ clientId, host, activeTasks }) => ({
+    clientId,
+    host,
+    assignment:
+      inputs &&
+      new Map(
+        activeTasks.flatMap(([id, partitions]) => (inputs.get(id) ?? []).map((topic) => [topic, partitions] as const)),
+      ),
+  }))
+}
+
+/** Whether the tasks show all that the group reads. A topic that is left out would look abandoned, and not alert. */
+function explainsTasks({ epoch, inputs }: StreamsTopology, members: readonly StreamsMember[]): boolean {
+  const active = members.flatMap(({ activeTasks }) => activeTasks)
+  // The response omits a source that is a regex, which leaves its subtopology without inputs.
+  const sizes = active.map(([id, partitions]) => (inputs.get(id)?.length ?? 0) * partitions.length)
+  return (
+    inputs.size > 0 &&
+    members.every(({ topologyEpoch }) => topologyEpoch === epoch) &&
+    new Set(active.map(([id]) => id)).size === inputs.size &&
+    !sizes.includes(0) &&
+    sizes.reduce((sum, size) => sum + size, 0) <= maxStreamsPartitions
+  )
+}
+
+function readTopology(reader: Reader): StreamsTopology {
+  const epoch = reader.int32()
+  const subtopologies = readEach(reader, true, () => {
+    const id = reader.string(true)
+    const sources: string[] = []
+    for (let left = reader.uvarint() - 1; left > 0 && reader.ok(); left--) sources.push(reader.string(true))
+    skipFields(reader, ['strings', ['string', ...topicSettings]]) // repartition_sink_topics, state_changelog_topics
+    const repartitionSources = readEach(reader, true, () => {
+      const name = reader.string(true)
+      skipFields(reader, topicSettings)
+      return name
+    })
+    return [id, [...sources, ...repartitionSources]] as const
+  })
+  reader.tags(true)
+  return { epoch, inputs: new Map(subtopologies) }
+}
+
+function readStreamsMember(reader: Reader): StreamsMember {
   skipFields(reader, ['string', 4, 'string', 'string']) // member_id, member_epoch, instance_id, rack_id
-  const [clientId, host] = [reader.string(true), reader.string(true)]
-  skipFields(reader, [4, 'string']) // topology_epoch, process_id
+  const [clientId, host, topologyEpoch] = [reader.string(true), reader.string(true), reader.int32()]
+  reader.skipString(true) // process_id
   if (isPresent(reader)) skipFields(reader, ['string', 2, 'tags']) // user_endpoint: host, port
-  // client_tags, task_offsets, task_end_offsets, assignment, target_assignment, is_classic
-  skipFields(reader, [keyValuePairs, taskOffsets, taskOffsets, ...assignment, ...assignment, 1])
-  // A Streams member's assignment lists tasks by subtopology, not by topic, so it is skipped.
-  return { clientId, host, assignment: undefined }
+  skipFields(reader, [keyValuePairs, taskOffsets, taskOffsets]) // client_tags, task_offsets, task_end_offsets
+  const activeTasks = readEach(reader, true, () => [reader.string(true), reader.ids(Infinity, true)] as const)
+  skipFields(reader, [tasks, tasks, 'tags']) // standby_tasks and warmup_tasks, which read only changelogs
+  skipFields(reader, [tasks, tasks, tasks, 'tags', 1]) // target_assignment, is_classic
+  return { clientId, host, topologyEpoch, activeTasks }
 }

@@ -35,8 +35,7 @@ describe.each(known)('%s groups, %s v%i', (type, api, version) => {
     ['with unknown tagged fields', unknownTags],
   ])('%s: decodes the state, the members and their assignments', (_, tags) => {
     const reply = describeGroupsBody(type, version, groups, tags)
-    // Streams groups assign tasks of subtopologies, which do not identify topics.
-    const assigned = type === 'streams' ? undefined : new Map(Object.entries(reads))
+    const assigned = new Map(Object.entries(reads))
     const member = { clientId: 'client', host: '/127.0.0.1', assignment: assigned }
     expect(valueOf(decodeDescribeGroups(reply, type, version))).toEqual([
       { group: 'billing', errorCode: 0, state: 'Stable', members: [member, member, member], reads: assigned },
@@ -50,6 +49,30 @@ describe.each(known)('%s groups, %s v%i', (type, api, version) => {
       (reply) => decodeDescribeGroups(reply, type, version),
       describeGroupsBody(type, version, groups),
     )
+  })
+})
+
+describe('StreamsGroupDescribe', () => {
+  const subtopologies = { 0: ['orders', 'refunds'], 1: ['app-sums-repartition'] }
+  const group = { group: 'app', state: 'Stable', members: 1, reads: { 0: [0, 1], 1: [2] }, subtopologies }
+  const readsOf = (change: object) =>
+    valueOf(decodeDescribeGroups(describeGroupsBody('streams', 0, [{ ...group, ...change }]), 'streams', 0))[0]?.reads
+
+  it('assigns the source and repartition topics of the active tasks', () => {
+    expect(readsOf({})).toEqual(
+      new Map(Object.entries({ orders: [0, 1], refunds: [0, 1], 'app-sums-repartition': [2] })),
+    )
+  })
+
+  it.each([
+    ['a source is a regex', { subtopologies: { ...subtopologies, 0: [] } }],
+    ['a member runs an older topology', { topologyEpoch: 3 }],
+    ['a subtopology has no active task', { reads: { 0: [0, 1] } }],
+    ['a task is not in the topology', { reads: { 0: [0], 7: [0] } }],
+    ['the group is not ready', { state: 'NotReady' }],
+    ['it would be too large', { reads: { 0: [...Array(50_000).keys()], 1: [0] } }],
+  ])('has no assignment if %s', (_, change) => {
+    expect(readsOf(change)).toBeUndefined()
   })
 })
 

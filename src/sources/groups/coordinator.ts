@@ -63,6 +63,7 @@ type Descriptions = ReadonlyMap<string, Description>
 interface Listed {
   readonly id: string
   readonly type: GroupType
+  readonly protocolType: string
   readonly state: string | undefined
 }
 
@@ -149,13 +150,14 @@ export class Coordinator {
     const [commits] = await Promise.all([this.#fetchCommits(missing, canBatch, described), described])
     const gone = new Set<Listed>(idle.filter(({ id }) => hasNoCommits(commits.get(id))))
     if (gone.size > 0) this.#listed = this.#listed.filter((group) => !gone.has(group))
-    this.groups = this.#listed.map(({ id, type, state }) => {
+    this.groups = this.#listed.map(({ id, type, protocolType, state }) => {
       const known = isEmptyState(state) ? emptyGroup : (this.#described.get(id) ?? unknown)
       const { members, assignment, memberList, membersJson } = known
       return {
         group: {
           id,
           type,
+          protocolType,
           state: state ?? known.state,
           members,
           assignment,
@@ -359,10 +361,10 @@ function isEmptyState(state: string | undefined): boolean {
   return state === 'Empty' || state === 'Dead'
 }
 
-function asListed({ id, state, type }: ListedGroup): Listed {
+function asListed({ id, state, type, protocolType }: ListedGroup): Listed {
   const name = type?.toLowerCase()
   const known = name === 'consumer' || name === 'share' || name === 'streams' ? name : 'classic'
-  return { id, type: known, state }
+  return { id, type: known, protocolType, state }
 }
 
 function chunks<T>(all: readonly T[], size: number): readonly (readonly T[])[] {

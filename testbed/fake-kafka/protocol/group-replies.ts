@@ -88,6 +88,10 @@ export function shareGroupOffsetsBody(version: number, groups: readonly FakeGrou
 }
 
 export interface FakeDescribedGroup {
+  /** For a streams group, the keys of `reads` are subtopologies. By default, each reads the topic of its name. */
+  readonly subtopologies?: Readonly<Record<string, readonly string[]>>
+  /** The members have epoch 2. */
+  readonly topologyEpoch?: number
   readonly group: string
   readonly error?: number
   readonly state?: string
@@ -186,22 +190,41 @@ export function describeGroupsBody(
       end()
       pairs()
       for (let i = 0; i < 2; i++) each(2, () => (text('0'), writer.int32(1).int64(2n), end()))
-      for (let i = 0; i < 2; i++) {
-        for (let tasks = 0; tasks < 3; tasks++) each(1, () => (text('0'), ints(2), end()))
+      writer.count(Object.keys(reads ?? {}).length, true)
+      for (const [subtopology, partitions] of Object.entries(reads ?? {})) {
+        text(subtopology)
+        writer.count(partitions.length, true)
+        for (const partition of partitions) writer.int32(partition)
+        end()
+      }
+      // The standby and warm-up tasks, then the target assignment.
+      for (const lists of [2, 3]) {
+        for (let tasks = 0; tasks < lists; tasks++) each(1, () => (text('0'), ints(2), end()))
         end()
       }
       writer.int8(0)
     },
   }
-  const topology = (): void => {
-    writer.int8(1).int32(2)
-    each(1, () => {
-      text('0')
-      texts(1)
-      texts(2)
-      for (let i = 0; i < 2; i++) each(1, () => (text('changelog'), writer.int32(3).int16(1), pairs(), end()))
+  const internalTopics = (names: readonly string[]): void => {
+    writer.count(names.length, true)
+    for (const name of names) {
+      writer.string(name, true).int32(3).int16(1)
+      pairs()
       end()
-    })
+    }
+  }
+  const topology = ({ subtopologies, topologyEpoch = 2 }: Partial<FakeDescribedGroup>): void => {
+    const inputs = subtopologies ?? Object.fromEntries(Object.keys(reads ?? {}).map((topic) => [topic, [topic]]))
+    writer.int8(1).int32(topologyEpoch).count(Object.keys(inputs).length, true)
+    for (const [id, topics] of Object.entries(inputs)) {
+      const sources = topics.filter((topic) => !topic.endsWith('-repartition'))
+      writer.string(id, true).count(sources.length, true)
+      text(...sources)
+      texts(2)
+      internalTopics(['changelog'])
+      internalTopics(topics.filter((topic) => !sources.includes(topic)))
+      end()
+    }
     end()
   }
 
@@ -216,7 +239,7 @@ export function describeGroupsBody(
     else writer.int32(4).int32(4)
     if (type === 'consumer' || type === 'share') text('uniform')
     if (type === 'streams') {
-      if (error === 0) topology()
+      if (error === 0) topology(described)
       else writer.int8(-1)
     }
     each(count, () => (members[type](), end()))
