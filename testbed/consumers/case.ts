@@ -3,12 +3,14 @@
 export const BEHIND = 'KafkaConsumerGroupBehind'
 export const LOST = 'KafkaRecordsLost'
 export const LIMIT_SECONDS = 60
+/** For groups whose commits are more than a minute apart. */
+export const LONG_LIMIT = { 'max-lag': '10m' }
 
 /** `classic` and `consumer` are the Java client's values of `group.protocol`. */
-export type Client = 'classic' | 'consumer' | 'librdkafka' | 'streams'
+export type Client = 'classic' | 'consumer' | 'librdkafka' | 'streams' | 'share'
 type Config = Readonly<Record<string, string>>
 
-/** Streams follows only `hangs`, and librdkafka none of these. */
+/** Streams follows only `hangs`, a share consumer also `workMs`, and librdkafka none of these. */
 interface Behaviour {
   /** Never returns from processing a record, while its heartbeats go on. */
   readonly hangs?: boolean
@@ -18,6 +20,8 @@ interface Behaviour {
   readonly perSecond?: number
   /** The time between a poll and its commit. */
   readonly workMs?: number
+  /** Leaves each record until it is this old. */
+  readonly delayMs?: number
   readonly commits?: boolean
   readonly commitEveryMs?: number
   /** Is added to each committed offset. */
@@ -25,6 +29,8 @@ interface Behaviour {
 }
 
 interface Start extends Behaviour {
+  /** Joins this group instead of the case's. */
+  readonly groupId?: string
   readonly topics?: readonly string[]
   /** Partitions for `assign()`, instead of a subscription. */
   readonly assign?: readonly number[]
@@ -37,10 +43,11 @@ export type Act = Readonly<
     | { do: 'create topic'; brokers: readonly number[]; config?: Config }
     | { do: 'add partitions'; from: number; to: number }
     | { do: 'write'; perSecond: number; partitions?: number; clockSkewMs?: number }
-    | { do: 'burst'; records: number; transaction?: 'committed' | 'open' }
+    | { do: 'burst'; records: number; partitions?: number; transaction?: 'committed' | 'aborted' | 'open' }
     | ({ do: 'start' } & Start)
     | ({ do: 'change'; seekTo?: number } & Behaviour)
-    | { do: 'stop' | 'delete records' | 'delete topic' | 'delete group' | 'kill broker 2' }
+    | { do: 'commit'; partition?: number }
+    | { do: 'stop' | 'delete records' | 'delete topic' | 'delete group' }
   )
 >
 
@@ -58,17 +65,21 @@ export interface Case {
   readonly report?: string
   /** Also played in the short trial. */
   readonly isShort?: boolean
+  /** Needs the second broker, which is killed. */
+  readonly needsFailover?: boolean
   readonly setUp: readonly Act[]
   readonly steps?: readonly Step[]
   /** By default the group's entry has a wildcard, so the group is not expected. */
-  readonly entry?: { readonly group?: string; readonly topic?: readonly string[] }
+  readonly entry?: { readonly group?: string; readonly topic?: readonly string[]; readonly 'max-lag'?: string }
   /** Before the first phase, the group is healthy. */
   readonly phases?: readonly Phase[]
   /** The diagnoses that are true of the healthy group. Default: `keeping_up`. */
   readonly healthy?: readonly string[]
-  /** The diagnosis must name this partition, with its committed offset and its member. */
+  /** By diagnosis, what its text must include: above all the other truth that looks the same from outside. */
+  readonly says?: Readonly<Record<string, RegExp>>
+  /** The diagnosis must name this partition, with its offset and member, and the page must offer to skip the record. */
   readonly partition?: number
-  /** Without it, any alert for the group is false. */
+  /** Without it, any alert for the group is false, and so is a command that skips records. */
   readonly alert?: {
     readonly name: string
     /** Default: when the clients' lag passes the limit, or they skip a record. */
@@ -93,6 +104,19 @@ export const EMPTY_TOPIC: Act = { do: 'create topic', brokers: [1] }
 export const START: Act = { do: 'start' }
 export const STOP: Act = { do: 'stop' }
 export const RUNNING: readonly Act[] = [...busyTopic(), START]
+
+/** After its first commit, such a consumer commits only at the steps of `commitsAt`. */
+export const START_RARE = { do: 'start', commitEveryMs: 3_600_000 } as const
+
+export function commitsAt(times: readonly number[], only: { partition?: number } = {}): Step[] {
+  return times.map((at) => [at, { do: 'commit', ...only }])
+}
+
+const HANGS_OR_WORKS = /^(?=.*(hang|stuck|stopped))(?=.*(checkpoint|batch))/
+/** A pause in the commits can be a consumer that hangs, or one that works and commits later. */
+export const PAUSE_TEXTS = { behind: HANGS_OR_WORKS, not_committing: HANGS_OR_WORKS }
+/** A lag of one can be a record that fails, or a commit that is one too low. */
+export const OFF_BY_ONE_TEXTS = { unknown: /^(?=.*(hang|stuck|fail))(?=.*commits the last offset instead of the next)/ }
 
 /** Streams would create its repartition topic on any broker, also on the one that is killed. */
 export const STREAMS_TOPICS: readonly Act[] = [

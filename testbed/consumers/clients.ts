@@ -53,7 +53,6 @@ export class Clients {
   }
 
   async perform({ group, client }: Case, act: Act): Promise<void> {
-    if (act.do === 'kill broker 2') return this.#cluster.act('kill', 'kafka2')
     if (client === 'librdkafka' && act.do === 'start') {
       this.#startKcat(group)
       return

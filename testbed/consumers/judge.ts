@@ -1,11 +1,14 @@
 /** Compares what the exporter said about a group with the truth of its case. */
 import { LIMIT_SECONDS, LOST, type Case } from './case.ts'
+import { losesCoordinator } from './failover.ts'
 import { diagnosisOf, PATHS, teamOf, type Path, type Sample, type TrialRecord } from './record.ts'
 
 /** The exporter reads the groups every 15 s, so it cannot place an event more exactly. */
 const POLL_SECONDS = 15
 /** After its start the exporter needs two polls to see progress. */
 const WARM_UP_SECONDS = 2 * POLL_SECONDS + 5
+/** Kafka fences a killed broker after 9 s. Then the new coordinator loads the groups, and the exporter polls it. */
+const FAILOVER_SECONDS = 15 + POLL_SECONDS
 const NO_DIAGNOSIS = ['unknown', 'absent']
 
 /** `silent`: something true was not said. `wrong`: something false was. `not played`: the clients missed the case. */
@@ -19,9 +22,12 @@ export interface Judgement {
 
 export function judgeCase(played: Case, record: TrialRecord): Judgement {
   const samples = record.samples[played.group] ?? []
+  const answered = samples.filter((sample) => !isExcusedGap(played, sample, record))
   const findings = [
     ...judgeClients(played, samples),
-    ...judgeDiagnoses(played, samples, record),
+    ...judgeDiagnoses(played, answered, record),
+    ...judgeAdvice(played, answered),
+    ...judgeCounter(played, samples, record),
     ...judgeEvidence(played, samples, record),
     ...PATHS.flatMap((path) =>
       [...judgeAlert(played, samples, path, record)].map(([kind, text]): Finding => [kind, `${path}: ${text}`]),
@@ -44,11 +50,16 @@ function* judgeClients(played: Case, samples: readonly Sample[]): Generator<Find
     yield ['not played', 'the clients gave no reason for the alert']
 }
 
-function* judgeDiagnoses(played: Case, all: readonly Sample[], record: TrialRecord): Generator<Finding> {
+/** The exporter may lack a diagnosis just after its start, and while the group's coordinator fails over. */
+function isExcusedGap({ group }: Case, sample: Sample, { restartedAt, killedAt }: TrialRecord): boolean {
+  const diagnosis = diagnosisOf(sample)
+  const isWithin = (seconds: number, from = Infinity): boolean => sample.at >= from && sample.at < from + seconds
+  if (losesCoordinator(group) && isWithin(FAILOVER_SECONDS, killedAt)) return ['stalled', 'unknown'].includes(diagnosis)
+  return [0, restartedAt].some((start) => isWithin(WARM_UP_SECONDS, start)) && NO_DIAGNOSIS.includes(diagnosis)
+}
+
+function* judgeDiagnoses(played: Case, samples: readonly Sample[], record: TrialRecord): Generator<Finding> {
   const { phases = [], healthy = ['keeping_up'] } = played
-  const isWarmingUp = (at: number): boolean =>
-    [0, record.restartedAt ?? 0].some((start) => at >= start && at < start + WARM_UP_SECONDS)
-  const samples = all.filter((sample) => !(isWarmingUp(sample.at) && NO_DIAGNOSIS.includes(diagnosisOf(sample))))
   const between = (from: number, until = Infinity): Sample[] => samples.filter(({ at }) => at >= from && at < until)
   // On a busy machine a healthy consumer does fall behind for a while.
   const whileHealthy = record.isShort ? samples.slice(-1).filter(() => phases.length === 0) : between(0, phases[0]?.[0])
@@ -76,6 +87,28 @@ function* judgeDepartures(samples: readonly Sample[], expected: readonly string[
       NO_DIAGNOSIS.includes(diagnosis) || (diagnosis === 'behind' && sample.truth.lagSeconds > LIMIT_SECONDS)
     yield [isVague ? 'silent' : 'wrong', `${diagnosis} at ${sample.at} s, instead of ${expected.join(' or ')}`]
   }
+}
+
+function* judgeAdvice({ says = {}, alert, partition }: Case, samples: readonly Sample[]): Generator<Finding> {
+  const textOf = ({ answer }: Sample): string => `${answer?.text ?? ''} ${answer?.advice ?? ''}`
+  const lacking = samples.find((sample) => says[diagnosisOf(sample)]?.test(textOf(sample)) === false)
+  if (lacking !== undefined)
+    yield ['silent', `the text at ${lacking.at} s lacks ${String(says[diagnosisOf(lacking)])}: ${textOf(lacking)}`]
+  const offered = samples.find(({ offersSkip }) => offersSkip)
+  if (alert === undefined && offered !== undefined) yield ['wrong', `offers to skip a record at ${offered.at} s`]
+  if (partition !== undefined && offered === undefined) yield ['silent', 'offers no command to skip the record']
+}
+
+/** Prometheus takes a counter that falls as reset, and would count the same records again. */
+function* judgeCounter({ alert }: Case, samples: readonly Sample[], { restartedAt }: TrialRecord): Generator<Finding> {
+  let previous = 0
+  for (const { at, skippedTotal = previous } of samples) {
+    if (skippedTotal < previous) yield ['wrong', `the counter falls from ${previous} to ${skippedTotal} at ${at} s`]
+    previous = at === restartedAt ? 0 : skippedTotal
+  }
+  const counted = samples.find(({ skippedTotal = 0 }) => skippedTotal > 0)
+  if (alert?.name === LOST && counted === undefined) yield ['silent', 'the counter of skipped records stays at 0']
+  if (alert?.name !== LOST && counted !== undefined) yield ['wrong', `counts skipped records at ${counted.at} s`]
 }
 
 function* judgeEvidence(

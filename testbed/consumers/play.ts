@@ -7,6 +7,7 @@ import { startWebhook } from '../monitoring/webhook.ts'
 import type { Cluster } from '../types.ts'
 import type { Case } from './case.ts'
 import { Clients, prepareClients } from './clients.ts'
+import { KILL_AT, OFFSETS_REPLICAS, placeCoordinators } from './failover.ts'
 import { judgeCase } from './judge.ts'
 import type { Sample, TrialRecord } from './record.ts'
 import { startWatcher, type Watcher, type WatcherOptions } from './watcher.ts'
@@ -14,7 +15,7 @@ import { startWatcher, type Watcher, type WatcherOptions } from './watcher.ts'
 const KAFKA = DEFAULT_VERSIONS.kraft
 const SAMPLE_MS = 2_000
 const RESTART_AT = 160
-const END_AT = 290
+const END_AT = 300
 /** From here on, a short trial ends as soon as all is right. A false alarm has had the time to fire. */
 const SHORT_END_AT = 90
 
@@ -31,14 +32,13 @@ export async function playTrial(options: TrialOptions): Promise<TrialRecord> {
   const ended = new AbortController()
   setMaxListeners(cases.length, ended.signal)
   try {
-    // The coordinators must outlive broker 2.
-    for (const name of ['__consumer_offsets', '__transaction_state'])
-      await cluster.createTopic({ name, replicaAssignment: '1', config: { 'cleanup.policy': 'compact' } })
+    if (cluster.brokers.length > 1) await placeCoordinators(cluster)
     const clients = new Clients(java, cluster, directory)
     await Promise.all(cases.map((played) => setUp(played, clients)))
     const playSteps = (isDue: (at: number) => boolean, fromMs: number) =>
       cases.map(async (played) => {
-        for (const [at, act] of played.steps?.filter(([at]) => isDue(at)) ?? []) {
+        const due = played.steps?.filter(([at]) => isDue(at)) ?? []
+        for (const [at, act] of due.sort(([a], [b]) => a - b)) {
           await sleep(Math.max(0, fromMs + at * 1_000 - Date.now()), undefined, { signal: ended.signal })
           await clients.perform(played, act)
         }
@@ -47,7 +47,7 @@ export async function playTrial(options: TrialOptions): Promise<TrialRecord> {
     const watcher = await startWatcher(cluster, webhook, options)
     onStart?.(watcher.url)
     const steps = Promise.all(playSteps((at) => at > 0, Date.now()))
-    const record = observe(options, clients, watcher)
+    const record = observe(options, cluster, clients, watcher)
     // A failed step aborts the trial, but the trial does not wait for steps after its end.
     return await Promise.race([record, steps.then(() => record)])
   } finally {
@@ -58,7 +58,7 @@ export async function playTrial(options: TrialOptions): Promise<TrialRecord> {
 }
 
 function startKafka({ cases, isShort }: TrialOptions): Promise<Cluster> {
-  const needsSecond = cases.some(({ steps }) => steps?.some(([, act]) => act.do === 'kill broker 2'))
+  const needsSecond = cases.some(({ needsFailover }) => needsFailover)
   return startCluster({
     kafka: KAFKA,
     nodes: needsSecond ? 2 : 1,
@@ -68,7 +68,10 @@ function startKafka({ cases, isShort }: TrialOptions): Promise<Cluster> {
     ...(isShort && { sessionTimeoutMs: 60_000 }),
     brokerConfig: {
       'auto.create.topics.enable': 'false',
-      'offsets.topic.num.partitions': '1',
+      'offsets.topic.num.partitions': `${OFFSETS_REPLICAS.length}`,
+      'share.coordinator.state.topic.num.partitions': '1',
+      'share.coordinator.state.topic.replication.factor': '1',
+      'share.coordinator.state.topic.min.isr': '1',
       'transaction.state.log.num.partitions': '1',
       'offsets.retention.minutes': isShort ? '60' : '3',
       'offsets.retention.check.interval.ms': '5000',
@@ -91,22 +94,32 @@ async function setUp(played: Case, clients: Clients): Promise<void> {
   })
 }
 
-async function observe({ cases, isShort }: TrialOptions, clients: Clients, watcher: Watcher): Promise<TrialRecord> {
+async function observe(
+  { cases, isShort }: TrialOptions,
+  cluster: Cluster,
+  clients: Clients,
+  watcher: Watcher,
+): Promise<TrialRecord> {
   const fromMs = Date.now()
   const samples: Record<string, Sample[]> = {}
   let restartedAt: number | undefined
+  let killedAt: number | undefined
   for (;;) {
     clients.assertRunning()
     const statementOf = await watcher.read()
     const at = Math.round((Date.now() - fromMs) / 1_000)
     for (const { group } of cases)
       (samples[group] ??= []).push({ at, truth: clients.truth.of(group, Date.now()), ...statementOf(group) })
-    const record = { isShort, restartedAt, samples }
+    const record = { isShort, restartedAt, killedAt, samples }
     const isRight = (played: Case): boolean => judgeCase(played, record).result === 'right'
     if (at >= END_AT || (isShort && at >= SHORT_END_AT && cases.every(isRight))) return record
     if (!isShort && restartedAt === undefined && at >= RESTART_AT) {
       restartedAt = at
       await watcher.restart()
+    }
+    if (cluster.brokers.length > 1 && killedAt === undefined && at >= KILL_AT) {
+      killedAt = at
+      await cluster.act('kill', 'kafka2')
     }
     await sleep(SAMPLE_MS)
   }

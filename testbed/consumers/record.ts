@@ -7,6 +7,7 @@ export const groupAnswer = z.object({
   diagnosis: z.string(),
   level: z.string(),
   text: z.string(),
+  advice: z.string(),
   skippedRecords: z.number().optional(),
   partition: z
     .object({ topic: z.string(), partition: z.number(), offset: z.number().optional(), member: z.string().optional() })
@@ -20,6 +21,10 @@ export type Labels = Readonly<Record<string, string>>
 /** What the exporter says about one group, with the labels of the alerts that fire on each path. */
 export interface Statement extends Readonly<Record<Path, readonly Labels[]>> {
   readonly answer: z.infer<typeof groupAnswer> | undefined
+  /** Whether the group's page has a command that resets its offsets. */
+  readonly offersSkip: boolean
+  /** `kafka_ha_consumergroup_skipped_records_total`. */
+  readonly skippedTotal: number | undefined
 }
 
 export interface Sample extends Statement {
@@ -31,6 +36,8 @@ export interface TrialRecord {
   /** A short trial asserts no delays. */
   readonly isShort: boolean
   readonly restartedAt?: number | undefined
+  /** When broker 2 was killed. */
+  readonly killedAt?: number | undefined
   /** By group. */
   readonly samples: Readonly<Record<string, readonly Sample[]>>
 }

@@ -20,6 +20,7 @@ export function reportTrial(cases: readonly Case[], record: TrialRecord): string
     '',
     `${right.length} of ${cases.length} cases are right. Delays count from the start of the fault.`,
     ...(record.restartedAt === undefined ? [] : [`The exporter restarted at ${record.restartedAt} s.`]),
+    ...(record.killedAt === undefined ? [] : [`Broker 2 was killed at ${record.killedAt} s.`]),
     ...cases.filter((played) => !right.includes(played)).flatMap((played) => ['', ...explainCase(played, record)]),
   ].join('\n')
 }

@@ -71,9 +71,18 @@ export async function startWatcher(cluster: Cluster, webhook: Webhook, options: 
     programs: { ...findPrograms(), alertmanager: undefined },
   })
   if (monitoring === undefined) throw new MissingTool('Install Prometheus. On Debian: sudo apt install prometheus')
-  const readGroups = async () => {
-    const response = await fetch(`${url}/api/v1/groups`, { signal: AbortSignal.timeout(DEADLINE_MS) })
-    return groupList.parse(await response.json()).groups
+  const get = (path: string) => fetch(`${url}${path}`, { signal: AbortSignal.timeout(DEADLINE_MS) })
+  const readText = async (path: string) => (await get(path)).text()
+  const readGroups = async () => groupList.parse(await (await get('/api/v1/groups')).json()).groups
+  const pages = new Map<string, { answer: string; offersSkip: boolean }>()
+  /** Reads a group's page whenever its answer has changed. */
+  const readPages = async (groups: z.infer<typeof groupAnswer>[]): Promise<void> => {
+    for (const group of groups) {
+      const answer = JSON.stringify(group)
+      if (pages.get(group.id)?.answer === answer) continue
+      const page = await readText(`/groups?group=${encodeURIComponent(group.id)}`)
+      pages.set(group.id, { answer, offersSkip: page.includes('--reset-offsets') })
+    }
   }
   await waitUntil('the list of groups', async () => (await readGroups()).length > 0, DEADLINE_MS, 500)
   return {
@@ -85,13 +94,22 @@ export async function startWatcher(cluster: Cluster, webhook: Webhook, options: 
     async read() {
       const [groups, ruled] = await Promise.all([readGroups(), firingInPrometheus(monitoring.prometheus)])
       const direct = firingAtWebhook(webhook)
+      const skippedTotals = skippedTotalsIn(await readText('/metrics'))
+      await readPages(groups)
       return (group) => ({
         answer: groups.find(({ id }) => id === group),
+        offersSkip: pages.get(group)?.offersSkip ?? false,
+        skippedTotal: skippedTotals.get(group),
         webhook: direct.filter((labels) => labels['consumergroup'] === group),
         prometheus: ruled.filter((labels) => labels['consumergroup'] === group),
       })
     },
   }
+}
+
+function skippedTotalsIn(exposition: string): Map<string, number> {
+  const series = /^kafka_ha_consumergroup_skipped_records_total\{.*consumergroup="([^"]+)".*\} (\S+)$/gm
+  return new Map([...exposition.matchAll(series)].map(([, group = '', value]) => [group, Number(value)]))
 }
 
 function firingAtWebhook({ deliveries }: Webhook): Labels[] {

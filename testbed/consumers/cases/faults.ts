@@ -1,5 +1,6 @@
 /** Groups in trouble. Kafka deletes offsets 180 s after their last use, and the exporter restarts at 160 s. */
 import { BEHIND, busyTopic, LOST, RUNNING, START, STOP, STREAMS_TOPICS, withClients, type Case } from '../case.ts'
+import { KILL_AT } from '../failover.ts'
 
 const alert = { name: BEHIND }
 const TWO_PARTITIONS = busyTopic({ partitions: 2 })
@@ -253,12 +254,64 @@ export const FAULTS: readonly Case[] = [
     alert: { name: BEHIND, dueAt: 42 },
   },
   {
+    group: 'expires-early',
+    client: 'consumer',
+    truth: 'stops reading, then exits; expiry counts from its last commit',
+    setUp: RUNNING,
+    steps: [
+      [10, { do: 'change', perSecond: 0, commits: false }],
+      [120, STOP],
+    ],
+    phases: [
+      [10, 'stuck', 'not_committing'],
+      [120, 'consumers_gone'],
+      [185, 'offsets_expired'],
+    ],
+    alert,
+  },
+  {
+    group: 'anonymous.9d1c5b7e-20f3-4c68-8a4d-e61b07f3c2a5',
+    client: 'classic',
+    truth: 'has a generated id, and exits without a successor',
+    setUp: RUNNING,
+    steps: [[40, STOP]],
+    phases: [
+      [40, 'consumers_gone'],
+      [215, 'offsets_expired'],
+    ],
+    alert,
+  },
+  {
     group: 'offline',
     client: 'classic',
     truth: 'one of its partitions has no leader',
+    needsFailover: true,
     setUp: [{ do: 'create topic', brokers: [1, 2] }, { do: 'write', partitions: 2, perSecond: 2 }, START],
-    // Last, because the exporter polls faster in an outage, which would shorten the other cases' delays.
-    steps: [[260, { do: 'kill broker 2' }]],
-    phases: [[260, 'waiting_for_kafka']],
+    phases: [[KILL_AT, 'waiting_for_kafka']],
+  },
+  {
+    group: 'failover-stuck',
+    client: 'classic',
+    truth: 'a record blocks one partition, then its coordinator is killed',
+    needsFailover: true,
+    setUp: [...TWO_PARTITIONS, START],
+    steps: [[120, { do: 'change', blockedPartition: 1 }]],
+    phases: [[120, 'stuck']],
+    partition: 1,
+    alert,
+  },
+  {
+    group: 'failover-skipped',
+    client: 'classic',
+    truth: 'skips records and reads on, then its coordinator is killed',
+    needsFailover: true,
+    setUp: RUNNING,
+    steps: [
+      [165, { do: 'change', perSecond: 0 }],
+      [195, { do: 'delete records' }],
+      [215, { do: 'change', perSecond: 100 }],
+    ],
+    phases: [[195, 'records_skipped']],
+    alert: { name: LOST, dueAt: 195 },
   },
 ]

@@ -111,6 +111,17 @@ export const HEALTHY: readonly Case[] = [
     healthy: ['keeping_up', 'no_consumers', 'absent'],
   },
   {
+    group: 'anonymous.3f2b8c1e-7a44-4d0e-9b1a-5c6d7e8f9a0b',
+    client: 'classic',
+    truth: 'has a generated id, and a deployment replaces it',
+    setUp: RUNNING,
+    steps: [
+      [40, STOP],
+      [45, { do: 'start', groupId: 'anonymous.c07e4a92-5b1d-4f36-a8c3-72d9e0b6f415' }],
+    ],
+    phases: [[40, 'no_consumers', 'absent']],
+  },
+  {
     group: 'abandoned',
     client: 'librdkafka',
     truth: 'was abandoned before the exporter started',

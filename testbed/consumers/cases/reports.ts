@@ -1,5 +1,5 @@
 /** The symptoms of public reports about consumers and lag monitoring. The clients' bugs themselves are imitated. */
-import { BEHIND, busyTopic, EMPTY_TOPIC, RUNNING, START, STOP, type Case } from '../case.ts'
+import { BEHIND, busyTopic, EMPTY_TOPIC, OFF_BY_ONE_TEXTS, RUNNING, START, STOP, type Case } from '../case.ts'
 
 export const REPORTS: readonly Case[] = [
   {
@@ -9,6 +9,8 @@ export const REPORTS: readonly Case[] = [
     report: 'https://github.com/confluentinc/confluent-kafka-python/issues/817',
     setUp: [...busyTopic(), { do: 'start', commitShift: -1 }],
     steps: [[40, { do: 'write', perSecond: 0 }]],
+    phases: [[40, 'unknown']],
+    says: OFF_BY_ONE_TEXTS,
   },
   {
     group: 'emptied-topic',
@@ -85,7 +87,7 @@ export const REPORTS: readonly Case[] = [
     setUp: [EMPTY_TOPIC, { do: 'burst', records: 1 }, { do: 'start', perSecond: 5 }],
     steps: [
       [10, { do: 'burst', records: 500 }],
-      ...[45, 80, 115, 150, 185, 220, 255].map((at) => [at, { do: 'change', seekTo: 1 }] as const),
+      ...[45, 80, 115, 150, 185, 220, 255, 290].map((at) => [at, { do: 'change', seekTo: 1 }] as const),
     ],
     phases: [[10, 'stuck', 'too_slow', 'behind']],
     alert: { name: BEHIND },

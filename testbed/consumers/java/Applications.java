@@ -43,7 +43,9 @@ public class Applications {
     String group = act.get("group").asText();
     String topic = group + "-" + act.path("topic").asText("in");
     String member = group + "-" + act.path("member").asText("a");
-    groups.add(group);
+    String client = act.get("client").asText();
+    // A share consumer reports its acknowledgements itself.
+    if (!client.equals("share")) groups.add(group);
     switch (act.get("do").asText()) {
       case "create topic" -> {
         var replicas = new HashMap<Integer, List<Integer>>();
@@ -60,10 +62,12 @@ public class Applications {
       case "delete group" -> admin.deleteConsumerGroups(List.of(group)).all().get();
       case "write" -> writers.setRate(topic, act);
       case "burst" -> writers.burst(topic, act);
-      case "start" -> {
-        boolean isStreams = act.get("client").asText().equals("streams");
-        members.put(member, isStreams ? new StreamsMember(group, member, act) : new PlainMember(group, member, act));
-      }
+      case "start" -> members.put(member, switch (client) {
+        case "streams" -> new StreamsMember(group, member, act);
+        case "share" -> new ShareMember(group, member, act);
+        default -> new PlainMember(group, member, act);
+      });
+      case "commit" -> ((PlainMember) members.get(member)).requestCommit(act);
       case "change" -> members.get(member).change(act);
       case "stop" -> members.remove(member).stop();
       default -> throw new IllegalArgumentException(act.toString());

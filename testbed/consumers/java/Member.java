@@ -1,6 +1,6 @@
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.util.Map;
+import java.util.*;
 import java.util.concurrent.locks.LockSupport;
 
 /** One instance of an application. `Behaviour` in case.ts describes the fields that it follows. */
@@ -9,6 +9,12 @@ abstract class Member {
 
   Member(JsonNode act) {
     behaviour = act;
+  }
+
+  protected static List<String> topicsOf(String group, JsonNode act) {
+    var topics = new ArrayList<String>();
+    for (JsonNode topic : act.path("topics")) topics.add(group + "-" + topic.asText());
+    return topics.isEmpty() ? List.of(group + "-in") : topics;
   }
 
   void change(JsonNode act) {

@@ -2,6 +2,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.*;
+import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
 import org.apache.kafka.streams.kstream.*;
 
 /** A Kafka Streams application that processes its records behind a repartition topic, which it purges. */
@@ -20,10 +21,12 @@ class StreamsMember extends Member {
     config.putAll(Applications.strings(act.path("config")));
     var builder = new StreamsBuilder();
     builder
-        .stream(group + "-in", Consumed.with(Serdes.String(), Serdes.String()))
+        .stream(topicsOf(group, act), Consumed.with(Serdes.String(), Serdes.String()))
         .repartition(Repartitioned.with(Serdes.String(), Serdes.String()).withName("keyed"))
         .foreach((key, value) -> process(value));
     streams = new KafkaStreams(builder.build(), config);
+    // As a supervisor would restart the application.
+    streams.setUncaughtExceptionHandler(error -> StreamThreadExceptionResponse.REPLACE_THREAD);
     streams.start();
   }
 

@@ -34,7 +34,8 @@ class Writers {
     producer.beginTransaction();
     for (var write : send(producer, topic, act, records)) write.get();
     if (act.get("transaction").asText().equals("open")) return;
-    producer.commitTransaction();
+    if (isAborted(act)) producer.abortTransaction();
+    else producer.commitTransaction();
     producer.close();
   }
 
@@ -46,13 +47,17 @@ class Writers {
       long id = lastId.incrementAndGet();
       var record = new ProducerRecord<>(topic, i % partitions, timestamp, "" + id, "" + id);
       writes.add(producer.send(record, (written, error) -> {
-        if (error != null) return;
+        if (error != null || isAborted(act)) return;
         String partition = topic + "-" + written.partition();
         Applications.emit(
             Map.of("type", "wrote", "group", act.get("group"), "id", id, "partition", partition, "offset", written.offset()));
       }));
     }
     return writes;
+  }
+
+  private static boolean isAborted(JsonNode act) {
+    return act.path("transaction").asText().equals("aborted");
   }
 
   private static Producer<String, String> producer(Map<String, String> further) {
