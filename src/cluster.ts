@@ -166,6 +166,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     turnSection(store, clock),
     groupSection(store, clock),
     migrationSection(store),
+    forRules.section,
     optionalSection(() => alerts?.section),
   ]
   const clusterId = (): string | undefined => {

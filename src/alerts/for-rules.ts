@@ -4,9 +4,10 @@ import { steadyAdviceOf } from '../advice/full-advice.ts'
 import { nextSteps } from '../advice/next-steps.ts'
 import { nextDecisions, noDecisions, type Decisions } from '../incidents/alert-decisions.ts'
 import { deferralsOf, type Deferral } from '../incidents/alert-deferrals.ts'
-import { alertKeyOf, type Alert } from '../incidents/alerts.ts'
+import { alertKeyOf, withInherited, type Alert, type InheritedAlert } from '../incidents/alerts.ts'
 import { memoize } from '../model/memoize.ts'
 import { brokers } from '../model/text.ts'
+import { alertSection } from '../state/alerts-section.ts'
 import type { State } from '../state/store.ts'
 import { isAboutGroup, type AlertSubject } from '../verdicts/faults/alerts.ts'
 import { areProbesCurrent } from '../verdicts/situation.ts'
@@ -46,6 +47,19 @@ export function withoutFigures(text: string): string {
 }
 
 export class AlertsForRules {
+  /**
+   * Prometheus holds an alert until its subject is reported as inactive. Healthy groups have no such series, so a new
+   * process must know which groups were alerting.
+   */
+  readonly section = alertSection(
+    'ruleAlerts',
+    () => [...this.#restored, ...this.#decisions.alerts.any.filter(({ name }) => isAboutGroup(name))],
+    (restored) => {
+      this.#restored = restored
+      this.#setAlerts(this.#decisions.alerts.any.filter(({ isInherited }) => isInherited !== true))
+    },
+  )
+  #restored: readonly InheritedAlert[] = []
   readonly #salt: string
   readonly #waits: () => ReadonlyMap<string, number>
   #decisions = noDecisions
@@ -70,6 +84,8 @@ export class AlertsForRules {
   decisions(state: State): Decisions {
     const isNewer = state !== this.#decided && state.at.mono >= (this.#decided?.at.mono ?? -Infinity)
     if (!isNewer) return this.#decisions
+    if (this.#restored.length > 0) this.#setAlerts(withInherited(this.#decisions.alerts.any, this.#restored, state.at))
+    this.#restored = []
     this.#decisions = areProbesCurrent(state)
       ? nextDecisions(this.#decisions, state, this.#waits())
       : { ...noDecisions, alerts: this.#decisions.alerts }
@@ -97,6 +113,10 @@ export class AlertsForRules {
       this.#worded = new WeakRef(decided)
     }
     return [...this.#texts.values()].map(({ text }) => text)
+  }
+
+  #setAlerts(any: readonly Alert[]): void {
+    this.#decisions = { ...this.#decisions, alerts: { ...this.#decisions.alerts, any } }
   }
 
   #word(alert: Alert, state: State) {

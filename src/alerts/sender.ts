@@ -3,15 +3,14 @@
  * alerts are saved in the state file, so that a restarted exporter can resolve them, or keep them firing without
  * waiting again.
  */
-import * as z from 'zod'
 import type { Config } from '../config/config.ts'
 import { labelsKey, type Labels } from '../incidents/alert-conditions.ts'
 import { isBelow, isFiring, nextAlerts, withInherited, type Alert, type InheritedAlert } from '../incidents/alerts.ts'
-import { alertNames } from '../verdicts/faults/alerts.ts'
 import { shiftAlerts } from '../incidents/alert-times.ts'
 import { isSameRouting, routingIn, routingOf } from '../model/routing.ts'
 import { ClockFollower, time } from '../model/time-shift.ts'
 import { mergeStops } from '../model/turns.ts'
+import { alertSection } from '../state/alerts-section.ts'
 import type { Section } from '../state/file.ts'
 import type { Instant } from '../model/instant.ts'
 import type { IncidentLog } from '../state/incident-log.ts'
@@ -45,7 +44,6 @@ const orphanCheckIntervalMs = 120_000
  * exporter process left behind.
  */
 const maxUndecided = 1_000
-const maxSavedAlerts = 2_000
 
 export interface SenderOptions {
   /** The exporter's version, for the User-Agent. */
@@ -99,6 +97,7 @@ export class AlertSender {
     }
     this.reconfigure(config, alerts)
     this.section = alertSection(
+      'alerts',
       () => (this.#judgedAt === undefined ? undefined : this.#alerts),
       (restored) => {
         this.#restored = restored
@@ -262,36 +261,4 @@ function keyOf({ name, labels }: Alert): string {
 
 function firingKeyOf(alert: Alert): string {
   return `${alert.startsAt ?? ''} ${keyOf(alert)}`
-}
-
-const savedAlert = z.object({
-  name: z.enum(alertNames),
-  labels: z.record(z.string(), z.string()),
-  // A Date cannot represent much later times.
-  startsAt: z.number().min(0).max(8e15),
-})
-
-/**
- * Saves the firing alerts in the state file, and restores them.
- * - `current` returns the alerts to save, or undefined before the first evaluation.
- * - `restore` receives the saved alerts. It receives none if the file belongs to another cluster.
- */
-function alertSection(
-  current: () => readonly Alert[] | undefined,
-  restore: (alerts: readonly InheritedAlert[]) => void,
-): Section {
-  return {
-    write() {
-      const alerts = current()
-        ?.filter(isFiring)
-        .slice(0, maxSavedAlerts)
-        .map(({ name, labels, startsAt }) => ({ name, labels, startsAt }))
-      return alerts && { parts: { alerts }, changes: [JSON.stringify(alerts)] }
-    },
-    read({ alerts }) {
-      // An alert name from a newer release is skipped, and does not invalidate the whole file.
-      const entries: readonly unknown[] = Array.isArray(alerts) ? alerts.slice(0, maxSavedAlerts) : []
-      restore(entries.flatMap((entry) => savedAlert.safeParse(entry).data ?? []))
-    },
-  }
 }

@@ -234,7 +234,7 @@ export function withInherited(
   return [...all.values()]
 }
 
-export function isFiring({ startsAt, endsAt }: Alert): boolean {
+export function isFiring({ startsAt, endsAt }: Pick<Alert, 'startsAt' | 'endsAt'>): boolean {
   return startsAt !== undefined && endsAt === undefined
 }
 

@@ -38,6 +38,7 @@ async function exporter(limits: string, ...more: string[]) {
     setCluster: (found: Found) => (cluster = found),
     reload,
     sender,
+    forRules,
     pass: async (seconds: number, ...groups: GroupSpec[]): Promise<void> => {
       for (let second = 0; second < seconds; second += 5) {
         find(store.tick(5_000), cluster)
@@ -197,6 +198,19 @@ it.each([
   expect(texts().join()).not.toMatch(/resolved/i)
   await pass(100, caughtUp)
   expect(sent()).toMatchObject([{ status: 'resolved' }, { status: 'resolved' }])
+})
+
+it.each([
+  ['has caught up', caughtUp, [0]],
+  ['is still behind', behind, [2]],
+])('after a restart, Prometheus learns that a group that alerted %s', async (_, group, states) => {
+  const before = await exporter(urgent)
+  await before.pass(5, behind)
+  const { pass, forRules, series } = await exporter(urgent)
+  forRules.section.read(JSON.parse(JSON.stringify(before.forRules.section.write()?.parts)) as never, 0)
+  await pass(100, group)
+  const ofGroup = series('state').filter((row) => row.labels.includes('consumergroup="pay"'))
+  expect(ofGroup.map(({ value }) => value)).toEqual(states)
 })
 
 it('new labels resolve nothing while the lag is unknown', async () => {
