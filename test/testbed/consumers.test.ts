@@ -1,12 +1,18 @@
 import { describe, expect, it } from 'vitest'
 import { BEHIND, LOST, type Case } from '../../testbed/consumers/case.ts'
 import { CASES, SHORT_CASES } from '../../testbed/consumers/cases/index.ts'
+import { losesCoordinator } from '../../testbed/consumers/failover.ts'
 import { judgeCase } from '../../testbed/consumers/judge.ts'
 import type { Sample } from '../../testbed/consumers/record.ts'
 import { Truth } from '../../testbed/consumers/truth.ts'
 
 describe('the cases of the consumer trial', () => {
   it('have unique groups', () => expect(new Set(CASES.map(({ group }) => group)).size).toBe(CASES.length))
+
+  it('kill the coordinator of the groups that are named for it', () => {
+    const groups = CASES.map(({ group }) => group).filter((group) => group.startsWith('failover-'))
+    expect(groups.map(losesCoordinator)).toEqual([true, true])
+  })
 
   it('use every client in the short trial', () => {
     expect(new Set(SHORT_CASES.map(({ client }) => client))).toEqual(new Set(CASES.map(({ client }) => client)))
@@ -43,13 +49,24 @@ describe('the judge', () => {
   const stuck: Case = { ...healthy, phases: [[0, 'stuck']], partition: 1, alert: { name: BEHIND, within: 90 } }
   const recovers: Case = { ...stuck, alert: { name: BEHIND, resolvesAfter: 100 } }
   const loses: Case = { ...stuck, alert: { name: LOST } }
+  const ambiguous: Case = { ...stuck, says: { stuck: /checkpoint/ } }
   const DIAGNOSES: Record<string, string> = { k: 'keeping_up', s: 'stuck', t: 'too_slow', u: 'unknown' }
 
   /** A letter is the diagnosis at each 20 s. With a capital, the alert fires. */
   function resultOf(
     played: Case,
     letters: string,
-    { team = 'team-g', offset = 7, skipped = 0, counted = 0, isRuled = true },
+    {
+      team = 'team-g',
+      offset = 7,
+      skipped = 0,
+      counted = 0,
+      isRuled = true,
+      killedAt = Infinity,
+      resetAt = Infinity,
+      advice = '',
+      offersSkip = played.partition !== undefined,
+    },
   ) {
     const samples = letters.split('').map((letter, index): Sample => {
       const alerts = letter in DIAGNOSES ? [] : [{ alertname: played.alert?.name ?? BEHIND, team }]
@@ -58,12 +75,14 @@ describe('the judge', () => {
       return {
         at: index * 20,
         truth: { read: 7, skipped, lagSeconds: index * 20, offsets: { 'g-in-1': { committed: 7, end: 9 } } },
-        answer: { id: 'g', diagnosis, level: '', text: '', partition, skippedRecords: counted },
+        answer: { id: 'g', diagnosis, level: '', text: '', advice, partition, skippedRecords: counted },
+        offersSkip,
+        skippedTotal: index * 20 < resetAt ? counted : 0,
         webhook: alerts,
         prometheus: isRuled ? alerts : [],
       }
     })
-    return judgeCase(played, { isShort: false, samples: { g: samples } }).result
+    return judgeCase(played, { isShort: false, killedAt, samples: { g: samples } }).result
   }
 
   it.each([
@@ -87,6 +106,14 @@ describe('the judge', () => {
     ['an alert that outlasts the recovery', 'wrong', recovers, 'kkssSSS', {}],
     ['a fair count of skipped records', 'right', loses, 'kSS', { skipped: 100, counted: 80 }],
     ['a tenth of the skipped records', 'silent', loses, 'kSS', { skipped: 100, counted: 10 }],
+    ['a counter that falls', 'wrong', loses, 'kSS', { skipped: 100, counted: 80, resetAt: 40 }],
+    ['no diagnosis during a failover', 'right', stuck, 'kkssSUS', { killedAt: 90 }],
+    ['no diagnosis after a failover', 'silent', stuck, 'kkssSUU', { killedAt: 90 }],
+    ['another diagnosis during a failover', 'wrong', stuck, 'kkssSKS', { killedAt: 90 }],
+    ['a command that skips a record of a healthy group', 'wrong', healthy, 'kkkk', { offersSkip: true }],
+    ['no command for a blocking record', 'silent', stuck, 'kkssSSS', { offersSkip: false }],
+    ['a text that names the other truth', 'right', ambiguous, 'kkssSSS', { advice: 'Or a checkpoint.' }],
+    ['a text that leaves it out', 'silent', ambiguous, 'kkssSSS', {}],
   ])('%s: %s', (_reason, result, played, letters, changes) => {
     expect(resultOf(played, letters, changes)).toBe(result)
   })
