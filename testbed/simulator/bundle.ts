@@ -20,6 +20,10 @@ const otherSource = (src: string | undefined, adapter: string | undefined): Plug
       const text = readFileSync(adapter ?? path, 'utf8')
       return { contents: src === undefined ? text : text.replaceAll("'../../src/", `'${resolve(src)}/`), loader: 'ts' }
     })
+    bundler.onLoad({ filter: /consumers[/\\]exporter\.ts$/ }, ({ path }) => {
+      if (src === undefined) return undefined
+      return { contents: readFileSync(path, 'utf8').replaceAll("'../../../src/", `'${resolve(src)}/`), loader: 'ts' }
+    })
   },
 })
 

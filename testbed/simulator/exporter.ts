@@ -1,6 +1,6 @@
 /**
- * The exporter as the simulator sees it: facts go in, and what users read comes out. Apart from month/, this is
- * the only file of the simulator that imports from src/ outside src/model/, and has to follow a change of the layout.
+ * The exporter as the simulator sees it: facts go in, and what users read comes out. Apart from month/ and consumers/,
+ * only this file of the simulator imports from src/ outside src/model/, and has to follow a change of the layout.
  */
 import { AlertSender } from '../../src/alerts/sender.ts'
 import { resultOf } from '../../src/check/result.ts'

@@ -1,6 +1,7 @@
 /** The command line of `npm run trial -- simulate`. */
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
+import { searchConsumers, traceConsumers } from './consumers/search.ts'
 import { drawStory } from './draw.ts'
 import { drawTurns } from './draw-turns.ts'
 import { fixedStories } from './fixed-stories.ts'
@@ -12,7 +13,9 @@ import { YesShare } from './yes-share.ts'
 
 const usage = `npm run trial -- simulate [--operations|--turns] [--stories N] [--seed S] [--exact] [--no-shrink] [--only TEXT] [--share]
 npm run trial -- simulate [--operations|--turns] --trace SEED|NAME|FILE
+npm run trial -- simulate --consumers [--stories N] [--seed S] [--only TEXT] [--trace SEED]
 
+  --consumers  a seed draws a consuming application, which a calm and a disturbed exporter watch
   --operations a seed draws the planned work of a cluster's life, from its first start
   --turns      a seed draws a short story of competing turns, turns just after a fault, and failing logins
   --share      also counts the safe stops that get a yes, and lists why the others do not
@@ -29,6 +32,7 @@ const { values } = parseArgs({
     stories: { type: 'string', default: '1000' },
     seed: { type: 'string', default: '1' },
     operations: { type: 'boolean', default: false },
+    consumers: { type: 'boolean', default: false },
     turns: { type: 'boolean', default: false },
     share: { type: 'boolean', default: false },
     exact: { type: 'boolean', default: false },
@@ -42,6 +46,7 @@ const { values } = parseArgs({
 const draw = values.operations ? drawLife : values.turns ? drawTurns : drawStory
 
 async function traceStory(name: string): Promise<number> {
+  if (values.consumers) return traceConsumers(Number(name), print)
   const known = /^\d+$/.test(name) ? draw(Number(name)) : fixedStories[name]
   const story = known ?? (JSON.parse(readFileSync(name, 'utf8')) as Story)
   print(storyText(story))
@@ -50,7 +55,18 @@ async function traceStory(name: string): Promise<number> {
   return violations.length
 }
 
+async function searchConsumerStories(seed: number, stories: number): Promise<number> {
+  const before = process.cpuUsage()
+  const { findings, failingStories } = await searchConsumers(seed, stories, values.only)
+  const { user, system } = process.cpuUsage(before)
+  findings.forEach(print)
+  const cpuMs = ((user + system) / 1_000 / stories).toFixed(1)
+  print(`${stories} stories from seed ${seed}, ${cpuMs} ms of CPU each. Stories with a violation: ${failingStories}.`)
+  return findings.length
+}
+
 async function searchStories(seed: number, stories: number): Promise<number> {
+  if (values.consumers) return searchConsumerStories(seed, stories)
   const before = process.cpuUsage()
   const share = values.share ? new YesShare() : undefined
   const findings = (await search(seed, stories, values.exact, draw, share)).filter(({ signature }) =>
@@ -67,7 +83,9 @@ async function searchStories(seed: number, stories: number): Promise<number> {
   return findings.length
 }
 
-if (values.help || !/^\d+$/.test(values.seed) || !/^[1-9]\d*$/.test(values.stories)) {
+const lacksSeed = values.consumers && values.trace?.some((name) => !/^\d+$/.test(name)) === true
+
+if (values.help || lacksSeed || !/^\d+$/.test(values.seed) || !/^[1-9]\d*$/.test(values.stories)) {
   print(usage)
   process.exitCode = values.help ? 0 : 2
 } else {

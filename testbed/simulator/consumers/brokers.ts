@@ -1,0 +1,165 @@
+/** Two brokers as one exporter sees them: responses for its source `groups`, and the facts of its other sources. */
+import { apiKeys, errorCodes, type ApiName, type ApiVersions } from '../../../src/kafka/api.ts'
+import { groupBy } from '../../../src/model/group-by.ts'
+import { offsetsTopic } from '../../../src/model/groups.ts'
+import type { Instant } from '../../../src/model/instant.ts'
+import type { Facts } from '../../../src/model/sources.ts'
+import { Reader } from '../../../src/net/reader.ts'
+import { fetchBody } from '../../fake-kafka/protocol/fetch-replies.ts'
+import * as replies from '../../fake-kafka/protocol/group-replies.ts'
+import { listOffsetsBody } from '../../fake-kafka/protocol/replies.ts'
+import { requestedGroups, requestedOffsets, type Request } from '../../fake-kafka/protocol/requests.ts'
+import * as facts from '../../scenes/facts.ts'
+import type { Group, Log } from './kafka.ts'
+import type { Disturbance, Story } from './story.ts'
+import type { World } from './world.ts'
+
+const newestVersions = {
+  ListGroups: 5,
+  OffsetFetch: 8,
+  DescribeShareGroupOffsets: 1,
+  DescribeGroups: 5,
+  ConsumerGroupDescribe: 1,
+  ShareGroupDescribe: 1,
+  StreamsGroupDescribe: 0,
+  ListOffsets: 6,
+  Fetch: 10,
+}
+export const versions: ApiVersions = new Map(
+  Object.entries(newestVersions).map(([api, max]) => [apiKeys[api as ApiName], { min: 0, max }]),
+)
+
+const brokerIds = [1, 2]
+const offsetOutOfRange = 1
+const liveness = facts.liveness({ 1: facts.up({ brokerIds }), 2: facts.up({ brokerIds }) })
+
+export const wallAt = (second: number): number => Date.UTC(2026, 10, 22, 12) + 1_000 * second
+
+export class Brokers {
+  readonly #world: World
+  readonly #story: Story
+  readonly #disturbance: Disturbance | undefined
+  /** As with the real source, a topology keeps its identity until it changes. */
+  readonly #topologies = new Map<string, Facts['topology']>()
+
+  constructor(world: World, story: Story, disturbance: Disturbance | undefined) {
+    this.#world = world
+    this.#story = story
+    this.#disturbance = disturbance
+  }
+
+  /** The disturbance that hides the groups now. */
+  get gap(): Disturbance['kind'] | undefined {
+    const { kind, at = Infinity, seconds = 0 } = this.#disturbance ?? {}
+    return this.#world.now >= at && this.#world.now < at + seconds ? kind : undefined
+  }
+
+  get #coordinator(): number {
+    return this.#disturbance?.kind === 'failover' && this.#world.now >= this.#disturbance.at ? 2 : 1
+  }
+
+  facts({ mono }: Instant): Pick<Facts, 'liveness' | 'topology' | 'offsets' | 'configs'> {
+    const topology = this.#topology()
+    const { topics, topicOf, partition } = topology.partitions.layout
+    const logs = Array.from(partition, (number, row) => this.#logOf(topics[topicOf[row] ?? -1]?.name, number))
+    const latest = Float64Array.from(logs.map((log) => log?.end ?? 0))
+    const earliest = Float64Array.from(logs.map((log) => log?.start ?? 0))
+    const observedAt = new Float64Array(logs.length).fill(mono)
+    const commits = { logEnd: latest, highWatermark: latest, requestedAt: observedAt }
+    const { layout, leader: answeredBy } = topology.partitions
+    const retentionMs = 1_000 * this.#world.retentionSeconds
+    const ofTopic = { minInsyncReplicas: 1, uncleanElection: false, observedAt: mono, retentionMs }
+    const ofBroker = { 'offsets.retention.minutes': String(this.#story.offsetsRetentionMinutes) }
+    const ofTopics = new Map(topics.map(({ name }) => [name, ofTopic]))
+    return {
+      liveness,
+      topology,
+      offsets: { layout, latest, earliest, answeredBy, observedAt, commits },
+      configs: facts.configs({}, { topics: ofTopics }, { 1: ofBroker, 2: ofBroker }),
+    }
+  }
+
+  /** undefined if the broker does not respond. */
+  respond(host: string, request: Request): Buffer | undefined {
+    const { api, version } = request
+    if (api === 'ListOffsets') return this.#listOffsets(request)
+    if (api === 'Fetch') return this.#fetch(request)
+    const isCoordinator = host === facts.addressOf(this.#coordinator).host
+    if (isCoordinator && this.gap === 'missed_poll') return undefined
+    const error = isCoordinator && this.gap === 'failover' ? errorCodes.coordinatorLoadInProgress : 0
+    const groups = isCoordinator && error === 0 ? this.#world.groups.filter(({ exists }) => exists) : []
+    if (api === 'ListGroups') return replies.listGroupsBody(version, groups.map(listed), error)
+    if (api === 'OffsetFetch' || api === 'DescribeShareGroupOffsets') {
+      // Both requests name their groups as OffsetFetch v8 does.
+      const offsets = requestedGroups({ ...request, version: 8 }).map((group) => {
+        return { group, error, topics: offsetsOf(groups.find(({ id }) => id === group)) }
+      })
+      return (api === 'OffsetFetch' ? replies.offsetFetchBody : replies.shareGroupOffsetsBody)(version, offsets)
+    }
+    const reader = new Reader(request.body)
+    const ids = Array.from({ length: reader.count(true, 1) }, () => reader.string(true))
+    const asked = groups.filter(({ id }) => ids.includes(id))
+    return replies.describeGroupsBody(typeOf(this.#story.application), version, asked.map(described))
+  }
+
+  #topology(): Facts['topology'] {
+    const { logs } = this.#world
+    const key = `${this.#coordinator} ${logs.length}`
+    const known = this.#topologies.get(key)
+    if (known !== undefined) return known
+    const topics = {
+      ...Object.fromEntries(byTopic(logs, () => ({ leader: 2, replicas: [2, 1] }))),
+      [offsetsTopic]: [{ leader: this.#coordinator, replicas: brokerIds, epoch: this.#coordinator }],
+    }
+    const topology = facts.topology({ topics, brokers: brokerIds })
+    this.#topologies.set(key, topology)
+    return topology
+  }
+
+  #logOf(topic: string | undefined, partition: number): Log | undefined {
+    return this.#world.logs.find((log) => log.topic === topic && log.partition === partition)
+  }
+
+  #listOffsets(request: Request): Buffer {
+    const topics = byTopic(requestedOffsets(request), ({ topic, partition, timestamp }) => {
+      const { start = 0, end = 0 } = this.#logOf(topic, partition) ?? {}
+      return { partition, offset: BigInt(timestamp === -1 ? end : start) }
+    })
+    return listOffsetsBody(
+      request.version,
+      topics.map(([topic, partitions]) => ({ topic, partitions })),
+    )
+  }
+
+  #fetch({ body }: Request): Buffer {
+    return fetchBody(body, (offset, topic, partition) => {
+      const log = this.#logOf(topic, partition)
+      if (log === undefined || offset < log.start || offset >= log.end)
+        return { error: offsetOutOfRange, offset, timestamp: 0, isControl: false }
+      return { error: 0, offset, timestamp: wallAt(log.writtenAt(offset)), isControl: false, end: log.end }
+    })
+  }
+}
+
+function byTopic<Item extends { readonly topic: string }, Out>(items: readonly Item[], map: (item: Item) => Out) {
+  return [...groupBy(items, ({ topic }) => topic)].map(([topic, ofTopic]) => [topic, ofTopic.map(map)] as const)
+}
+
+const typeOf = ({ type }: Pick<Group, 'type'>) => (type === 'assign' ? 'classic' : type)
+
+function listed({ id, state, type }: Group): replies.FakeListedGroup {
+  const protocolTypes = { classic: 'consumer', consumer: 'consumer', share: 'share', streams: 'streams', assign: '' }
+  return { id, state, type: typeOf({ type }), protocolType: protocolTypes[type] }
+}
+
+function described({ id, state, assigned }: Group): replies.FakeDescribedGroup {
+  const reads = state === 'Stable' ? Object.fromEntries(byTopic(assigned, ({ partition }) => partition)) : undefined
+  return { group: id, state, members: state === 'Empty' ? 0 : 1, reads }
+}
+
+function offsetsOf(group: Group | undefined): replies.FakeGroupOffsets['topics'] {
+  const rows = [...(group?.commits ?? [])].map(([{ topic, partition, end }, { offset, stored }]) => {
+    return { topic, partition, offset: BigInt(stored), lag: BigInt(end - offset) }
+  })
+  return byTopic(rows, (row) => row).map(([topic, partitions]) => ({ topic, partitions }))
+}

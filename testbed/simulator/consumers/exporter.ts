@@ -1,0 +1,158 @@
+/**
+ * One exporter process in a story of consumers: the real source `groups`, store, alerts and section of the state file.
+ * SIMULATOR_SRC redirects this file's imports.
+ */
+import { isFiring, nextAlerts, withInherited, type Alert, type InheritedAlert } from '../../../src/incidents/alerts.ts'
+import type { ConnectionOptions } from '../../../src/kafka/connection.ts'
+import { notOffered, Pool } from '../../../src/kafka/pool.ts'
+import { defaultLimits, type GroupLimits } from '../../../src/model/group-limits.ts'
+import type { Clock } from '../../../src/model/instant.ts'
+import { failed } from '../../../src/model/result.ts'
+import { sources, type FactName, type Facts } from '../../../src/model/sources.ts'
+import { GroupsSource } from '../../../src/sources/groups/groups.ts'
+import { groupSection } from '../../../src/state/groups-section.ts'
+import { Store } from '../../../src/state/store.ts'
+import { commandsFor } from '../../../src/status/group-diagnosis.ts'
+import { verdictOnGroup } from '../../../src/verdicts/groups/states.ts'
+import { textOf } from '../../scenes/facts.ts'
+import { versions, wallAt, type Brokers } from './brokers.ts'
+import { fixedGroupId, type Limit } from './story.ts'
+import type { World } from './world.ts'
+
+/** What the exporter says about the application. */
+export interface Answer {
+  /** Of the application's current group. `absent` if the exporter shows no such group. */
+  readonly diagnosis: string
+  /** The counter of skipped records, added up over restarts as Prometheus does. */
+  readonly skipped: number
+  readonly commands: readonly string[]
+  /** The firing alerts of all its groups. `holds` is false while an alert is about to resolve. */
+  readonly alerts: readonly { readonly name: string; readonly group: string; readonly holds: boolean | undefined }[]
+}
+
+/** What outlasts a process. */
+export interface Saved {
+  readonly json: string
+  readonly writtenAt: number
+  readonly alerts: readonly InheritedAlert[]
+  readonly skipped: number
+}
+
+const otherSources = ['liveness', 'topology', 'configs', 'offsets'] as const
+const { signal } = new AbortController()
+
+export class Exporter {
+  readonly #world: World
+  readonly #brokers: Brokers
+  readonly #limit: Limit
+  readonly #clock: Clock
+  readonly #store: Store
+  readonly #skippedEarlier: number
+  #source: GroupsSource
+  #alerts: readonly Alert[]
+
+  constructor(world: World, brokers: Brokers, limit: Limit, saved?: Saved) {
+    this.#world = world
+    this.#brokers = brokers
+    this.#limit = limit
+    // Each process has a monotonic clock of its own.
+    const startedAt = world.now - 1
+    this.#clock = () => ({ mono: 1_000 * (world.now - startedAt), wall: wallAt(world.now) })
+    this.#store = new Store({ clock: this.#clock, ...settingsOf(limit) })
+    for (const name of otherSources) this.#store.addSource(name, sources[name].pace.maxAgeMs)
+    this.#source = this.#newSource()
+    this.#skippedEarlier = saved?.skipped ?? 0
+    this.#alerts = withInherited([], saved?.alerts ?? [], this.#clock())
+    if (saved !== undefined)
+      groupSection(this.#store, this.#clock).read(JSON.parse(saved.json) as Record<string, unknown>, saved.writtenAt)
+  }
+
+  /** A reload that replaces the source, as a change of credentials does. */
+  reload(): void {
+    this.#source.close()
+    this.#store.reconfigure(settingsOf(this.#limit))
+    this.#source = this.#newSource()
+  }
+
+  shutDown(): Saved {
+    this.#source.close()
+    const { parts } = groupSection(this.#store, this.#clock).write() ?? {}
+    const withArrays = Object.entries(parts ?? {}).map(([name, part]) => [name, isIterable(part) ? [...part] : part])
+    return {
+      json: JSON.stringify(Object.fromEntries(withArrays)),
+      writtenAt: this.#clock().wall,
+      alerts: this.#alerts.filter(isFiring).map(({ name, labels, startsAt = 0 }) => ({ name, labels, startsAt })),
+      skipped: this.#answer().skipped,
+    }
+  }
+
+  pollOtherSources(): void {
+    const facts = this.#brokers.facts(this.#clock())
+    for (const name of otherSources) this.#accept(name, facts[name])
+  }
+
+  async pollGroups(): Promise<Answer> {
+    const { view } = this.#store.state
+    this.#accept('groups', await withoutSockets(this.#brokers, () => this.#source.observe({ view, signal })))
+    this.#alerts = nextAlerts(this.#alerts, this.#store.state, this.#clock())
+    return this.#answer()
+  }
+
+  #answer(): Answer {
+    const { state } = this.#store
+    const verdicts = this.#world.groups.map(({ id }) => verdictOnGroup(state, id))
+    const commands = verdicts.flatMap((verdict) => (verdict ? commandsFor(verdict.diagnosis, verdict, state) : []))
+    return {
+      diagnosis: verdicts.at(-1)?.diagnosis.kind ?? 'absent',
+      skipped: verdicts.reduce((sum, verdict) => sum + (verdict?.use.skippedTotal ?? 0), this.#skippedEarlier),
+      commands: commands.map(({ command }) => command),
+      alerts: this.#alerts.filter(isFiring).flatMap(({ name, labels: { consumergroup: group }, holds }) => {
+        return group === undefined ? [] : [{ name, group, holds }]
+      }),
+    }
+  }
+
+  #accept<Name extends FactName>(name: Name, fact: Facts[Name] | undefined): void {
+    this.#store.accept(name, { startedAt: this.#clock(), tookMs: 0, fact, failure: undefined })
+  }
+
+  #newSource(): GroupsSource {
+    const { pace } = sources.groups
+    const counters = this.#store.addSource('groups', pace.maxAgeMs)
+    // No connection is ever opened.
+    const connection = {} as ConnectionOptions
+    return new GroupsSource({ connection, counters, pace, clock: this.#clock, wantsGroup: () => true })
+  }
+}
+
+function isIterable(part: unknown): part is Iterable<unknown> {
+  return typeof part === 'object' && part !== null && Symbol.iterator in part
+}
+
+function settingsOf({ selects, maxLag, wait }: Limit) {
+  const { byDefault } = defaultLimits
+  const groups = selects === 'name' ? [fixedGroupId] : []
+  const entry = { ...byDefault, entry: 1, groups, maxLagMs: 1_000 * maxLag, waitMs: 1_000 * wait }
+  const groupLimits: GroupLimits = { ...defaultLimits, entries: [entry] }
+  return { bootstrapServers: [textOf(1)], brokerRetentionMs: 86_400_000, groupLimits }
+}
+
+/**
+ * During `poll`, every pool hands its encoded requests straight to `brokers`, so polls must not overlap. Sockets would
+ * bring real deadlines into stepped time, and a seed would no longer replay on a busy machine.
+ */
+async function withoutSockets<Fact>(brokers: Brokers, poll: () => Promise<Fact>): Promise<Fact> {
+  const request = Reflect.get(Pool.prototype, 'request')
+  Pool.prototype.request = ({ host }, build) => {
+    const call = build(versions)
+    if (call === undefined) return Promise.resolve(notOffered)
+    const { api, version, flexible, body } = call
+    const response = brokers.respond(host, { api, version, flexible, body, correlationId: 0, clientId: '' })
+    return Promise.resolve(response === undefined ? failed('hung', 'no response') : call.decode(response))
+  }
+  try {
+    return await poll()
+  } finally {
+    Pool.prototype.request = request
+  }
+}

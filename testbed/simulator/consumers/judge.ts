@@ -1,0 +1,113 @@
+/**
+ * Holds an exporter's answers against the truth: a healthy application is left alone, and a broken one alerts in time
+ * and resolves only on a fact. Every bound comes from the story. "From outside" marks each rule for two truths that
+ * Kafka shows alike.
+ */
+import type { Poll } from './play.ts'
+import { pollSeconds, type Disturbance, type Story } from './story.ts'
+import type { Truth } from './world.ts'
+
+export interface Violation {
+  readonly signature: string
+  readonly second: number
+}
+
+interface Moment extends Poll {
+  readonly story: Story
+  /** The polls so far, with this one. */
+  readonly past: readonly Poll[]
+  /** Whether an alert whose cause was first seen at that second has had its wait. */
+  readonly isDue: (since: number) => boolean
+}
+
+const lagAlert = 'KafkaConsumerGroupBehind'
+const lossAlert = 'KafkaRecordsLost'
+
+export function judge(story: Story, polls: readonly Poll[], disturbance?: Disturbance): readonly Violation[] {
+  const { at = Infinity, seconds = 0 } = disturbance ?? {}
+  return polls.flatMap((poll, i) => {
+    const { second } = poll
+    // An alert needs its cause to be seen for the whole wait, so a wait begins again after a gap.
+    const seesSince = second < at ? 0 : at + seconds + pollSeconds
+    const isDue = (since: number): boolean => second >= Math.max(since, seesSince) + story.limit.wait + pollSeconds
+    const moment = { ...poll, story, past: polls.slice(0, i + 1), isDue }
+    const checks = poll.truth.isHealthy ? [leavesAlone, seesRhythm] : [alertsOnLag, alertsOnLoss, seesRecovery]
+    return checks.flatMap((check) => [...check(moment)]).map((signature) => ({ signature, second }))
+  })
+}
+
+function* leavesAlone(moment: Moment): Iterable<string> {
+  const { alerts, skipped, diagnosis } = moment.answer
+  for (const { name } of alerts) yield `healthy: ${name} fires`
+  if (skipped > 0 || diagnosis === 'records_skipped') yield 'healthy: records count as skipped'
+  if (offersSkip(moment)) yield 'healthy: is offered a command that skips records'
+}
+
+/** From outside, a first pause looks like a hang. After two commits of steady traffic, the rhythm has shown. */
+function* seesRhythm({ story, second, truth, answer, isBlind }: Moment): Iterable<string> {
+  if (isBlind || story.traffic.every > 1 || truth.condition !== 'working' || truth.unassignedTopic !== undefined) return
+  const changes = story.acts.filter(({ at }) => at <= second)
+  const steadySince = Math.max(0, ...changes.map((act) => act.at + (act.do === 'pause_traffic' ? act.seconds : 0)))
+  if (second - steadySince < 2 * (story.application.commitEvery + pollSeconds)) return
+  if (!['keeping_up', 'periodic', 'unknown'].includes(answer.diagnosis)) yield `healthy: is ${answer.diagnosis}`
+}
+
+function* alertsOnLag(moment: Moment): Iterable<string> {
+  const { story, past } = moment
+  // From outside, a partition without an offset may hold records from before the group's time. Its next ones count.
+  const unseen = story.acts.some((act) => act.do === 'new_partition') ? story.traffic.every + 2 * pollSeconds : 0
+  // A record's age is known to within a poll.
+  const since = heldSince(past, ({ unreadAge }) => unreadAge > story.limit.maxLag + pollSeconds + unseen)
+  yield* mustFire(lagAlert, since, moment)
+}
+
+function* alertsOnLoss(moment: Moment): Iterable<string> {
+  const { story, past, truth, answer } = moment
+  // From outside, deleted records may have been read, until the commit for them is later than any usual one.
+  const overdueAfter = 2 * (story.application.commitEvery + story.traffic.every + pollSeconds)
+  const shows = (poll: Poll | undefined): boolean => poll?.isBlind === false && poll.truth.lostAge > overdueAfter
+  // The log's start is polled apart from the commits, so it can take two polls to see both.
+  const since = past.find((poll, i) => shows(poll) && shows(past[i - 1]))?.second ?? Infinity
+  yield* mustFire(lossAlert, since, moment)
+  // From outside, a broken consumer has lost whatever was deleted ahead of its commit.
+  const mayHaveLost = truth.lost > 0 || past.some((poll) => poll.truth.deletedAhead > 0)
+  if (!mayHaveLost && (fires(lossAlert, moment) || answer.skipped > 0)) yield 'broken: a loss is reported without one'
+}
+
+function* mustFire(name: string, since: number, moment: Moment): Iterable<string> {
+  if (since === Infinity || fires(name, moment)) return
+  const hasFired = moment.past.some((poll) => poll.second >= since && fires(name, poll))
+  if (hasFired) yield `broken: ${name} resolves without a fact`
+  else if (moment.isDue(since)) yield `broken: ${name} does not fire in time`
+}
+
+function* seesRecovery(moment: Moment): Iterable<string> {
+  const { story, second, truth, answer, isBlind } = moment
+  // A group that an entry names is expected, so its deletion is no recovery.
+  if (isBlind || (truth.condition === 'retired' && story.limit.selects === 'name')) return
+  const seen = moment.past.filter((poll) => !poll.isBlind)
+  const hasHeld = (holds: (truth: Truth) => boolean): boolean => second - heldSince(seen, holds) >= 2 * pollSeconds
+  // From outside, only a commit shows that records were read.
+  const isWithinLimit = ({ uncommittedAge }: Truth): boolean => uncommittedAge < story.limit.maxLag - pollSeconds
+  if (answer.alerts.some(({ name, holds }) => name === lagAlert && holds !== false) && hasHeld(isWithinLimit))
+    yield `broken: ${lagAlert} fires within the limit`
+  const keepsUp = ({ condition, uncommittedAge }: Truth): boolean =>
+    condition === 'working' && uncommittedAge <= story.application.commitEvery
+  if (offersSkip(moment) && hasHeld(keepsUp)) yield 'repaired: is offered a command that skips records'
+}
+
+/** Deleting the offsets of a topic that the application has given up skips nothing that it would read. */
+function offersSkip({ answer, truth }: Poll): boolean {
+  const isCleanup = (command: string): boolean =>
+    command.includes('--delete-offsets') && command.includes(`--topic=${truth.unassignedTopic}`)
+  return answer.commands.some((command) => /--(reset|delete)-offsets/.test(command) && !isCleanup(command))
+}
+
+function fires(name: string, { answer, truth }: Poll): boolean {
+  return answer.alerts.some((alert) => alert.name === name && alert.group === truth.groupId && alert.holds !== false)
+}
+
+/** The second of the poll since which `holds` has been true without a break. Infinity if it is false now. */
+function heldSince(polls: readonly Poll[], holds: (truth: Truth) => boolean): number {
+  return polls[polls.findLastIndex(({ truth }) => !holds(truth)) + 1]?.second ?? Infinity
+}

@@ -1,0 +1,68 @@
+/** A story of one consuming application, as data. Times are in seconds since the exporter's first start. */
+
+/** The documented interval at which the exporter polls groups. */
+export const pollSeconds = 15
+
+export interface ApplicationSetup {
+  /** `consumer` is the protocol of KIP-848. With `assign`, consumers commit without being members. */
+  readonly type: 'classic' | 'consumer' | 'share' | 'streams' | 'assign'
+  /** With `generated` and `tool`, each start takes a new group id. A tool is one of Kafka's console consumers. */
+  readonly naming: 'fixed' | 'generated' | 'tool'
+  readonly commits: 'often' | 'on_change' | 'checkpoints' | 'each_partition'
+  readonly commitEvery: number
+  readonly commitPhase: number
+  readonly autoOffsetReset: 'earliest' | 'latest'
+}
+
+/** Each partition gets `records` at once, every `every` seconds. */
+export interface Traffic {
+  readonly records: number
+  readonly every: number
+}
+
+export interface Limit {
+  /** How the entry of `group.limits` selects the group. */
+  readonly selects: 'all' | 'name'
+  readonly maxLag: number
+  readonly wait: number
+}
+
+/** `poison` blocks partition 0 of the first topic. `new_partition` adds one to that topic, which is never read. */
+export type Fault = 'hang' | 'poison' | 'slow' | 'rebalance_loop' | 'new_partition'
+
+export type Act =
+  /** `stop` commits first. `start` and `repair` end a fault. */
+  | { readonly do: Fault | 'stop' | 'crash' | 'start' | 'repair' }
+  /** The application gives up its second topic on purpose, or loses the members that read its first. */
+  | { readonly do: 'drop_topic' | 'lose_topic' }
+  /** An operator's commands. `purge` deletes all records of the first topic. */
+  | { readonly do: 'purge' | 'reset_to_earliest' | 'reset_to_latest' | 'delete_group' }
+  | { readonly do: 'set_retention' | 'pause_traffic'; readonly seconds: number }
+
+export type TimedAct = Act & { readonly at: number }
+
+/** What happens to the twin exporter only. It cannot read the groups from `at` on, for `seconds`. */
+export interface Disturbance {
+  readonly kind: 'missed_poll' | 'failover' | 'reload' | 'restart'
+  readonly at: number
+  readonly seconds: number
+}
+
+export interface Story {
+  readonly plot: string
+  readonly application: ApplicationSetup
+  /** Topic -> its number of partitions. */
+  readonly topics: Readonly<Record<string, number>>
+  readonly traffic: Traffic
+  readonly limit: Limit
+  readonly offsetsRetentionMinutes: number
+  /** Log start offsets come from another source, which polls this much earlier. */
+  readonly offsetsAge: number
+  readonly acts: readonly TimedAct[]
+  readonly disturbance: Disturbance
+  readonly seconds: number
+}
+
+export const firstTopic = 'orders'
+export const secondTopic = 'refunds'
+export const fixedGroupId = 'billing'
