@@ -2,7 +2,7 @@
 import type { Cluster } from '../types.ts'
 
 /** Late, because the exporter polls faster in an outage, which would shorten the cases' delays. */
-export const KILL_AT = 235
+export const KILL_AT = 260
 
 /** The replicas of each partition of `__consumer_offsets`, with the leader first. */
 export const OFFSETS_REPLICAS = ['1:2', '2:1']

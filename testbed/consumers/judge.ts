@@ -54,7 +54,9 @@ function* judgeClients(played: Case, samples: readonly Sample[]): Generator<Find
 function isExcusedGap({ group }: Case, sample: Sample, { restartedAt, killedAt }: TrialRecord): boolean {
   const diagnosis = diagnosisOf(sample)
   const isWithin = (seconds: number, from = Infinity): boolean => sample.at >= from && sample.at < from + seconds
-  if (losesCoordinator(group) && isWithin(FAILOVER_SECONDS, killedAt)) return ['stalled', 'unknown'].includes(diagnosis)
+  // The other groups stall too: their commits wait for broker 2 until it has left the ISR.
+  if (isWithin(FAILOVER_SECONDS, killedAt))
+    return diagnosis === 'stalled' || (diagnosis === 'unknown' && losesCoordinator(group))
   return [0, restartedAt].some((start) => isWithin(WARM_UP_SECONDS, start)) && NO_DIAGNOSIS.includes(diagnosis)
 }
 

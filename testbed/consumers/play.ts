@@ -15,7 +15,7 @@ import { startWatcher, type Watcher, type WatcherOptions } from './watcher.ts'
 const KAFKA = DEFAULT_VERSIONS.kraft
 const SAMPLE_MS = 2_000
 const RESTART_AT = 160
-const END_AT = 300
+const END_AT = 304
 /** From here on, a short trial ends as soon as all is right. A false alarm has had the time to fire. */
 const SHORT_END_AT = 90
 

@@ -303,15 +303,16 @@ export const FAULTS: readonly Case[] = [
   {
     group: 'failover-skipped',
     client: 'classic',
-    truth: 'skips records and reads on, then its coordinator is killed',
+    truth: 'skips deleted records while its coordinator fails over',
     needsFailover: true,
     setUp: RUNNING,
     steps: [
-      [165, { do: 'change', perSecond: 0 }],
-      [195, { do: 'delete records' }],
-      [215, { do: 'change', perSecond: 100 }],
+      [190, { do: 'change', perSecond: 0 }],
+      [235, { do: 'delete records' }],
+      [KILL_AT + 4, { do: 'change', perSecond: 100 }],
     ],
-    phases: [[195, 'records_skipped']],
-    alert: { name: LOST, dueAt: 195 },
+    phases: [[235, 'records_skipped']],
+    alert: { name: LOST, dueAt: 235 },
+    mayAlert: BEHIND,
   },
 ]

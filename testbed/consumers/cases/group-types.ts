@@ -59,13 +59,14 @@ export const GROUP_TYPES: readonly Case[] = [
   {
     group: 'streams-not-ready',
     client: 'streams',
-    truth: 'a new release needs a source topic that is missing',
-    setUp: [...STREAMS_TOPICS, START_STREAMS],
-    steps: [
-      [40, STOP],
-      [42, { ...START_STREAMS, topics: ['in', 'absent'] }],
+    truth: 'one of its source topics is deleted',
+    setUp: [
+      ...STREAMS_TOPICS,
+      { do: 'create topic', topic: 'other', brokers: [1, 1] },
+      { ...START_STREAMS, topics: ['in', 'other'] },
     ],
-    phases: [[40, 'unread_partitions']],
+    steps: [[130, { do: 'delete topic', topic: 'other' }]],
+    phases: [[130, 'unread_partitions']],
     says: { unread_partitions: /source topic/ },
     alert,
   },
