@@ -11,8 +11,8 @@ import { listOffsetsBody } from '../../fake-kafka/protocol/replies.ts'
 import { requestedGroups, requestedOffsets, type Request } from '../../fake-kafka/protocol/requests.ts'
 import * as facts from '../../scenes/facts.ts'
 import type { Group, Log } from './kafka.ts'
-import type { Disturbance, Story } from './story.ts'
-import type { World } from './world.ts'
+import type { Cluster, Disturbance } from './story.ts'
+import { World } from './world.ts'
 
 const newestVersions = {
   ListGroups: 5,
@@ -36,41 +36,61 @@ const liveness = facts.liveness({ 1: facts.up({ brokerIds }), 2: facts.up({ brok
 export const wallAt = (second: number): number => Date.UTC(2026, 10, 22, 12) + 1_000 * second
 
 export class Brokers {
-  readonly #world: World
-  readonly #story: Story
+  now = 0
+  readonly #worlds: readonly World[]
+  readonly #cluster: Cluster
+  #logs: ReadonlyMap<string, readonly Log[]> = new Map()
   readonly #disturbance: Disturbance | undefined
   /** As with the real source, a topology keeps its identity until it changes. */
   readonly #topologies = new Map<string, Facts['topology']>()
 
-  constructor(world: World, story: Story, disturbance: Disturbance | undefined) {
-    this.#world = world
-    this.#story = story
+  constructor(cluster: Cluster, disturbance: Disturbance | undefined) {
+    this.#worlds = cluster.stories.map((story) => new World(story))
+    this.#cluster = cluster
     this.#disturbance = disturbance
+  }
+
+  /** When a story is over, its groups are deleted. */
+  get running(): readonly World[] {
+    return this.#worlds.filter(({ story }) => this.now <= story.seconds)
+  }
+
+  advanceTo(second: number): void {
+    this.now = second
+    for (const world of this.running) world.advanceTo(second)
+    const logs = this.#worlds.flatMap((world) => world.logs)
+    this.#logs = groupBy(logs, ({ topic }) => topic)
   }
 
   /** The disturbance that hides the groups now. */
   get gap(): Disturbance['kind'] | undefined {
     const { kind, at = Infinity, seconds = 0 } = this.#disturbance ?? {}
-    return this.#world.now >= at && this.#world.now < at + seconds ? kind : undefined
+    return this.now >= at && this.now < at + seconds ? kind : undefined
   }
 
   get #coordinator(): number {
-    return this.#disturbance?.kind === 'failover' && this.#world.now >= this.#disturbance.at ? 2 : 1
+    return this.#disturbance?.kind === 'failover' && this.now >= this.#disturbance.at ? 2 : 1
   }
 
   facts({ mono }: Instant): Pick<Facts, 'liveness' | 'topology' | 'offsets' | 'configs'> {
     const topology = this.#topology()
     const { topics, topicOf, partition } = topology.partitions.layout
-    const logs = Array.from(partition, (number, row) => this.#logOf(topics[topicOf[row] ?? -1]?.name, number))
+    const logs = Array.from(partition, (number, row) => this.#logOf(topics[topicOf[row] ?? -1]?.name ?? '', number))
     const latest = Float64Array.from(logs.map((log) => log?.end ?? 0))
     const earliest = Float64Array.from(logs.map((log) => log?.start ?? 0))
     const observedAt = new Float64Array(logs.length).fill(mono)
     const commits = { logEnd: latest, highWatermark: latest, requestedAt: observedAt }
     const { layout, leader: answeredBy } = topology.partitions
-    const retentionMs = 1_000 * this.#world.retentionSeconds
-    const ofTopic = { minInsyncReplicas: 1, uncleanElection: false, observedAt: mono, retentionMs }
-    const ofBroker = { 'offsets.retention.minutes': String(this.#story.offsetsRetentionMinutes) }
-    const ofTopics = new Map(topics.map(({ name }) => [name, ofTopic]))
+    const ofBroker = { 'offsets.retention.minutes': String(this.#cluster.offsetsRetentionMinutes) }
+    const configOf = (retentionMs: number) => ({
+      minInsyncReplicas: 1,
+      uncleanElection: false,
+      observedAt: mono,
+      retentionMs,
+    })
+    const ofTopics = new Map([[offsetsTopic, configOf(-1)]])
+    for (const world of this.#worlds)
+      for (const { topic } of world.logs) ofTopics.set(topic, configOf(1_000 * world.retentionSeconds))
     return {
       liveness,
       topology,
@@ -87,7 +107,8 @@ export class Brokers {
     const isCoordinator = host === facts.addressOf(this.#coordinator).host
     if (isCoordinator && this.gap === 'missed_poll') return undefined
     const error = isCoordinator && this.gap === 'failover' ? errorCodes.coordinatorLoadInProgress : 0
-    const groups = isCoordinator && error === 0 ? this.#world.groups.filter(({ exists }) => exists) : []
+    const worlds = isCoordinator && error === 0 ? this.running : []
+    const groups = worlds.flatMap((world) => world.groups).filter(({ exists }) => exists)
     if (api === 'ListGroups') return replies.listGroupsBody(version, groups.map(listed), error)
     if (api === 'OffsetFetch' || api === 'DescribeShareGroupOffsets') {
       // Both requests name their groups as OffsetFetch v8 does.
@@ -99,11 +120,11 @@ export class Brokers {
     const reader = new Reader(request.body)
     const ids = Array.from({ length: reader.count(true, 1) }, () => reader.string(true))
     const asked = groups.filter(({ id }) => ids.includes(id))
-    return replies.describeGroupsBody(typeOf(this.#story.application), version, asked.map(described))
+    return replies.describeGroupsBody(typeOf(asked[0] ?? { type: 'classic' }), version, asked.map(described))
   }
 
   #topology(): Facts['topology'] {
-    const { logs } = this.#world
+    const logs = [...this.#logs.values()].flat()
     const key = `${this.#coordinator} ${logs.length}`
     const known = this.#topologies.get(key)
     if (known !== undefined) return known
@@ -116,8 +137,8 @@ export class Brokers {
     return topology
   }
 
-  #logOf(topic: string | undefined, partition: number): Log | undefined {
-    return this.#world.logs.find((log) => log.topic === topic && log.partition === partition)
+  #logOf(topic: string, partition: number): Log | undefined {
+    return this.#logs.get(topic)?.[partition]
   }
 
   #listOffsets(request: Request): Buffer {

@@ -1,7 +1,17 @@
 /** Draws a story of consumers from a seed: a plot, and an application, traffic and limit to play it with. */
 import { Prng } from '../../prng.ts'
-import { firstTopic, pollSeconds, secondTopic } from './story.ts'
-import type { Act, ApplicationSetup, Disturbance, Limit, Story, TimedAct, Traffic } from './story.ts'
+import { pollSeconds } from './story.ts'
+import type {
+  Act,
+  ApplicationSetup,
+  Cluster,
+  ClusterSetup,
+  Disturbance,
+  Limit,
+  Story,
+  TimedAct,
+  Traffic,
+} from './story.ts'
 
 /** A number is a pause in seconds. */
 type Script = readonly (number | Act | Exclude<Act, { seconds: number }>['do'])[]
@@ -12,22 +22,22 @@ interface Stage {
   readonly untilAlert: number
   /** Long enough for each partition to get a record and a commit. */
   readonly cycle: number
-  readonly untilExpiry: number
 }
 
 interface Plot {
   readonly types?: readonly ApplicationSetup['type'][]
   readonly naming?: ApplicationSetup['naming']
   readonly hasTwoTopics?: true
-  readonly expiresOffsets?: true
   readonly script: (stage: Stage) => Script
 }
 
 const subscribing = ['classic', 'consumer'] as const
 const committing = [...subscribing, 'streams', 'assign'] as const
+const expiryMinutes = 10
 const maxDeploymentSeconds = 40
 
 const deployment = (random: Prng): Script => ['stop', random.integer(2, maxDeploymentSeconds), 'start']
+const toolExits = ({ untilAlert }: Stage): Script => ['stop', 60, 'purge', untilAlert]
 const retention = (random: Prng): Act => ({ do: 'set_retention', seconds: random.pick([60, 120, 300]) })
 
 /** One of these endings, or none. */
@@ -49,7 +59,8 @@ const plots = {
     naming: 'generated',
     script: (s) => [...deployment(s.random), s.random.pick([60, s.untilAlert]), ...deployment(s.random), s.untilAlert],
   },
-  tool: { types: [...subscribing, 'share'], naming: 'tool', script: (s) => ['stop', 60, 'purge', s.untilAlert] },
+  tool: { types: subscribing, naming: 'tool', script: toolExits },
+  share_tool: { types: ['share'], naming: 'tool', script: toolExits },
   reset: {
     script: (s) => ['stop', 10, s.random.pick(['reset_to_earliest', 'reset_to_latest'] as const), 10, 'start', 400],
   },
@@ -73,8 +84,13 @@ const plots = {
   },
   expiry: {
     types: committing,
-    expiresOffsets: true,
-    script: (s) => ['hang', s.random.pick([1, s.untilAlert]), 'crash', s.untilExpiry + 120, ...ending(s, ['start'])],
+    script: (s) => [
+      'hang',
+      s.random.pick([1, s.untilAlert]),
+      'crash',
+      60 * (expiryMinutes + 2),
+      ...ending(s, ['start']),
+    ],
   },
   unread_partition: {
     types: subscribing,
@@ -88,33 +104,62 @@ const plots = {
   },
 } satisfies Record<string, Plot>
 
-export function drawConsumers(seed: number): Story {
-  const random = new Prng(seed)
-  const [name, plot] = random.pick(Object.entries<Plot>(plots))
+type PlotName = keyof typeof plots
+
+const usualPlots = (Object.keys(plots) as PlotName[]).filter((name) => name !== 'expiry')
+const plotsWithExpiry: readonly PlotName[] = ['expiry', 'expiry', 'expiry', 'crash', 'dropped_topic', 'generated_ids']
+
+const storiesPerCluster = 25
+
+/** The cluster that has the story of this seed. The first one has the seeds from 1. */
+export function drawCluster(seed: number): Cluster {
+  const index = Math.ceil(seed / storiesPerCluster)
+  const random = new Prng(index)
+  // In rotation, so that a few clusters cover every kind.
+  const expires = index % 7 === 2
+  const kind = (['missed_poll', 'reload', 'failover'] as const)[index % 4] ?? 'restart'
+  const setup = {
+    offsetsRetentionMinutes: expires ? expiryMinutes : 7 * 24 * 60,
+    offsetsAge: random.below(5),
+    disturbance: drawDisturbance(random, kind),
+  }
+  let names = expires ? plotsWithExpiry : usualPlots
+  const stories = Array.from({ length: storiesPerCluster }, (_, i) => {
+    const name = random.pick(names)
+    // All console share consumers have the same group id.
+    if (name === 'share_tool') names = names.filter((other) => other !== name)
+    return drawStory(random, (index - 1) * storiesPerCluster + 1 + i, name, setup)
+  })
+  return { ...setup, stories }
+}
+
+function drawStory(random: Prng, seed: number, name: PlotName, cluster: ClusterSetup): Story {
+  const plot: Plot = plots[name]
   const application = drawApplication(random, plot)
   const traffic = drawTraffic(random)
   const limit = drawLimit(random, application)
   const cycle = application.commitEvery + traffic.every
   const untilAlert = limit.maxLag + limit.wait + traffic.every + random.integer(75, 120)
-  const expiryMinutes = Math.ceil((untilAlert + cycle) / 60)
-  // The exporter first sees the application work.
-  let at = 2 * cycle + random.integer(45, 90)
+  const script = plot.script({ random, untilAlert, cycle })
+  const length = script.reduce<number>((sum, step) => sum + (typeof step === 'number' ? step : 0), 0)
+  // The exporter first sees the application work. The disturbance falls anywhere in the plot.
+  let at = Math.max(2 * cycle + random.integer(45, 90), cluster.disturbance.at - random.integer(-30, length - 60))
   const acts: TimedAct[] = []
-  for (const step of plot.script({ random, untilAlert, cycle, untilExpiry: 60 * expiryMinutes })) {
+  for (const step of script) {
     if (typeof step === 'number') at += step
     else acts.push(typeof step === 'string' ? { at, do: step } : { at, ...step })
   }
   const hasTwoTopics = plot.hasTwoTopics ?? random.chance(0.3)
   return {
+    ...cluster,
+    seed,
+    name: `shop${seed % storiesPerCluster}`,
     plot: name,
     application,
-    topics: { [firstTopic]: random.integer(1, 4), ...(hasTwoTopics && { [secondTopic]: random.integer(1, 2) }) },
+    partitions: [random.integer(1, 4), ...(hasTwoTopics ? [random.integer(1, 2)] : [])],
     traffic,
     limit,
-    offsetsRetentionMinutes: plot.expiresOffsets ? expiryMinutes : 7 * 24 * 60,
-    offsetsAge: random.below(5),
     acts,
-    disturbance: drawDisturbance(random, 2 * cycle + 30, at - 60),
     seconds: at,
   }
 }
@@ -137,16 +182,15 @@ function drawTraffic(random: Prng): Traffic {
 /** As the manual asks, the limit is longer than the time between two commits, also across a deployment. */
 function drawLimit(random: Prng, { naming, commitEvery }: ApplicationSetup): Limit {
   return {
-    selects: naming === 'fixed' && random.chance(0.3) ? 'name' : 'all',
+    selects: naming === 'fixed' && random.chance(0.3) ? 'name' : 'topics',
     maxLag: commitEvery + maxDeploymentSeconds + random.pick([30, 60, 180]),
     wait: random.pick([0, 0, 60, 120]),
   }
 }
 
-function drawDisturbance(random: Prng, from: number, until: number): Disturbance {
-  const kind = random.pick(['missed_poll', 'failover', 'reload', 'restart'] as const)
+function drawDisturbance(random: Prng, kind: Disturbance['kind']): Disturbance {
   const polls = { missed_poll: [1], failover: [1, 2, 4], reload: [0], restart: [0, 1, 2, 8] }
   // Just after a poll, so that the gap is a whole number of polls.
-  const at = pollSeconds * Math.ceil(random.integer(from, until) / pollSeconds) + 1
+  const at = pollSeconds * random.integer(30, 60) + 1
   return { kind, at, seconds: pollSeconds * random.pick(polls[kind]) }
 }

@@ -16,7 +16,7 @@ import { commandsFor } from '../../../src/status/group-diagnosis.ts'
 import { verdictOnGroup } from '../../../src/verdicts/groups/states.ts'
 import { textOf } from '../../scenes/facts.ts'
 import { versions, wallAt, type Brokers } from './brokers.ts'
-import { fixedGroupId, type Limit } from './story.ts'
+import type { Story } from './story.ts'
 import type { World } from './world.ts'
 
 /** What the exporter says about the application. */
@@ -35,33 +35,31 @@ export interface Saved {
   readonly json: string
   readonly writtenAt: number
   readonly alerts: readonly InheritedAlert[]
-  readonly skipped: number
+  readonly skipped: ReadonlyMap<World, number>
 }
 
 const otherSources = ['liveness', 'topology', 'configs', 'offsets'] as const
 const { signal } = new AbortController()
 
 export class Exporter {
-  readonly #world: World
   readonly #brokers: Brokers
-  readonly #limit: Limit
+  readonly #stories: readonly Story[]
   readonly #clock: Clock
   readonly #store: Store
-  readonly #skippedEarlier: number
+  readonly #skippedEarlier: Saved['skipped']
   #source: GroupsSource
   #alerts: readonly Alert[]
 
-  constructor(world: World, brokers: Brokers, limit: Limit, saved?: Saved) {
-    this.#world = world
+  constructor(brokers: Brokers, stories: readonly Story[], saved?: Saved) {
     this.#brokers = brokers
-    this.#limit = limit
+    this.#stories = stories
     // Each process has a monotonic clock of its own.
-    const startedAt = world.now - 1
-    this.#clock = () => ({ mono: 1_000 * (world.now - startedAt), wall: wallAt(world.now) })
-    this.#store = new Store({ clock: this.#clock, ...settingsOf(limit) })
+    const startedAt = brokers.now - 1
+    this.#clock = () => ({ mono: 1_000 * (brokers.now - startedAt), wall: wallAt(brokers.now) })
+    this.#store = new Store({ clock: this.#clock, ...settingsOf(stories) })
     for (const name of otherSources) this.#store.addSource(name, sources[name].pace.maxAgeMs)
     this.#source = this.#newSource()
-    this.#skippedEarlier = saved?.skipped ?? 0
+    this.#skippedEarlier = saved?.skipped ?? new Map()
     this.#alerts = withInherited([], saved?.alerts ?? [], this.#clock())
     if (saved !== undefined)
       groupSection(this.#store, this.#clock).read(JSON.parse(saved.json) as Record<string, unknown>, saved.writtenAt)
@@ -70,7 +68,7 @@ export class Exporter {
   /** A reload that replaces the source, as a change of credentials does. */
   reload(): void {
     this.#source.close()
-    this.#store.reconfigure(settingsOf(this.#limit))
+    this.#store.reconfigure(settingsOf(this.#stories))
     this.#source = this.#newSource()
   }
 
@@ -82,7 +80,7 @@ export class Exporter {
       json: JSON.stringify(Object.fromEntries(withArrays)),
       writtenAt: this.#clock().wall,
       alerts: this.#alerts.filter(isFiring).map(({ name, labels, startsAt = 0 }) => ({ name, labels, startsAt })),
-      skipped: this.#answer().skipped,
+      skipped: new Map(this.#brokers.running.map((world) => [world, this.answerOn(world).skipped])),
     }
   }
 
@@ -91,23 +89,25 @@ export class Exporter {
     for (const name of otherSources) this.#accept(name, facts[name])
   }
 
-  async pollGroups(): Promise<Answer> {
+  async pollGroups(): Promise<void> {
     const { view } = this.#store.state
     this.#accept('groups', await withoutSockets(this.#brokers, () => this.#source.observe({ view, signal })))
     this.#alerts = nextAlerts(this.#alerts, this.#store.state, this.#clock())
-    return this.#answer()
   }
 
-  #answer(): Answer {
+  answerOn(world: World): Answer {
     const { state } = this.#store
-    const verdicts = this.#world.groups.map(({ id }) => verdictOnGroup(state, id))
+    const verdicts = world.groups.map(({ id }) => verdictOnGroup(state, id))
     const commands = verdicts.flatMap((verdict) => (verdict ? commandsFor(verdict.diagnosis, verdict, state) : []))
     return {
       diagnosis: verdicts.at(-1)?.diagnosis.kind ?? 'absent',
-      skipped: verdicts.reduce((sum, verdict) => sum + (verdict?.use.skippedTotal ?? 0), this.#skippedEarlier),
+      skipped: verdicts.reduce(
+        (sum, verdict) => sum + (verdict?.use.skippedTotal ?? 0),
+        this.#skippedEarlier.get(world) ?? 0,
+      ),
       commands: commands.map(({ command }) => command),
-      alerts: this.#alerts.filter(isFiring).flatMap(({ name, labels: { consumergroup: group }, holds }) => {
-        return group === undefined ? [] : [{ name, group, holds }]
+      alerts: this.#alerts.filter(isFiring).flatMap(({ name, labels: { consumergroup: group = '' }, holds }) => {
+        return world.groups.some(({ id }) => id === group) ? [{ name, group, holds }] : []
       }),
     }
   }
@@ -129,11 +129,15 @@ function isIterable(part: unknown): part is Iterable<unknown> {
   return typeof part === 'object' && part !== null && Symbol.iterator in part
 }
 
-function settingsOf({ selects, maxLag, wait }: Limit) {
-  const { byDefault } = defaultLimits
-  const groups = selects === 'name' ? [fixedGroupId] : []
-  const entry = { ...byDefault, entry: 1, groups, maxLagMs: 1_000 * maxLag, waitMs: 1_000 * wait }
-  const groupLimits: GroupLimits = { ...defaultLimits, entries: [entry] }
+function settingsOf(stories: readonly Story[]) {
+  const entries = stories.map(({ name, limit }, i) => ({
+    ...defaultLimits.byDefault,
+    ...(limit.selects === 'name' ? { groups: [name] } : { topics: [`${name}.*`] }),
+    entry: i + 1,
+    maxLagMs: 1_000 * limit.maxLag,
+    waitMs: 1_000 * limit.wait,
+  }))
+  const groupLimits: GroupLimits = { ...defaultLimits, entries }
   return { bootstrapServers: [textOf(1)], brokerRetentionMs: 86_400_000, groupLimits }
 }
 

@@ -1,8 +1,8 @@
-/** Plays a story of consumers in front of one exporter, and records the truth beside its answer at each poll. */
+/** Plays a cluster's stories in front of one exporter, and records the truth beside its answer at each poll. */
 import { Brokers } from './brokers.ts'
 import { Exporter, type Answer, type Saved } from './exporter.ts'
-import { pollSeconds, type Disturbance, type Story } from './story.ts'
-import { World, type Truth } from './world.ts'
+import { pollSeconds, type Cluster, type Disturbance, type Story } from './story.ts'
+import type { Truth } from './world.ts'
 
 export interface Poll {
   readonly second: number
@@ -13,21 +13,23 @@ export interface Poll {
 }
 
 /** An exporter that is down leaves no polls. */
-export async function play(story: Story, disturbance?: Disturbance): Promise<readonly Poll[]> {
-  const world = new World(story)
-  const brokers = new Brokers(world, story, disturbance)
-  const polls: Poll[] = []
+export async function play(cluster: Cluster, disturbance?: Disturbance): Promise<ReadonlyMap<Story, readonly Poll[]>> {
+  const brokers = new Brokers(cluster, disturbance)
+  const polls = new Map<Story, Poll[]>(cluster.stories.map((story) => [story, []]))
   let exporter: Exporter | undefined
   let saved: Saved | undefined
-  for (let second = 0; second <= story.seconds; second += pollSeconds) {
-    world.advanceTo(second - story.offsetsAge)
+  for (let second = 0; brokers.running.length > 0; second += pollSeconds) {
+    brokers.advanceTo(second - cluster.offsetsAge)
     if (brokers.gap === 'restart') continue
-    exporter ??= new Exporter(world, brokers, story.limit, saved)
+    exporter ??= new Exporter(brokers, cluster.stories, saved)
     exporter.pollOtherSources()
-    world.advanceTo(second)
-    polls.push({ second, truth: world.truth, answer: await exporter.pollGroups(), isBlind: brokers.gap !== undefined })
+    brokers.advanceTo(second)
+    await exporter.pollGroups()
+    const isBlind = brokers.gap !== undefined
+    for (const world of brokers.running)
+      polls.get(world.story)?.push({ second, truth: world.truth, answer: exporter.answerOn(world), isBlind })
     if (disturbance?.at !== second + 1) continue
-    world.advanceTo(disturbance.at)
+    brokers.advanceTo(disturbance.at)
     if (disturbance.kind === 'reload') exporter.reload()
     if (disturbance.kind === 'restart') {
       saved = exporter.shutDown()

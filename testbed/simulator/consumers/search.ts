@@ -1,13 +1,23 @@
 /** Plays and judges stories of consumers, each with its disturbed twin, and describes the results. */
-import { drawConsumers } from './draw.ts'
+import { drawCluster } from './draw.ts'
 import { judge, type Violation } from './judge.ts'
 import { play, type Poll } from './play.ts'
 import type { Story } from './story.ts'
 import { compareTwins } from './twins.ts'
 
-async function playTwins(story: Story) {
-  const calm = await play(story)
-  const disturbed = await play(story, story.disturbance)
+/** Always plays whole clusters, so that a seed has the same result in every run. */
+async function* playSeeds(from: number, until: number) {
+  for (let next = from; next < until;) {
+    const cluster = drawCluster(next)
+    const calm = await play(cluster)
+    const disturbed = await play(cluster, cluster.disturbance)
+    const wanted = cluster.stories.filter(({ seed }) => seed >= from && seed < until)
+    for (const story of wanted) yield resultOf(story, calm.get(story) ?? [], disturbed.get(story) ?? [])
+    next += wanted.length
+  }
+}
+
+function resultOf(story: Story, calm: readonly Poll[], disturbed: readonly Poll[]) {
   const ofCalm = judge(story, calm)
   const ofDisturbed = judge(story, disturbed, story.disturbance)
     .filter(({ signature }) => !ofCalm.some((known) => known.signature === signature))
@@ -15,7 +25,7 @@ async function playTwins(story: Story) {
   const firsts = new Map<string, Violation>()
   for (const violation of [...ofCalm, ...ofDisturbed, ...compareTwins(story, calm, disturbed)])
     if (!firsts.has(violation.signature)) firsts.set(violation.signature, violation)
-  return { calm, disturbed, violations: [...firsts.values()] }
+  return { story, calm, disturbed, violations: [...firsts.values()] }
 }
 
 const maxExamples = 3
@@ -24,9 +34,9 @@ const maxExamples = 3
 export async function searchConsumers(firstSeed: number, stories: number, only = '') {
   const examples = new Map<string, readonly string[]>()
   const failing = new Set<number>()
-  for (let seed = firstSeed; seed < firstSeed + stories; seed++) {
-    const story = drawConsumers(seed)
-    for (const { signature, second } of (await playTwins(story)).violations) {
+  for await (const { story, violations } of playSeeds(firstSeed, firstSeed + stories)) {
+    const { seed } = story
+    for (const { signature, second } of violations) {
       if (!signature.includes(only)) continue
       failing.add(seed)
       examples.set(signature, [
@@ -53,8 +63,9 @@ function summaryOf({ plot, application, traffic, disturbance }: Story): string {
 
 /** Prints each poll's truth and answer, and the twin's answer where it differs. Returns the number of violations. */
 export async function traceConsumers(seed: number, print: (line: string) => void): Promise<number> {
-  const story = drawConsumers(seed)
-  const { calm, disturbed, violations } = await playTwins(story)
+  const { value: result } = await playSeeds(seed, seed + 1).next()
+  if (result === undefined) throw new Error(`no story has the seed ${seed}`)
+  const { story, calm, disturbed, violations } = result
   print(JSON.stringify(story))
   for (const poll of calm) {
     const { condition, unreadAge, uncommittedAge, lost, deletedAhead } = poll.truth

@@ -22,7 +22,7 @@ export interface Traffic {
 
 export interface Limit {
   /** How the entry of `group.limits` selects the group. */
-  readonly selects: 'all' | 'name'
+  readonly selects: 'topics' | 'name'
   readonly maxLag: number
   readonly wait: number
 }
@@ -48,21 +48,30 @@ export interface Disturbance {
   readonly seconds: number
 }
 
-export interface Story {
-  readonly plot: string
-  readonly application: ApplicationSetup
-  /** Topic -> its number of partitions. */
-  readonly topics: Readonly<Record<string, number>>
-  readonly traffic: Traffic
-  readonly limit: Limit
+/** Stories share a cluster and its exporter, because judging the cluster costs far more than judging one group. */
+export interface ClusterSetup {
   readonly offsetsRetentionMinutes: number
   /** Log start offsets come from another source, which polls this much earlier. */
   readonly offsetsAge: number
-  readonly acts: readonly TimedAct[]
   readonly disturbance: Disturbance
+}
+
+export interface Story extends ClusterSetup {
+  readonly seed: number
+  /** The application's fixed group id, and the prefix of its topics. */
+  readonly name: string
+  readonly plot: string
+  readonly application: ApplicationSetup
+  /** The number of partitions of each topic. */
+  readonly partitions: readonly number[]
+  readonly traffic: Traffic
+  readonly limit: Limit
+  readonly acts: readonly TimedAct[]
   readonly seconds: number
 }
 
-export const firstTopic = 'orders'
-export const secondTopic = 'refunds'
-export const fixedGroupId = 'billing'
+export interface Cluster extends ClusterSetup {
+  readonly stories: readonly Story[]
+}
+
+export const topicOf = ({ name }: Story, index: number): string => `${name}.${index === 0 ? 'orders' : 'refunds'}`

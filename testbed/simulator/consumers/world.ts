@@ -1,7 +1,7 @@
 /** Plays a story's producers, consumers and operator second by second, and knows what has really been read. */
 import { createHash } from 'node:crypto'
 import { Group, Log } from './kafka.ts'
-import { firstTopic, fixedGroupId, secondTopic, type Act, type Fault, type Story } from './story.ts'
+import { topicOf, type Act, type Fault, type Story } from './story.ts'
 
 /** Ages are in seconds, of the oldest record that the application has to read. They are 0 without such a record. */
 export interface Truth {
@@ -32,7 +32,7 @@ export class World {
   readonly logs: Log[]
   readonly groups: Group[] = []
   retentionSeconds = 7 * 86_400
-  readonly #story: Story
+  readonly story: Story
   #group: Group
   #condition: Truth['condition'] = 'working'
   #isHealthy = true
@@ -44,9 +44,9 @@ export class World {
   #quietUntil = -Infinity
 
   constructor(story: Story) {
-    this.#story = story
-    this.logs = Object.entries(story.topics).flatMap(([topic, length]) =>
-      Array.from({ length }, (_, partition) => new Log(topic, partition)),
+    this.story = story
+    this.logs = story.partitions.flatMap((length, index) =>
+      Array.from({ length }, (_, partition) => new Log(topicOf(story, index), partition)),
     )
     this.#group = this.#newGroup()
   }
@@ -54,7 +54,7 @@ export class World {
   advanceTo(second: number): void {
     while (this.now < second) {
       this.now++
-      for (const act of this.#story.acts) if (act.at === this.now) this.#act(act)
+      for (const act of this.story.acts) if (act.at === this.now) this.#act(act)
       this.#produce()
       this.#consume()
       if (this.now % cleanupEvery === 0) this.#cleanUp()
@@ -62,7 +62,7 @@ export class World {
   }
 
   get truth(): Truth {
-    const isDropped = ({ topic }: Log): boolean => topic === secondTopic && topic === this.#unassignedTopic
+    const isDropped = ({ topic }: Log): boolean => topic === topicOf(this.story, 1) && topic === this.#unassignedTopic
     const owed = this.#condition === 'retired' ? [] : this.logs.filter((log) => !isDropped(log))
     const committed = (log: Log): number => this.#group.commits.get(log)?.offset ?? 0
     const read = (log: Log): number => this.#positionIn(log)
@@ -93,7 +93,7 @@ export class World {
       case 'poison':
         return this.#break(act.do, this.logs[0])
       case 'new_partition':
-        this.logs.push(new Log(firstTopic, this.#story.topics[firstTopic] ?? 0))
+        this.logs.push(new Log(topicOf(this.story, 0), this.story.partitions[0] ?? 0))
         return this.#break(act.do, this.logs.at(-1))
       case 'crash':
         this.#group.leave(this.now)
@@ -106,10 +106,10 @@ export class World {
         return this.#repair()
       case 'drop_topic':
       case 'lose_topic':
-        this.#unassignedTopic = act.do === 'drop_topic' ? secondTopic : firstTopic
+        this.#unassignedTopic = topicOf(this.story, act.do === 'drop_topic' ? 1 : 0)
         return
       case 'purge':
-        for (const log of this.logs) if (log.topic === firstTopic) log.start = log.end
+        for (const log of this.logs) if (log.topic === topicOf(this.story, 0)) log.start = log.end
         return
       case 'reset_to_earliest':
         this.#isHealthy = false
@@ -141,18 +141,18 @@ export class World {
   #stop(): void {
     for (const log of this.logs) this.#commit(log)
     this.#group.leave(this.now)
-    this.#condition = this.#story.application.naming === 'tool' ? 'retired' : 'stopped'
+    this.#condition = this.story.application.naming === 'tool' ? 'retired' : 'stopped'
   }
 
   #start(): void {
-    if (this.#story.application.naming !== 'fixed') this.#group = this.#newGroup()
+    if (this.story.application.naming !== 'fixed') this.#group = this.#newGroup()
     for (const log of this.logs) this.#seek(log, this.#group.commits.get(log)?.offset ?? -1)
     this.#repair()
   }
 
   /** An offset that is out of range falls back to auto.offset.reset. A share group goes on at the log's start. */
   #seek(log: Log, offset: number): void {
-    const { type, autoOffsetReset } = this.#story.application
+    const { type, autoOffsetReset } = this.story.application
     const fallback = type === 'share' || autoOffsetReset === 'earliest' ? log.start : log.end
     this.#skipped += Math.max(0, log.start - this.#positionIn(log))
     this.#positions.set(log, offset < log.start ? fallback : offset)
@@ -166,12 +166,13 @@ export class World {
   }
 
   #newGroup(): Group {
-    const { naming, type } = this.#story.application
-    const hex = createHash('sha256').update(`${this.#story.seconds} ${this.now}`).digest('hex')
+    const { name, seed, application } = this.story
+    const { naming, type } = application
+    const hex = createHash('sha256').update(`${seed} ${this.now}`).digest('hex')
     const ids = {
-      fixed: fixedGroupId,
+      fixed: name,
       generated: hex.replace(/^(.{8})(.{4})(.{3})(.{3})(.{12}).*/, 'anonymous.$1-$2-4$3-a$4-$5'),
-      tool: type === 'share' ? 'console-share-consumer' : 'console-consumer-48213',
+      tool: type === 'share' ? 'console-share-consumer' : `console-consumer-${Math.abs(seed)}`,
     }
     const group = new Group(ids[naming], type)
     this.groups.push(group)
@@ -179,13 +180,13 @@ export class World {
   }
 
   #produce(): void {
-    const { records, every } = this.#story.traffic
+    const { records, every } = this.story.traffic
     if (this.now < this.#quietUntil) return
     for (const [i, log] of this.logs.entries()) if ((this.now + 17 * i) % every === 0) log.append(records, this.now)
   }
 
   #consume(): void {
-    const { application, traffic } = this.#story
+    const { application, traffic } = this.story
     const condition = this.#condition
     if (condition === 'stopped' || condition === 'crashed' || condition === 'retired') return
     const assigned = this.logs.filter(({ topic }) => topic !== this.#unassignedTopic)
@@ -203,7 +204,7 @@ export class World {
   }
 
   #commit(log: Log): void {
-    const { commits } = this.#story.application
+    const { commits } = this.story.application
     const offset = this.#positionIn(log)
     const repeatsOffsets = commits === 'often' || commits === 'checkpoints'
     if (repeatsOffsets || offset !== this.#group.commits.get(log)?.offset) this.#group.commit(log, offset, this.now)
@@ -215,6 +216,6 @@ export class World {
 
   #cleanUp(): void {
     for (const log of this.logs) log.deleteOlderThan(this.now - this.retentionSeconds)
-    for (const group of this.groups) group.expireOffsets(this.now, 60 * this.#story.offsetsRetentionMinutes)
+    for (const group of this.groups) group.expireOffsets(this.now, 60 * this.story.offsetsRetentionMinutes)
   }
 }
