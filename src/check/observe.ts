@@ -2,6 +2,7 @@
  * Watches one cluster for a few seconds, with the exporter's sources and verdicts, and returns the last state. It opens
  * no port and no file, and runs no source that writes.
  */
+import { unmatchedLimitText } from '../advice/limit-text.ts'
 import { RunningSources } from '../cluster/running-sources.ts'
 import { clientFilesOf } from '../config/command-config/java-tools.ts'
 import type { Config } from '../config/config.ts'
@@ -12,6 +13,7 @@ import { deadline, unblockedNow } from '../net/deadline.ts'
 import { Store, type State } from '../state/store.ts'
 import { headlineOf } from '../status/findings.ts'
 import { quorumSuspect } from '../verdicts/faults/unknowns.ts'
+import { unmatchedLimits } from '../verdicts/groups/unmatched-limits.ts'
 import {
   areBrokersProbed,
   hasAllFacts,
@@ -84,6 +86,7 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
     declaredService: given.kafka.service,
     brokerRetentionMs: given.kafka.brokerRetentionMs,
     canaryTopic: given.canary.topic === '' ? undefined : given.canary.topic,
+    groupLimits: given.groups.limits,
     judgesAlways: true,
   })
   const errors: unknown[] = []
@@ -151,6 +154,15 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
     const { state } = store
     const missing = lateFacts(state, { baseline, mayReadTopicConfigs: !hasSparedBrokers })
     const refused = isDone ? missing.filter((name) => isRefusing(state, name)) : []
+    if (given.sources.groups && given.groups.limits.entries.length > 0) {
+      // The groups are read after the verdict, so that they can neither change it nor delay the news of an outage.
+      const mayRead = isDone && state.judgement.reachable === true && headlineOf(state).level !== 'critical'
+      const readUntil = mayRead ? Math.min(until, performance.now() + maxIdleMs * paces.link.slowness) : 0
+      const withGroups = { ...initial, sources: { ...initial.sources, configs: false, groups: true } }
+      if (mayRead) await deadline(running.reconfigure(withGroups), closeMs)
+      for (const text of await limitWarnings(store, readUntil))
+        warn(`${given.name === undefined ? '' : `clusters.${given.name}: `}group.limits: ${text}`)
+    }
     return {
       state,
       zookeeperServers: (found ?? given.zookeeper).servers.map(addressText),
@@ -162,6 +174,16 @@ export async function observe(given: Config, options: ObserveOptions): Promise<O
   } finally {
     await deadline(running.stop(), closeMs)
   }
+}
+
+async function limitWarnings(store: Store, until: number): Promise<readonly string[]> {
+  while (performance.now() + stepMs < until) {
+    await new Promise((resolve) => setTimeout(resolve, stepMs))
+    store.tick()
+    const unmatched = unmatchedLimits(store.state)
+    if (unmatched !== undefined) return unmatched.map((limit) => `entry ${limit.entry}: ${unmatchedLimitText(limit)}`)
+  }
+  return ['the names were not compared with the cluster, because not all groups were read']
 }
 
 function withZookeeper(config: Config, found: FoundZookeeper | undefined): Config {

@@ -109,7 +109,7 @@ function readOptions(content: unknown, path: string, entry?: string): GivenValue
   function readMapping(value: unknown, prefix: string): void {
     if (!isMapping(value)) {
       // `zookeeper: zk1:2181` is most likely meant as `zookeeper: {server: zk1:2181}`.
-      const meant = prefix === '' ? undefined : optionMeantBy(prefix)
+      const meant = prefix === '' ? undefined : holdsLimits(value) ? 'group.limits' : optionMeantBy(prefix)
       const advice = meant === undefined || optionNamed(meant).notInFile ? '' : `: write ${asYaml(meant)}`
       problems.push(`${originOf(prefix)}: must be a mapping of keys to values${advice}`)
       return
@@ -161,12 +161,24 @@ function suggestion(name: string, key: string, value: unknown): string {
   const positive = name.replace(/(^|\.)no-/, '$1')
   const off = positive === name ? undefined : optionMeantBy(positive)
   if (off !== undefined && optionNamed(off).type.switch) return `unknown key: write ${asYaml(off, 'false')}`
-  const meant = optionMeantBy(name)
+  const meant = holdsLimits(value) ? 'group.limits' : (optionInSingular(name, value) ?? optionMeantBy(name))
   if (meant === undefined || optionNamed(meant).notInFile) {
     const near = nearestKey(name, value)
     return `unknown key; ${near === undefined ? 'see --help-all' : `did you mean ${near}?`}`
   }
   return `${key.includes('.') ? 'keys are nested' : 'unknown key'}: write ${asYaml(meant)}`
+}
+
+/** Whether the value is a list of limits, or has one under `limits`. */
+function holdsLimits(value: unknown): boolean {
+  const list = isMapping(value) && 'limits' in value ? value.limits : value
+  return Array.isArray(list) && list.some((item) => isMapping(item) && ('group' in item || 'max-lag' in item))
+}
+
+/** `groups` alone suggests `group.filter`, but `groups: {max-lag: ...}` does not. */
+function optionInSingular(name: string, value: unknown): OptionName | undefined {
+  const keys = isMapping(value) ? Object.keys(value) : []
+  return keys.map((key) => `${name.replace(/s$/, '')}.${key}`).find(isOptionName)
 }
 
 /** Writes an option's name as nested YAML: `kafka.server` becomes `kafka: {server: ...}`. */

@@ -1,15 +1,23 @@
 /** Parses the entries of `group.limits`, and checks them against the other options of their cluster. */
 import { clusterLabels, replicaLabels } from '../model/alerts.ts'
 import { defaultLimits, isExactName, type GroupLimit, type GroupLimits } from '../model/group-limits.ts'
+import { memoize } from '../model/memoize.ts'
 import { selectorOf } from '../model/name-filter.ts'
-import { isInvalid, show, showName, type Invalid } from './invalid.ts'
+import { invisibleIn, isInvalid, show, showName, type Invalid } from './invalid.ts'
+import { mistakesIn } from './limit-mistakes.ts'
 import { nearest } from './nearest.ts'
 import type { Validator } from './validator.ts'
 import { checkLabel, duration, isMapping, oneOf, toggle, type ValueType } from './values.ts'
-import { parseYaml } from './yaml.ts'
+import { parseYaml, writtenAs } from './yaml.ts'
 
-/** `--group.max-lag` can differ between the clusters that share a list, so it is filled in later. */
-export type LimitEntry = Omit<GroupLimit, 'maxLagMs'> & { readonly maxLagMs: number | undefined }
+export interface LimitEntry extends Omit<GroupLimit, 'maxLagMs'> {
+  /** `--group.max-lag` can differ between the clusters that share a list, so it is filled in later. */
+  readonly maxLagMs: number | undefined
+  /** The mapping as the user wrote it. */
+  readonly given: object
+  /** False for a list in a string, whose lines are not those of the file. */
+  readonly hasLines: boolean
+}
 
 const maxEntries = 1_000
 /** In all entries together. Each exact name can become an alert, and each group meets every wildcard. */
@@ -22,6 +30,7 @@ const maxLabelValueBytes = 200
 /** Two polls of the groups. */
 const minLagMs = 30_000
 
+const noValue = 'has no value: set one (in quotes if it starts with #, which begins a comment) or remove the key'
 const example = '[{group: payments, max-lag: 5m}]'
 const limitKeys = ['max-lag', 'max-records', 'wait', 'severity', 'labels'] as const
 const keys = ['group', 'topic', ...limitKeys, 'ignore'] as const
@@ -61,8 +70,7 @@ export function limitEntries(): ValueType<readonly LimitEntry[]> {
     if (list.length > maxEntries) return { problem: `has ${list.length} entries: at most ${maxEntries}` }
     const problems: Invalid[] = []
     const entries = list.flatMap(
-      (item: unknown, i) =>
-        parseEntry(item, i + 1, (text) => problems.push({ problem: `entry ${i + 1}: ${text}` })) ?? [],
+      (item: unknown, i) => parseEntry(item, { entry: i + 1, hasLines: list === given }, problems) ?? [],
     )
     return problems.length > 0 ? problems : (checkTotals(entries) ?? entries)
   }
@@ -76,27 +84,44 @@ function checkTotals(entries: readonly LimitEntry[]): Invalid | undefined {
   return size > maxLabelNames ? { problem: `has ${size} different label names: at most ${maxLabelNames}` } : undefined
 }
 
-function parseEntry(item: unknown, entry: number, refuse: (text: string) => void): LimitEntry | undefined {
+type Place = Pick<LimitEntry, 'entry' | 'hasLines'> & { readonly given?: unknown }
+
+/** `entry 2, line 14: max-lag` */
+function placeText({ entry, hasLines, given }: Place, key?: string): string {
+  const written = hasLines && isMapping(given) ? writtenAs(given) : undefined
+  const line = written?.keys.get(key ?? '')?.line ?? written?.line
+  return `entry ${entry}${line === undefined ? '' : `, line ${line}`}${key === undefined ? '' : `: ${showName(key)}`}`
+}
+
+function parseEntry(item: unknown, place: Place, problems: Invalid[]): LimitEntry | undefined {
+  const refuse = (text: string, key?: string): void => {
+    problems.push({ problem: `${placeText({ ...place, given: item }, key)}: ${text}` })
+  }
   if (!isMapping(item) || Object.keys(item).length === 0) {
-    refuse(`must be a mapping with some of the keys ${keys.join(', ')}`)
+    refuse(
+      `must be a mapping with some of the keys ${keys.join(', ')}${typeof item === 'string' ? ': write group: NAME, with a space after the colon' : ''}`,
+    )
     return undefined
   }
   const given = new Map<string, unknown>(Object.entries(item))
   for (const key of given.keys())
-    if (!keys.some((known) => known === key)) refuse(`${showName(key)}: unknown key; ${hintFor(key)}`)
+    if (!keys.some((known) => known === key)) refuse(`unknown key; ${hintFor(key, given.get(key))}`, key)
   const read = <T>(key: LimitKey, parse: ValueType<T>['parse']): T | undefined => {
     if (!given.has(key)) return undefined
     const value =
-      given.get(key) === null ? { problem: 'has no value: set one or remove the key' } : parse(given.get(key))
+      given.get(key) === null
+        ? { problem: key === 'labels' ? 'has no value: indent the labels below it' : noValue }
+        : parse(given.get(key))
     const errors = [value as unknown].flat().filter(isInvalid)
-    for (const { problem } of errors) refuse(`${key}: ${problem}`)
+    for (const { problem } of errors) refuse(problem, key)
     return errors.length > 0 ? undefined : (value as T)
   }
   const isIgnored = read('ignore', toggle().parse) ?? false
   const useless = isIgnored ? limitKeys.filter((key) => given.has(key)) : []
-  if (useless.length > 0) refuse(`ignore: an ignored group raises no alert: remove ${useless.join(', ')}`)
+  if (useless.length > 0) refuse(`an ignored group raises no alert: remove ${useless.join(', ')}`, 'ignore')
   return {
-    entry,
+    ...place,
+    given: item,
     groups: read<readonly string[]>('group', (names) => parseNames(names, 'group')) ?? [],
     topics: read<readonly string[]>('topic', (names) => parseNames(names, 'topic')) ?? [],
     maxLagMs: read<number>('max-lag', parseMaxLag),
@@ -108,7 +133,12 @@ function parseEntry(item: unknown, entry: number, refuse: (text: string) => void
   }
 }
 
-function hintFor(key: string): string {
+function hintFor(key: string, value: unknown): string {
+  const invisible = invisibleIn(key)
+  if (invisible !== undefined) return `it contains ${invisible}`
+  if (/[:=]/.test(key)) return 'write a colon and a space after the key'
+  if (value === null && /^\d{3}$/.test(key)) return 'a comma ends the value before it: write numbers without separators'
+  if (value === null) return 'a comma ends the value before it: write several names as a list, as in [orders, billing]'
   const near = nearest(key, keys)
   return hints.get(key) ?? (near === undefined ? `use ${keys.join(', ')}` : `did you mean ${near}?`)
 }
@@ -125,7 +155,7 @@ function parseWait(given: unknown): number | Invalid | readonly Invalid[] {
 function parseCount(given: unknown): number | Invalid {
   const count = typeof given === 'string' && /^\d[\d_]*$/.test(given) ? Number(given.replaceAll('_', '')) : given
   const isCount = typeof count === 'number' && Number.isSafeInteger(count) && count > 0
-  return isCount ? count : { problem: `${show(given)} is not a whole number above 0` }
+  return isCount ? count : { problem: `${show(given)} is not a whole number above 0: write only digits, as in 50000` }
 }
 
 function parseNames(given: unknown, key: 'group' | 'topic'): readonly string[] | Invalid | readonly Invalid[] {
@@ -147,6 +177,8 @@ function whyNoName(name: unknown, key: 'group' | 'topic'): string | undefined {
   if (regexSyntax.test(name))
     return 'looks like a regex: write whole names, with * for any text, as in [orders-*, billing]'
   if (name.includes(',')) return 'has a comma: write several names as a list, as in [orders, billing]'
+  const invisible = key === 'topic' ? invisibleIn(name) : undefined
+  if (invisible !== undefined) return `contains ${invisible}: type the name again`
   return key === 'topic' && !/^[\w.*-]+$/.test(name)
     ? 'is not a topic name: use letters, digits and . _ - *'
     : undefined
@@ -167,6 +199,12 @@ function whyNoLabel(name: string, given: unknown): string | undefined {
   if ([...clusterLabels, ...replicaLabels, 'prometheus'].includes(name))
     return `${show(name)} is a label that Prometheus usually adds to a target: choose another name, such as consumer_${name}`
   if (name.length > maxLabelNameLength) return `${show(name)} is longer than ${maxLabelNameLength} characters`
+  const invisible = invisibleIn(name)
+  if (invisible !== undefined) return `${show(name)} contains ${invisible}`
+  if (name.includes('-') && keys.some((key) => key === name))
+    return `${name} is a key of the entry: move it out of labels`
+  if (given === null)
+    return /[:=]/.test(name) ? `${show(name)} needs a colon and a space after the name` : `${showName(name)} ${noValue}`
   const label = checkLabel([name, given])
   if (isInvalid(label)) return label.problem
   const [, value] = label
@@ -175,22 +213,36 @@ function whyNoLabel(name: string, given: unknown): string | undefined {
   return undefined
 }
 
+/** The clusters of a fleet usually share one list. */
+const mistakesOf = memoize(mistakesIn)
+
 export function groupLimitsConfig({ settings, problem, warn }: Validator): GroupLimits {
   const { 'group.limits': entries, 'group.max-lag': maxLagMs } = settings
-  for (const { entry, groups, topics, labels, isIgnored } of entries) {
+  for (const { entry, key, text } of mistakesOf(entries)) warn('group.limits', `${placeText(entry, key)}: ${text}`)
+  for (const entry of entries) {
+    const { groups, topics, labels, isIgnored } = entry
     for (const key of isIgnored ? [] : (['group', 'topic'] as const)) {
       const isExported = selectorOf({ filter: settings[`${key}.filter`], exclude: settings[`${key}.exclude`] })
       for (const name of (key === 'group' ? groups : topics).filter((name) => isExactName(name) && !isExported(name)))
-        problem(['group.limits'], `entry ${entry}: ${key}: --${key}.filter or --${key}.exclude hides ${show(name)}`)
+        problem(['group.limits'], `${placeText(entry, key)}: --${key}.filter or --${key}.exclude hides ${show(name)}`)
     }
     for (const option of ['kafka.labels', 'alert.labels'] as const) {
       for (const [name] of settings[option].filter(([name]) => Object.hasOwn(labels, name)))
-        problem(['group.limits'], `entry ${entry}: labels: --${option} sets ${show(name)} too: rename one of the two`)
+        problem(
+          ['group.limits'],
+          `${placeText(entry, 'labels')}: --${option} sets ${show(name)} too: rename one of the two`,
+        )
     }
   }
   if (entries.length > 0 && !settings['source.groups']) warn('group.limits', 'is not applied: --source.groups is off')
   return {
-    entries: entries.map((entry) => ({ ...entry, maxLagMs: entry.maxLagMs ?? maxLagMs })),
+    entries: entries.map((entry) => limitOf(entry, maxLagMs)),
     byDefault: { ...defaultLimits.byDefault, maxLagMs },
   }
+}
+
+/** Leaves out how the entry was written, so that a reload compares only its meaning. */
+function limitOf(parsed: LimitEntry, defaultLagMs: number): GroupLimit {
+  const { entry, groups, topics, maxLagMs = defaultLagMs, maxRecords, waitMs, severity, labels, isIgnored } = parsed
+  return { entry, groups, topics, maxLagMs, maxRecords, waitMs, severity, labels, isIgnored }
 }

@@ -30,3 +30,11 @@ export function showName(name: string): string {
   const [start = ''] = /^[\w.-]*?password(?:[_-]?file)?|^-[a-z](?=[a-z]*[A-Z\d])|^[\w.-]*/.exec(name) ?? []
   return start === name ? name : `${start}…`
 }
+
+/** Names the first character that an editor shows as a space or not at all. Text from a chat or a wiki often has one. */
+export function invisibleIn(text: string): string | undefined {
+  const code = /(?! )[\p{Zs}\p{Cf}]/u.exec(text)?.[0].codePointAt(0)
+  if (code === undefined) return undefined
+  const name = code === 0xa0 || code === 0x202f ? 'a no-break space' : 'an invisible character'
+  return `${name} (U+${code.toString(16).toUpperCase().padStart(4, '0')})`
+}

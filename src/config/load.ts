@@ -16,7 +16,7 @@ import type { OptionName } from './options.ts'
 import { directoryAt, readSmallFile, readText, type IsDirectory, type ReadFile } from './read-file.ts'
 import { asConfigFile } from './redacted.ts'
 import { isInvalid, show, type Invalid } from './invalid.ts'
-import { parseYaml, type Yaml } from './yaml.ts'
+import { invisibleSyntax, parseYaml, type Yaml } from './yaml.ts'
 
 export type Loaded =
   | {
@@ -65,6 +65,10 @@ export function loadConfig(
   const { config, clusters } = entries
     ? assembleFleet(top, entries, env, files, findings)
     : { config: assemble(createValidator(top, files, findings), env), clusters: undefined }
+  const lists = [flags, environment, file].flatMap(({ given }) => given.get('group.limits')?.origin ?? [])
+  for (const origin of lists.slice(1))
+    findings.warnings.push(`${origin} has no effect: ${lists[0]} replaces the whole list`)
+  if (problems.length > 0 && file.likelyCause !== undefined) problems.unshift(file.likelyCause)
   if (problems.length > 0) return { ok: false, message: [...new Set(problems)].join('\n') }
   return {
     ok: true,
@@ -87,6 +91,8 @@ function filesOf(readFile: ReadFile, isDirectory: IsDirectory): Files {
 }
 
 interface ConfigFile extends FileValues {
+  /** Listed first if the configuration is refused. */
+  readonly likelyCause?: string | undefined
   readonly cutOrigins: readonly string[]
   readonly warnings: readonly string[]
 }
@@ -120,5 +126,7 @@ function readConfigFile(flags: Flags, environment: GivenValues, readFile: ReadFi
   const cutOrigins = yaml.cutAtHash.map((key) => `${key} (in ${path})`)
   // A value in an anchor has another origin where it is used.
   warnings.push(...cutOrigins.filter((origin) => origin.startsWith(extensionPrefix)).map(cutWarning))
-  return { ...values, cutOrigins, warnings }
+  const invisible = invisibleSyntax(read.text)
+  const likelyCause = invisible && `${pathOption.origin}: ${show(path)}: ${invisible}`
+  return { ...values, likelyCause, cutOrigins, warnings }
 }

@@ -129,12 +129,20 @@ export function alwaysOn(reason: string): ValueType<boolean> {
   }
 }
 
+function durationAdvice(given: unknown): string {
+  const text = typeof given === 'string' && given.length < 40 ? given.toLowerCase() : ''
+  const meant = text
+    .replaceAll(/\s|^pt/g, '')
+    .replaceAll(/(?:sec(?:ond)?|min(?:ute)?|h(?:ou)?r|day|week)s?/g, (unit) => unit.charAt(0))
+  if (parseDuration(meant) === undefined) return 'write a number and a unit, as in 30s, 5m or 24h'
+  return `write ${meant}; the units are ms, s, m, h, d and w, without a space`
+}
+
 /** Milliseconds, at most a year. */
 export function duration(): ValueType<number> {
   const parse = (given: unknown): number | Invalid => {
     const ms = typeof given === 'string' ? parseDuration(given.trim()) : given === 0 ? 0 : undefined
-    if (ms === undefined)
-      return { problem: `${show(given)} is not a duration: write a number and a unit, as in 30s, 5m or 24h` }
+    if (ms === undefined) return { problem: `${show(given)} is not a duration: ${durationAdvice(given)}` }
     return ms <= 365 * 86_400_000 ? ms : { problem: `${show(given)} is too long: at most 365d` }
   }
   return { placeholder: 'DURATION', shape: 'duration', parse }

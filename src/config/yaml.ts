@@ -2,9 +2,11 @@
 import {
   isAlias,
   isCollection,
+  isMap,
   isNode,
   isPair,
   isScalar,
+  isSeq,
   LineCounter,
   parseDocument,
   Parser,
@@ -14,7 +16,7 @@ import {
   type Document,
   type YAMLError,
 } from 'yaml'
-import type { Invalid } from './invalid.ts'
+import { invisibleIn, type Invalid } from './invalid.ts'
 
 const maxDepth = 50
 /** Ten for each cluster of the largest fleet. The parser's time grows with the square of their number. */
@@ -60,7 +62,7 @@ export function parseYaml(given: string): Yaml | Invalid {
   const errorAt = (offset: number, code: string, known = reasons[code]): Invalid => {
     const { line, col } = lines.linePos(offset)
     const hasNoBreakSpace = text.split('\n', line)[line - 1]?.includes('\u00a0') === true
-    const reason = hasNoBreakSpace ? 'the line contains a no-break space (U+00A0)' : known
+    const reason = hasNoBreakSpace ? 'the line contains a no-break space (U+00A0)' : (invisibleSyntax(text) ?? known)
     return {
       problem: `is not valid YAML: line ${line}, column ${col}: ${reason ?? code.toLowerCase().replaceAll('_', ' ')}`,
     }
@@ -72,7 +74,9 @@ export function parseYaml(given: string): Yaml | Invalid {
     if (error) return errorAt(error.pos[0], error.code, unclosedReason(error))
     const alias = findBadAlias(document)
     if (alias) return errorAt(alias.offset, alias.code)
-    return { value: document.toJS({ maxAliasCount: -1 }) as unknown, cutAtHash: findCuts(document) }
+    const value: unknown = document.toJS({ maxAliasCount: -1 })
+    recordWritten(document, value, text.trim().includes('\n') ? lines : undefined)
+    return { value, cutAtHash: findCuts(document) }
   } catch {
     return { problem: 'is not valid YAML: it cannot be parsed' }
   }
@@ -147,4 +151,51 @@ function findCuts(document: Document): readonly string[] {
     },
   })
   return cut
+}
+
+/** How a mapping was written, which its parsed value no longer shows. A text of one line has no line numbers. */
+export interface Written {
+  readonly line: number | undefined
+  /** `number` is the text of a value that was read as a number. */
+  readonly keys: ReadonlyMap<string, { readonly line: number | undefined; readonly number: string | undefined }>
+}
+
+const written = new WeakMap<object, Written>()
+
+/** For any mapping within a value from `parseYaml`. */
+export const writtenAs = (mapping: object): Written | undefined => written.get(mapping)
+
+function recordWritten(document: Document, root: unknown, lines: LineCounter | undefined): void {
+  const anchors = new Map<string, Written['keys']>()
+  const lineOf = (node: unknown) => (isNode(node) && node.range ? lines?.linePos(node.range[0]).line : undefined)
+  record(document.contents, root)
+
+  function record(node: unknown, value: unknown): void {
+    if (typeof value !== 'object' || value === null) return
+    if (isSeq(node)) for (const [i, item] of node.items.entries()) record(item, Reflect.get(value, i))
+    if (!isMap(node)) return
+    const nameOf = (key: unknown): string => (isScalar(key) ? (key.source ?? '') : '')
+    const merged = node.items.find(({ key }) => nameOf(key) === '<<')?.value
+    const keys = new Map(isAlias(merged) ? anchors.get(merged.source) : undefined)
+    for (const { key, value: child } of node.items) {
+      const number = isScalar(child) && typeof child.value === 'number' ? child.source : undefined
+      keys.set(nameOf(key), { line: lineOf(key), number })
+      record(child, Reflect.get(value, nameOf(key)))
+    }
+    if (node.anchor !== undefined) anchors.set(node.anchor, keys)
+    written.set(value, { line: lineOf(node), keys })
+  }
+}
+
+/**
+ * The first invisible character in the indentation, a key or right after its colon. YAML reads it as text, so the error
+ * appears elsewhere or under another name.
+ */
+export function invisibleSyntax(text: string): string | undefined {
+  for (const [i, line] of text.split(/\r\n?|\n/).entries()) {
+    const invisible = invisibleIn(/^[^:#'"]*(?::\s*)?/.exec(line)?.[0] ?? '')
+    if (invisible !== undefined)
+      return `line ${i + 1} contains ${invisible}, which YAML reads as text: type the line again`
+  }
+  return undefined
 }

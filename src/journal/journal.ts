@@ -18,6 +18,7 @@ import { coordinatorEntries, electionEntries, quorumEntries, sessionEntries } fr
 import { newTruncations } from './data-loss.ts'
 import { DegradationJournal } from './degradation.ts'
 import { entry, type Entry } from './kinds.ts'
+import { LimitsJournal } from './limits.ts'
 import { LoggedState } from './logged-state.ts'
 import { LogsJournal } from './logs.ts'
 import { failoverEntries, MemberJournal } from './members.ts'
@@ -39,6 +40,7 @@ export class Journal {
   readonly #degradation = new DegradationJournal()
   readonly #steps = new StepJournal()
   readonly #logs = new LogsJournal()
+  readonly #limits = new LimitsJournal()
   readonly #recovery = new RecoveryEntries()
   readonly #startup = new StartupEntries()
 
@@ -68,6 +70,7 @@ export class Journal {
       ...newTruncations(before, after).map((fields) => entry('records_truncated', fields)),
       ...sessionEntries(before, after, this.#logged),
       ...this.#logs.entries(before, after),
+      ...this.#limits.entries(before, after),
       ...targetEntries(before, after),
       ...this.#sourceEntries(after),
     ]

@@ -285,6 +285,7 @@ const kinds = {
     'the addresses lead where they should',
     (facts: { addresses: string }) => `address problem resolved: ${facts.addresses}`,
   ),
+  limit_unmatched: warn('an entry of group.limits does not apply as written', hidden),
   permission_missing: warn('Kafka refuses', (facts: { permission: string }) => `missing ACL (${facts.permission})`),
   permission_given: info(
     'Kafka refuses no more',

@@ -1,0 +1,21 @@
+/** Logs the limits that match nothing, once after the start and once after each change of the cluster's settings. */
+import { unmatchedLimitText } from '../advice/limit-text.ts'
+import type { GroupLimits } from '../model/group-limits.ts'
+import type { State } from '../state/store.ts'
+import { configuredLimits, unmatchedLimits } from '../verdicts/groups/unmatched-limits.ts'
+import { entry, type Entry } from './kinds.ts'
+
+const polledAt = ({ sources }: State): number | undefined => sources.get('groups')?.lastSuccess?.mono
+
+export class LimitsJournal {
+  #checked: GroupLimits | undefined
+
+  entries(before: State, after: State): readonly Entry[] {
+    // Waits for a poll, because a reload may have changed the filters too.
+    if (configuredLimits(after) === this.#checked || polledAt(after) === polledAt(before)) return []
+    const unmatched = unmatchedLimits(after)
+    if (unmatched === undefined) return []
+    this.#checked = configuredLimits(after)
+    return unmatched.map((limit) => entry('limit_unmatched', { entry: limit.entry, detail: unmatchedLimitText(limit) }))
+  }
+}
