@@ -1,4 +1,6 @@
-/** `npm run bench -- calm`: the requests and the CPU time that the exporter needs while nothing fails, by number of partitions. */
+/** `npm run bench -- calm`: the requests, CPU time and memory that the exporter needs while nothing fails, and optionally in an outage. */
+import { writeFileSync } from 'node:fs'
+import { get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { z } from 'zod'
@@ -7,17 +9,25 @@ import { startFakeCluster, type RunningFake } from '../testbed/fake-kafka/cluste
 import { fetchText } from '../testbed/fetch-text.ts'
 import { cpuSeconds } from './cpu-time.ts'
 import { launchMeasured } from './launch.ts'
+import { usageOf } from './peers/measure.ts'
 
-const help = `Requests and CPU time of the built exporter at calm pace, on a healthy fake cluster with three replicas. Scraped every
+const help = `Requests, CPU time and peak memory of the built exporter at calm pace, on a healthy fake cluster with three replicas. Scraped every
 15 s. Each build has its own cluster, and all builds run at the same time.
 
   npm run bench -- calm [--partitions N[,N...]] [--traffic idle,busy] [--brokers N] [--seconds N] [--beside DIR]...
+      [--topic-partitions N] [--groups N] [--group-commits N] [--kill ID[,ID...]] [--gzip]
 
   --partitions LIST  default 100,100000
   --traffic LIST     idle: no offset moves. busy: every partition is written to, and its log end is always ahead of its
-                     high watermark, which is the most expensive healthy state. Default: both
+                     high watermark, which is the most expensive healthy state. steady: as busy, but every record is
+                     replicated at once. Default: idle,busy
   --brokers N        default 3
   --seconds N        length of each measurement, default 120
+  --topic-partitions N  default 50
+  --groups N         consumer groups, default 0
+  --group-commits N  committed offsets of each group, default 25
+  --kill LIST        afterwards kills these brokers, with elections, and measures the outage with steady traffic
+  --gzip             scrapes with compression
   --beside DIR       another built checkout to compare with`
 
 /** The exporter stays at alert pace for a minute after its first metadata. */
@@ -29,12 +39,18 @@ const ownColumns = ['ListOffsets', 'Metadata']
 
 const options = z.object({
   partitions: z.array(z.coerce.number().int().positive()),
-  traffic: z.array(z.enum(['idle', 'busy'])),
+  traffic: z.array(z.enum(['idle', 'busy', 'steady'])),
+  'topic-partitions': z.coerce.number().int().positive(),
+  groups: z.coerce.number().int().nonnegative(),
+  'group-commits': z.coerce.number().int().positive(),
+  kill: z.array(z.coerce.number().int().positive()),
+  gzip: z.boolean(),
   brokers: z.coerce.number().int().positive(),
   seconds: z.coerce.number().positive(),
   beside: z.array(z.string()),
 })
 type Options = z.infer<typeof options>
+type Phase = Options['traffic'][number] | 'outage'
 
 interface Subject {
   readonly cluster: RunningFake
@@ -43,6 +59,9 @@ interface Subject {
 
 interface Usage {
   readonly cpuShare: number
+  readonly peakBytes: number
+  /** Of the scrapes that succeeded. */
+  readonly scrapesMs: readonly number[]
   /** By API name. */
   readonly requestsPerMinute: Readonly<Record<string, number>>
   /** The levels of the status at the scrapes. Anything but `ok` means that the run was not calm. */
@@ -56,6 +75,11 @@ const { values } = parseArgs({
     brokers: { type: 'string', default: '3' },
     seconds: { type: 'string', default: '120' },
     beside: { type: 'string', multiple: true, default: [] },
+    'topic-partitions': { type: 'string', default: '50' },
+    groups: { type: 'string', default: '0' },
+    'group-commits': { type: 'string', default: '25' },
+    kill: { type: 'string' },
+    gzip: { type: 'boolean', default: false },
     help: { type: 'boolean' },
   },
 })
@@ -63,6 +87,7 @@ if (values.help === true) console.log(help)
 else {
   const parsed = options.safeParse({
     ...values,
+    kill: values.kill?.split(',') ?? [],
     partitions: values.partitions.split(','),
     traffic: values.traffic.split(','),
   })
@@ -70,19 +95,39 @@ else {
     console.error(z.prettifyError(parsed.error))
     process.exit(2)
   }
-  console.log('Requests are per minute, to all brokers. CPU is the share of one core.')
-  printRow(['partitions', 'traffic', 'requests', ...ownColumns, 'CPU', 'status', 'build'])
+  console.log('Requests are per minute, to all brokers. CPU is the share of one core. The times are those of scrapes.')
+  printRow([
+    'partitions',
+    'traffic',
+    'requests',
+    ...ownColumns,
+    'CPU',
+    'peak MiB',
+    'median ms',
+    'slowest ms',
+    'status',
+    'build',
+  ])
   for (const partitions of parsed.data.partitions) await bench(partitions, parsed.data)
 }
 process.exit()
 
-async function bench(partitions: number, { traffic, brokers, seconds, beside }: Options): Promise<void> {
+async function bench(partitions: number, settings: Options): Promise<void> {
+  const { traffic, kill, beside } = settings
+  const phases: readonly Phase[] = kill.length > 0 ? [...traffic, 'outage'] : traffic
   const subjects: Subject[] = []
   try {
-    for (const build of ['.', ...beside]) subjects.push(await start(build, brokers, partitions))
-    await sleep(calmAfterMs)
-    for (const kind of traffic) {
-      const runs = subjects.map(async (subject) => ({ subject, usage: await measure(subject, kind, seconds) }))
+    for (const build of ['.', ...beside]) subjects.push(await start(build, partitions, settings))
+    const calmAt = performance.now() + calmAfterMs
+    // Groups that do not commit meanwhile would begin the measurement as stuck.
+    const advance = () => Promise.all(subjects.map(({ cluster }) => cluster.send({ do: 'advance', by: 100 })))
+    await (traffic[0] === 'idle' ? sleep(calmAfterMs) : repeat(writeEveryMs, calmAt, advance))
+    for (const kind of phases) {
+      const runs = subjects.map(async (subject, i) => {
+        // The builds take turns, so that their scrapes do not compete for the cores.
+        const scrapeDelayMs = (i * scrapeEveryMs) / subjects.length
+        return { subject, usage: await measure(subject, kind, scrapeDelayMs, settings) }
+      })
       for (const { subject, usage } of await Promise.all(runs))
         printRow([`${partitions}`, kind, ...cellsOf(usage), subject.exporter.name])
     }
@@ -94,22 +139,39 @@ async function bench(partitions: number, { traffic, brokers, seconds, beside }: 
   }
 }
 
-async function start(build: string, brokers: number, partitions: number): Promise<Subject> {
-  const cluster = await startFakeCluster({ brokers, partitions })
+async function start(build: string, partitions: number, settings: Options): Promise<Subject> {
+  const shape = (['brokers', 'topic-partitions', 'groups', 'group-commits'] as const).map(
+    (flag) => [flag, settings[flag]] as const,
+  )
+  const cluster = await startFakeCluster({ partitions, ...Object.fromEntries(shape) })
   const servers = cluster.ports.map((broker) => `--kafka.server=127.0.0.1:${broker}`)
   return { cluster, exporter: await launchMeasured(servers, { name: build, command: commandOf(mainOf(build)) }) }
 }
 
-async function measure(subject: Subject, traffic: 'idle' | 'busy', seconds: number): Promise<Usage> {
+async function measure(
+  subject: Subject,
+  traffic: Phase,
+  scrapeDelayMs: number,
+  { seconds, kill, gzip }: Options,
+): Promise<Usage> {
   const { cluster, exporter } = subject
   const levels = new Set<string>()
+  const scrapesMs: number[] = []
+  // Resets the peak of the resident memory, so that each measurement has its own.
+  writeFileSync(`/proc/${exporter.pid}/clear_refs`, '5')
+  if (traffic === 'outage') for (const broker of kill) await cluster.send({ do: 'kill', broker, elect: true })
   await cluster.send({ do: 'counts' })
   const [startedAt, cpuBefore] = [performance.now(), cpuSeconds(exporter.pid)]
   const endAt = startedAt + seconds * 1_000
-  const recordLevel = async (): Promise<unknown> => levels.add(await scrape(exporter).catch(() => 'no response'))
-  const loops = [repeat(scrapeEveryMs, endAt, recordLevel)]
-  if (traffic === 'busy')
-    loops.push(repeat(writeEveryMs, endAt, () => cluster.send({ do: 'advance', by: 100, uncommitted: 5 })))
+  const record = async (): Promise<void> => {
+    await sleep(scrapeDelayMs)
+    scrapesMs.push(await scrape(exporter, gzip))
+    levels.add(await levelOf(exporter))
+  }
+  const loops = [repeat(scrapeEveryMs, endAt, () => record().catch(() => levels.add('no response')))]
+  const uncommitted = traffic === 'busy' ? 5 : 0
+  if (traffic !== 'idle')
+    loops.push(repeat(writeEveryMs, endAt, () => cluster.send({ do: 'advance', by: 100, uncommitted })))
   await Promise.all(loops)
   const tookSeconds = (performance.now() - startedAt) / 1_000
   const cpuShare = (cpuSeconds(exporter.pid) - cpuBefore) / tookSeconds
@@ -117,7 +179,13 @@ async function measure(subject: Subject, traffic: 'idle' | 'busy', seconds: numb
   // Commit the last records, or the next measurement would begin with a stall.
   if (traffic === 'busy') await cluster.send({ do: 'advance', by: 5 })
   const perMinute = Object.entries(counts).map(([api, count]) => [api, (count * 60) / tookSeconds] as const)
-  return { cpuShare, requestsPerMinute: Object.fromEntries(perMinute), levels }
+  return {
+    cpuShare,
+    peakBytes: usageOf(exporter.pid).peakBytes,
+    scrapesMs,
+    requestsPerMinute: Object.fromEntries(perMinute),
+    levels,
+  }
 }
 
 async function repeat(everyMs: number, endAt: number, work: () => Promise<unknown>): Promise<void> {
@@ -127,17 +195,35 @@ async function repeat(everyMs: number, endAt: number, work: () => Promise<unknow
   }
 }
 
-/** Fetches /metrics as Prometheus does, and returns the level of the status. */
-async function scrape({ url }: Exporter): Promise<string> {
-  await fetchText(url, false, AbortSignal.timeout(requestDeadlineMs))
+/** Resolves with the time until the last byte of /metrics. The body is dropped without decompressing it. */
+function scrape({ url }: Exporter, gzip: boolean): Promise<number> {
+  const startedAt = performance.now()
+  const headers = { 'accept-encoding': gzip ? 'gzip' : 'identity' }
+  return new Promise((resolve, reject) => {
+    get(url, { agent: false, headers, signal: AbortSignal.timeout(requestDeadlineMs) }, (response) => {
+      if (response.statusCode !== 200) reject(new Error(`status ${response.statusCode ?? 0}`))
+      response.once('error', reject).once('end', () => resolve(performance.now() - startedAt))
+      response.resume()
+    }).once('error', reject)
+  })
+}
+
+async function levelOf({ url }: Exporter): Promise<string> {
   const status = await fetchText(new URL('/api/v1/status', url).href, false, AbortSignal.timeout(requestDeadlineMs))
   return z.object({ level: z.string() }).parse(JSON.parse(status)).level
 }
 
-function cellsOf({ requestsPerMinute, cpuShare, levels }: Usage): string[] {
+function cellsOf({ requestsPerMinute, cpuShare, peakBytes, scrapesMs, levels }: Usage): string[] {
+  const sorted = scrapesMs.toSorted((a, b) => a - b)
+  const figures = [peakBytes / 2 ** 20, sorted[Math.floor(sorted.length / 2)], sorted.at(-1)]
   const total = Object.values(requestsPerMinute).reduce((sum, count) => sum + count, 0)
   const requests = [total, ...ownColumns.map((api) => requestsPerMinute[api] ?? 0)]
-  return [...requests.map((count) => count.toFixed(0)), `${(cpuShare * 100).toFixed(2)} %`, [...levels].join('+')]
+  return [
+    ...requests.map((count) => count.toFixed(0)),
+    `${(cpuShare * 100).toFixed(2)} %`,
+    ...figures.map((figure) => figure?.toFixed(0) ?? '-'),
+    [...levels].join('+'),
+  ]
 }
 
 function printRow(cells: readonly string[]): void {
