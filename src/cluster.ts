@@ -12,6 +12,7 @@ import { isSame } from './config/comparison.ts'
 import { clientFilesOf } from './config/command-config/java-tools.ts'
 import type { Config } from './config/config.ts'
 import { FailoverTests, type FailoverTestDeps } from './failover-test/requests.ts'
+import type { Decisions } from './incidents/alert-decisions.ts'
 import { IncidentRecorder } from './incidents/recorder.ts'
 import { errorLog } from './journal/error-log.ts'
 import { Journal } from './journal/journal.ts'
@@ -355,7 +356,8 @@ const statusFor = memoize(
     { version }: BuildInfo,
     changes: ChangeLog['changes'],
     stateFile: ExporterState['stateFileProblem'],
-  ) => statusOf(state, { version, name: labels['kafka_cluster'], entry: name, changes, stateFile }),
+    decisions: Decisions | undefined,
+  ) => statusOf(state, { version, name: labels['kafka_cluster'], entry: name, changes, stateFile, decisions }),
 )
 
 /** `config` is a function if a reload can replace the configuration. */
@@ -395,8 +397,10 @@ export function viewOf(
       isInstantHeld = wasHeld
     }
   }
-  const statusAt = (state: State) =>
-    statusFor(state, currentConfig(), build, changes.changes, exporterState().stateFileProblem)
+  const statusAt = (state: State) => {
+    const { stateFileProblem, forRules } = exporterState()
+    return statusFor(state, currentConfig(), build, changes.changes, stateFileProblem, forRules?.latest)
+  }
   /**
    * After an exception, the state may lack the fact that caused it. A cluster of a fleet then still shows an outage, but
    * nothing better. A single cluster keeps its routes, as in every release, and only may-stop is withheld.

@@ -75,6 +75,11 @@ export class AlertsForRules {
     this.#waits = waits
   }
 
+  /** For the status, which must not decide anew at each refresh of a page. */
+  get latest(): Decisions {
+    return this.#decisions
+  }
+
   /** Called once a second. */
   tick(state: State): void {
     if (state.at.mono - (this.#decided?.at.mono ?? -Infinity) >= intervalMs) this.decisions(state)

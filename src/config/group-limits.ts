@@ -138,8 +138,9 @@ function hintFor(key: string, value: unknown): string {
   if (invisible !== undefined) return `it contains ${invisible}`
   if (/[:=]/.test(key)) return 'write a colon and a space after the key'
   if (value === null && /^\d{3}$/.test(key)) return 'a comma ends the value before it: write numbers without separators'
-  if (value === null) return 'a comma ends the value before it: write several names as a list, as in [orders, billing]'
   const near = nearest(key, keys)
+  if (value === null && near === undefined && !hints.has(key))
+    return 'a comma ends the value before it: write several names as a list, as in [orders, billing]'
   return hints.get(key) ?? (near === undefined ? `use ${keys.join(', ')}` : `did you mean ${near}?`)
 }
 

@@ -5,10 +5,11 @@ import { timeOfDay, count, capitalize, durationText } from '../model/text.ts'
 import { failoverLine, type FailoverStatus } from './failovers.ts'
 import type { Finding } from './finding.ts'
 import type { NodeStatus, ServerStatus } from './servers.ts'
-import type { Status } from './status-json.ts'
+import type { GroupAlertsStatus, Status } from './status-json.ts'
 
 /** A piece of text, optionally with its style on the page. The terminal ignores the style. */
-export type Piece = string | { readonly text: string; readonly look: Finding['severity'] | 'ok' | 'strong' | 'quiet' }
+export type Piece =
+  string | { readonly text: string; readonly look: Finding['severity'] | 'ok' | 'strong' | 'quiet' | 'group' }
 
 export interface Line {
   readonly pieces: readonly Piece[]
@@ -21,6 +22,7 @@ export interface Line {
 export interface Section {
   readonly id:
     | 'also'
+    | 'group-alerts'
     | 'migration'
     | 'turns'
     | 'nodes'
@@ -39,6 +41,8 @@ export interface Section {
 }
 
 const strong = (text: string): Piece => ({ text, look: 'strong' })
+/** The page links it. */
+const groupId = (text: string): Piece => ({ text, look: 'group' })
 const quiet = (text: string): Piece => ({ text, look: 'quiet' })
 
 /** The sections that explain the verdict. Empty sections are left out. */
@@ -62,6 +66,7 @@ export function sectionsOf(
   const moreChanges = changes.length - shownChanges.length
   const all = [
     section('also', 'Also', others.map(findingLine)),
+    ...(status.groupAlerts === undefined ? [] : [groupAlertsSection(status.groupAlerts)]),
     section(
       'migration',
       'Migration to KRaft',
@@ -83,14 +88,14 @@ export function sectionsOf(
     section(
       'stalled',
       'Stalled consumer groups',
-      stalled.map((group) => ({ pieces: [strong(group.id), ' ', sincePiece(group.since, time)] })),
+      stalled.map((group) => ({ pieces: [groupId(group.id), ' ', sincePiece(group.since, time)] })),
       (stalledGroups?.count ?? 0) - stalled.length,
     ),
     section(
       'groups',
       'Consumer groups in trouble',
       troubled.map(({ id, label, text, advice }) => ({
-        pieces: [strong(id), ` ${label}: ${text} ${advice}`.trimEnd()],
+        pieces: [groupId(id), ` ${label}: ${text} ${advice}`.trimEnd()],
       })),
       (status.groupsInTrouble?.count ?? 0) - troubled.length,
     ),
@@ -98,7 +103,7 @@ export function sectionsOf(
       'lag',
       'Highest consumer lag',
       lagging.map(({ id, seconds, topic, text }) => ({
-        pieces: [strong(id), ` ${durationText(seconds)} in ${topic}, ${text}`],
+        pieces: [groupId(id), ` ${durationText(seconds)} in ${topic}, ${text}`],
       })),
       (groupsBehind?.count ?? 0) - lagging.length,
     ),
@@ -127,6 +132,13 @@ function section(
   more = `${omitted} more`,
 ): Section {
   return { id, title, lines, more: omitted > 0 ? more : '' }
+}
+
+function groupAlertsSection(alerts: GroupAlertsStatus): Section {
+  const lines = alerts.worst.map(({ id, label, alert, severity, state }) => ({
+    pieces: [groupId(id), ` ${label}: ${alert} is ${state} (${severity})`],
+  }))
+  return section('group-alerts', groupAlertsTitle(alerts), lines, alerts.firing + alerts.pending - lines.length)
 }
 
 const sincePiece = (at: string, now: string, mayBeOlder = false): Piece =>
@@ -198,4 +210,9 @@ export function ageText(at: string, now: string): string {
 
 export function migrationSentences({ migration }: Pick<Status, 'migration'>): readonly string[] {
   return migration === undefined ? [] : [migration.text, `Next: ${migration.next}`, ...migration.notKnown]
+}
+
+export function groupAlertsTitle({ firing, pending }: GroupAlertsStatus): string {
+  if (firing === 0) return `${count(pending, 'consumer group')} with a pending alert`
+  return `${count(firing, 'consumer group')} alerting${pending > 0 ? `, ${pending} more pending` : ''}`
 }

@@ -37,6 +37,8 @@ export interface Status {
   readonly moreBrokenTopics: number
   readonly stalledGroups?: StalledGroupsStatus | undefined
   readonly groupsBehind?: ConsumerLagStatus | undefined
+  /** Absent if no consumer group has an alert. */
+  readonly groupAlerts?: GroupAlertsStatus | undefined
   readonly groupsInTrouble?: GroupTroubleStatus | undefined
   /** Absent only in the response of an older exporter. */
   readonly failovers?: readonly FailoverStatus[] | undefined
@@ -107,6 +109,19 @@ export interface GroupTroubleStatus {
     readonly label: string
     readonly text: string
     readonly advice: string
+  }[]
+}
+
+/** Each group counts once, with its worst alert. */
+export interface GroupAlertsStatus {
+  readonly firing: number
+  readonly pending: number
+  readonly worst: readonly {
+    readonly id: string
+    readonly alert: string
+    readonly state: 'firing' | 'pending'
+    readonly severity: 'critical' | 'warning'
+    readonly label: string
   }[]
 }
 

@@ -2,6 +2,7 @@
  * Builds the status: what the page, `/api/v1/status` and `kafka-ha-exporter status` show. All sentences are made on the
  * server, so that the three always agree.
  */
+import type { Decisions } from '../incidents/alert-decisions.ts'
 import type { StateFileProblem } from '../model/state-file.ts'
 import type { State } from '../state/store.ts'
 import { followedLogs, type FollowedLogs } from '../verdicts/log-files.ts'
@@ -19,6 +20,7 @@ import type { ConsumerLagStatus, LogsStatus, Status } from './status-json.ts'
 import { stepsOf } from './steps.ts'
 import { restartingPodsOf } from './restarting-pods.ts'
 import { turnsOf } from './turns.ts'
+import { groupAlertsOf } from './group-alerts.ts'
 import { diagnosisLabels } from './group-diagnosis.ts'
 import { wordingOf } from './groups.ts'
 import { groupsInTrouble } from '../verdicts/groups/breaches.ts'
@@ -35,6 +37,7 @@ export interface About {
   /** The cluster's key under `clusters:`; undefined without a fleet. */
   readonly entry?: string | undefined
   readonly changes: readonly Change[]
+  readonly decisions?: Decisions | undefined
   readonly stateFile?: StateFileProblem | undefined
 }
 
@@ -89,6 +92,7 @@ export function statusOf(state: State, about: About, findings = statusFindings(s
         .map(({ id, since }) => ({ id: truncate(id), since: new Date(since).toISOString() })),
     },
     groupsBehind: lagging && consumerLagStatus(lagging),
+    groupAlerts: about.decisions && groupAlertsOf(state, about.decisions),
     groupsInTrouble: troubleStatus(state),
     failovers: failoversOf(state.failovers.records.slice(-maxFailovers), state),
     turns: turnsOf(state),

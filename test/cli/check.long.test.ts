@@ -130,6 +130,13 @@ describe('the verdict', () => {
     expect(readdirSync(directory)).toEqual([])
   })
 
+  it('warns about a limit that matches no group, and stays OK', async () => {
+    const { server } = await fakeCluster()
+    const [out, err] = [new Capture(), new Capture()]
+    expect(await runCheck([server, '--group.limits=[{group: pay}]'], { out, err, env: {} })).toBe(0)
+    expect(err.text).toContain('warning: group.limits: entry 1: group: no match for "pay"')
+  })
+
   it('is critical if a listed leader is dead', async () => {
     const { server, brokers } = await fakeCluster({ topics: [topic('orders', [2, 3, 1])] })
     brokers[1]?.kill()

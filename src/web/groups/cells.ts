@@ -1,11 +1,22 @@
 /** The cells that the list of consumer groups and the page of one group share. */
 import type { GroupLimit } from '../../model/group-limits.ts'
 import { markup, type Html, type HtmlValue } from '../../model/html.ts'
-import { durationText } from '../../model/text.ts'
+import { durationText, truncate } from '../../model/text.ts'
 import { limitText } from '../../status/group-diagnosis.ts'
 import { labelsOf, type GroupLevel, type Lag } from '../../status/groups.ts'
 import { symbolOf } from '../layout.ts'
 import { numberText, unknownCell, type Column } from '../view-table.ts'
+
+/** A longer id gets no link, because a proxy would reject the URL. */
+const maxLinkedIdLength = 255
+
+export function groupLink(id: string, root: string): HtmlValue {
+  const name = id === '' ? '(empty id)' : truncate(id, 120)
+  // The status shortens long ids, and no page exists under the shortened one.
+  const isShortened = name !== id && id.endsWith('...')
+  if (id.length > maxLinkedIdLength || isShortened) return name
+  return markup`<a href="${root}groups?${new URLSearchParams({ group: id }).toString()}">${name}</a>`
+}
 
 export function levelSymbol(level: GroupLevel): Html {
   return level === 'idle' ? markup`<span class="symbol unknown" aria-hidden="true">○</span>` : symbolOf(level)

@@ -18,13 +18,11 @@ import {
 import type { WebDeps } from '../contract.ts'
 import { symbolOf, type Links, type View } from '../layout.ts'
 import { dataTable, numberText, tableCss, unknownCell, type Column } from '../view-table.ts'
-import { labelLinks, lagColumns, levelSymbol, limitCell, stateLabel } from './cells.ts'
+import { groupLink, labelLinks, lagColumns, levelSymbol, limitCell, stateLabel } from './cells.ts'
 import { chartCss, historyText, trendCell } from './chart.ts'
 import { oneGroup } from './group.ts'
 
 const groupsPerPage = 50
-/** A longer id gets no link, because a proxy would reject the URL. */
-const maxLinkedIdLength = 255
 /** The table of limits links to the others. */
 const maxFilters = 30
 
@@ -106,12 +104,6 @@ function groupList(groups: readonly GroupVerdict[], query: URLSearchParams, hist
   return markup`<p class="tally">${tally}</p>
 <section class="card">${dataTable('Consumer groups, worst first', columns, shown)}${pager(page, pages, root, label)}</section>
 <p class="quiet">The age is that of the oldest unread record. A group is behind from an age of one minute, and alerts above its limit. Topics that a group no longer consumes are not counted.</p>`
-}
-
-function groupLink(id: string, root: string): HtmlValue {
-  const name = id === '' ? '(empty id)' : truncate(id, 120)
-  if (id.length > maxLinkedIdLength) return name
-  return markup`<a href="${root}groups?${new URLSearchParams({ group: id }).toString()}">${name}</a>`
 }
 
 function pager(page: number, pages: number, root: string, label: string | null): HtmlValue {

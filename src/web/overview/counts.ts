@@ -23,13 +23,13 @@ export interface Count {
 }
 
 export function countsCard(status: Status, { unwritable, unwritableBy, brokers, tolerated }: Tallies): Html {
-  const { partitions, stalledGroups } = status
+  const { partitions } = status
   const counts = [
     faultCount(`partition${partitions.unavailable === 1 ? '' : 's'} unavailable`, partitions.unavailable, 'critical'),
     faultCount('not writable with acks=all', unwritable, 'critical'),
     faultCount('under min ISR', partitions.underMinIsr, 'critical'),
     faultCount('under-replicated', partitions.underReplicated, 'warning'),
-    faultCount(`group${stalledGroups?.count === 1 ? '' : 's'} stalled`, stalledGroups?.count, 'critical'),
+    groupCount(status),
     brokerCount(brokers, tolerated),
     quorumCount(decidingQuorum(status)),
     toleratedCount(tolerated),
@@ -67,6 +67,14 @@ function countHtml({ label, value, level }: Count): Html {
 function faultCount(label: string, number: number | undefined, level: Level): Count {
   if (number === undefined) return { label, value: undefined }
   return { label, value: thousands(number), level: number > 0 ? level : undefined }
+}
+
+/** "0 groups stalled" would reassure the reader while a group alerts for another reason. */
+function groupCount({ stalledGroups, groupAlerts }: Status): Count {
+  const stalled = stalledGroups?.count
+  const { firing = 0, worst = [] } = groupAlerts ?? {}
+  if (stalled || firing === 0) return faultCount(`group${stalled === 1 ? '' : 's'} stalled`, stalled, 'critical')
+  return faultCount(`group${firing === 1 ? '' : 's'} alerting`, firing, worst[0]?.severity ?? 'warning')
 }
 
 /** Critical if most brokers have failed, or more than the cluster tolerates. */

@@ -25,6 +25,8 @@ const verdict = `
 .verdict h1 { font-size: 1.35rem }
 .verdict h1.long { font-size: 1.08rem }
 .verdict-links { margin-left: auto }
+#group-alerts ul { display: flex; flex-wrap: wrap; gap: .15rem 1.2rem; margin: 0; padding: 0; list-style: none }
+#group-alerts li { min-width: 0; margin: 0; overflow-wrap: anywhere }
 #steps { margin: .3rem 0; padding-left: 1.5rem; line-height: 1.3 }
 #steps ::marker { font-weight: 700 }
 .advice { font-size: 1.02rem; font-weight: 600 }

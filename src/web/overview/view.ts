@@ -12,8 +12,10 @@ import { migrationSentences, sectionsOf, type Line, type Piece, type Section } f
 import type { Status } from '../../status/status-json.ts'
 import { toleratedFailures } from '../../verdicts/what-if/tolerance.ts'
 import type { WebDeps } from '../contract.ts'
+import { groupLink } from '../groups/cells.ts'
 import { runbookLink, type Links, type View } from '../layout.ts'
 import { countsCard, figuresTable, type Tallies } from './counts.ts'
+import { groupAlertsCard } from './group-alerts.ts'
 import { historyCard, timelineCard } from './history.ts'
 import { nodesCard } from './nodes.ts'
 import { affectedCard } from './partitions.ts'
@@ -36,8 +38,11 @@ export function overviewView(deps: WebDeps, status: Status, links: Links, query:
   }
   const affected = affectedCard(partitions, status, links)
   const history = historyCard(deps, incidents, links)
+  const groupAlerts = groupAlertsCard(status, links)
+  // A fault of the cluster comes first, because it may be the cause of the groups' alerts.
+  const isOk = status.level === 'ok'
   const body = markup`<div class="overview" id="overview">
-${verdictCard(status, ongoing, links)}${countsCard(status, tallies)}${migrationCard(status)}${nodesCard(nodes, status.nextSteps, state.judgement.service.isManaged)}${affected ?? history}${timelineCard(deps, incidents, links, query)}</div>
+${isOk && groupAlerts}${verdictCard(status, ongoing, links)}${countsCard(status, tallies)}${!isOk && groupAlerts}${migrationCard(status)}${nodesCard(nodes, status.nextSteps, state.judgement.service.isManaged)}${affected ?? history}${timelineCard(deps, incidents, links, query)}</div>
 <div class="below" id="below">
 ${affected !== undefined && history}${lowerCards(status, tallies, links)}</div>`
   return { title: status.summary, body, css: overviewCss }
@@ -77,10 +82,11 @@ function lowerCards(status: Status, tallies: Tallies, links: Links): HtmlValue {
 const maxOpenLines = 6
 
 function listOf(id: string, { lines, more }: Section, links: Links): Html {
+  const html = (piece: Piece): HtmlValue => pieceHtml(piece, links)
   const item = ({ pieces, runbook, steps = [] }: Line): Html => {
-    const stepItems = steps.map((step) => markup`<li>${step.map(pieceHtml)}</li>`)
+    const stepItems = steps.map((step) => markup`<li>${step.map(html)}</li>`)
     const stepList = steps.length > 0 && markup`<ul>${stepItems}</ul>`
-    return markup`<li>${pieces.map(pieceHtml)}${runbookLink(runbook, links)}${stepList}</li>\n`
+    return markup`<li>${pieces.map(html)}${runbookLink(runbook, links)}${stepList}</li>\n`
   }
   const items = [...lines.map(item), ...(more === '' ? [] : [markup`<li>and ${more}</li>\n`])]
   const folded = items.slice(maxOpenLines)
@@ -88,9 +94,10 @@ function listOf(id: string, { lines, more }: Section, links: Links): Html {
   return markup`<ul>\n${items.slice(0, maxOpenLines)}</ul>\n${rest}`
 }
 
-function pieceHtml(piece: Piece): HtmlValue {
+function pieceHtml(piece: Piece, { root }: Links): HtmlValue {
   if (typeof piece === 'string') return sentence(piece)
   const { text, look } = piece
+  if (look === 'group') return markup`<strong>${groupLink(text, root)}</strong>`
   if (text === '') return undefined
   return look === 'strong' ? markup`<strong>${text}</strong>` : markup`<span class="${look}">${sentence(text)}</span>`
 }
