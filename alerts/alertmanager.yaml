@@ -73,7 +73,7 @@ inhibit_rules:
     equal: [ job, namespace, cluster, kafka_cluster ]
   - source_matchers: [ alertname="KafkaRecordsTruncated" ]
     target_matchers: [ alertname="KafkaCommitsBeyondEnd" ]
-    equal: [ job, namespace, cluster, kafka_cluster ]
+    equal: [ job, namespace, cluster, kafka_cluster, topic ]
   - source_matchers: [ alertname="KafkaBrokerDown" ]
     target_matchers: [ alertname="KafkaHaExporterDown", scope!="fleet" ]
     equal: [ job, namespace, kafka_cluster ]

@@ -38,7 +38,7 @@ groups:
             or
             2 + 0 * (
               time() - kafka_ha:alert:deferred_since
-              >= min by (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id, agreement) (kafka_ha_alert_deferred_wait_seconds)
+              >= min by (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id, agreement) (kafka_ha_alert_deferred_wait_seconds)
             )
             or
             kafka_ha:alert:active{alertname!~"KafkaRecordsTruncated|KafkaCanaryRecordsLost|KafkaUncleanLeaderElection"}
@@ -49,7 +49,7 @@ groups:
               min by (job, namespace, cluster, kafka_cluster, alertname) (kafka_ha_alert_all_checked) == 1
               unless on (job, namespace, cluster, kafka_cluster, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id, agreement)
               present_over_time(kafka_ha_alert_state[5m])
-              unless on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id, agreement)
+              unless on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id, agreement)
               present_over_time(kafka_ha_alert_deferred_wait_seconds[2m])
             )
           )
@@ -58,12 +58,12 @@ groups:
       # The labels from group.limits, as one exporter had them when the alert began.
       - record: kafka_ha:alert:labels
         expr: |-
-          topk by (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id) (1,
+          topk by (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) (1,
             kafka_ha:alert:labels
-            or on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id)
+            or on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id)
             group without (instance, pod, container, endpoint, service, node, prometheus_replica, pod_template_hash, controller_revision_hash, kubernetes_pod_name) (last_over_time(kafka_ha_alert_labels[2m]))
           )
-          and on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id) kafka_ha:alert:active
+          and on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) kafka_ha:alert:active
 
       # The value is the id under which annotations look up their text, or 0 if no exporter has one.
       # Of the exporters that see the fault, the text comes from the one that sees the most of the cluster.
@@ -247,8 +247,8 @@ groups:
         expr: |-
           max without (alertname, routing_id) (label_replace(
             kafka_ha:alert:firing{alertname="KafkaConsumerGroupBehind"}
-            * on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id) group_right () kafka_ha:alert:labels
-            or on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id) kafka_ha:alert:firing{alertname="KafkaConsumerGroupBehind"}
+            * on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) group_right () kafka_ha:alert:labels
+            or on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) kafka_ha:alert:firing{alertname="KafkaConsumerGroupBehind"} and on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) kafka_ha:alert:active
           , "severity", "warning", "severity", ""))
         labels: { severity: '{{ $labels.severity }}', component: kafka }
         annotations:
@@ -261,8 +261,8 @@ groups:
         expr: |-
           max without (alertname, routing_id) (label_replace(
             kafka_ha:alert:firing{alertname="KafkaRecordsLost"}
-            * on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id) group_right () kafka_ha:alert:labels
-            or on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id) kafka_ha:alert:firing{alertname="KafkaRecordsLost"}
+            * on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) group_right () kafka_ha:alert:labels
+            or on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) kafka_ha:alert:firing{alertname="KafkaRecordsLost"} and on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) kafka_ha:alert:active
           , "severity", "warning", "severity", ""))
         labels: { severity: '{{ $labels.severity }}', component: kafka }
         annotations:
@@ -488,172 +488,78 @@ groups:
           incident_url: *incident_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkamigrationunsafe
 
-  # These alerts need Prometheus' history. While a condition is unknown, the last part of its rule (or ... ALERTS)
-  # keeps the alert firing, with the value -1.
+  # The warnings about consumer groups that the exporter decides, and the waits that it leaves to Prometheus.
   - name: kafka-ha-consumers
     rules:
-      - record: kafka_ha:consumergroup_last_use:timestamp_seconds
+      # When an exporter last decided that the group is in use, or 0 if the last decision was that it is not.
+      # It is kept for 3 days, for an exporter that has restarted without a state file.
+      - record: kafka_ha:consumergroup_in_use:timestamp_seconds
         expr: |-
-          time() + 0 * (
-            group by (job, namespace, cluster, kafka_cluster, consumergroup) (
-              kafka_consumergroup_members > 0
-              or
-              max by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (kafka_consumergroup_current_offset_sum)
-              !=
-              max by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (kafka_consumergroup_current_offset_sum offset 15m)
-            )
-            and
-            group by (job, namespace, cluster, kafka_cluster, consumergroup) (kafka_consumergroup_current_offset_sum offset 15m)
-          )
+          time() * max by (job, namespace, cluster, kafka_cluster, consumergroup) (kafka_ha_consumergroup_in_use)
           or
           max by (job, namespace, cluster, kafka_cluster, consumergroup) (
-            last_over_time(kafka_ha:consumergroup_last_use:timestamp_seconds[1h])
+            last_over_time(kafka_ha:consumergroup_in_use:timestamp_seconds[1h])
           )
           > time() - 3 * 86400
 
-      # Prometheus times the wait for a group that is beyond the exporter's limit on alerts, or that only Prometheus
-      # has seen in use, because the exporter has restarted without a state file.
+      # Prometheus times the wait for a group that is beyond the exporter's limit on alerts, or that only an earlier
+      # exporter process has seen in use.
       - record: kafka_ha:alert:deferred_since
         expr: |-
           (
             kafka_ha:alert:deferred_since
-            or time() * group by (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id, agreement) (kafka_ha_alert_deferred_wait_seconds)
+            or time() * group by (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id, agreement) (kafka_ha_alert_deferred_wait_seconds)
           )
-          and on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, routing_id, agreement) (
+          and on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id, agreement) (
             kafka_ha_alert_deferred_wait_seconds{reason="too_many"}
-            or kafka_ha_alert_deferred_wait_seconds
-            and on (job, namespace, cluster, kafka_cluster, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds
+            or kafka_ha_alert_deferred_wait_seconds{reason="unused"}
+            and on (job, namespace, cluster, kafka_cluster, consumergroup) kafka_ha:consumergroup_in_use:timestamp_seconds > 0
           )
-
-      # An abandoned topic: the group has members, but none has been assigned this topic for 10 minutes. Its lag
-      # raises no alert.
-      - record: kafka_ha:consumergroup_topic:given_up
-        expr: max by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (max_over_time(kafka_ha_consumergroup_assigned_partitions[10m])) == 0
-
-      # The labels from group.limits, as one exporter had them. They stay while the groups are unknown.
-      - record: kafka_ha:consumergroup_topic:labels
-        expr: |-
-          topk by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (1,
-            kafka_ha:consumergroup_topic:labels
-            and on (job, namespace, cluster, kafka_cluster, consumergroup, topic, routing_id) present_over_time(kafka_ha_alert_topic_labels[3m])
-            or on (job, namespace, cluster, kafka_cluster, consumergroup, topic)
-            group without (instance, pod, container, endpoint, service, node, prometheus_replica, pod_template_hash, controller_revision_hash, kubernetes_pod_name) (kafka_ha_alert_topic_labels)
-            or on (job, namespace, cluster, kafka_cluster, consumergroup, topic)
-            kafka_ha:consumergroup_topic:labels
-            and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha:source:blind{source=~"|topology|offsets|groups"}[3m])
-          )
-
-      # The ratio predicts a loss only if Kafka has already deleted records (log start above 0) and retains at least
-      # 1000. Lags under 2 hours are ignored, because they are normal for an hourly consumer.
-      - record: kafka_ha:consumergroup_topic:retention_used
-        expr: |-
-          max by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (
-            last_over_time(kafka_ha_consumergroup_retention_used_ratio[2m]) > 0.8
-            unless last_over_time(kafka_ha_consumergroup_lag_seconds[2m]) < 7200
-            unless on (job, namespace, cluster, kafka_cluster, instance, consumergroup) max by (job, namespace, cluster, kafka_cluster, instance, consumergroup) (last_over_time(kafka_ha_consumergroup_lag_seconds[2m])) < 7200
-            unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:given_up
-            and on (job, namespace, cluster, kafka_cluster, instance, topic, partition) (
-              last_over_time(kafka_topic_partition_current_offset[2m])
-              - (last_over_time(kafka_topic_partition_oldest_offset[2m]) > 0)
-              >= 1000
-            )
-          )
-          and on (job, namespace, cluster, kafka_cluster, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds
 
       - alert: KafkaRecordsAboutToBeLost
         expr: |-
-          max without (routing_id, topic) (
-            (
-              kafka_ha:consumergroup_topic:retention_used
-              * on (job, namespace, cluster, kafka_cluster, consumergroup, topic) group_right () kafka_ha:consumergroup_topic:labels
-              or on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:retention_used
-            )
-            unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) present_over_time(kafka_ha_alert_topic_ignored[2m])
-          )
-          or on (job, namespace, cluster, kafka_cluster, consumergroup)
-          -1 * group without (alertname, alertstate, severity, component) (ALERTS{alertname="KafkaRecordsAboutToBeLost",alertstate="firing"})
-          and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha:source:blind{source=~"|topology|offsets|groups"}[3m])
-        for: 5m
-        labels: { severity: warning, component: kafka }
+          max without (alertname, routing_id) (label_replace(
+            kafka_ha:alert:firing{alertname="KafkaRecordsAboutToBeLost"}
+            * on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) group_right () kafka_ha:alert:labels
+            or on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) kafka_ha:alert:firing{alertname="KafkaRecordsAboutToBeLost"} and on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) kafka_ha:alert:active
+          , "severity", "warning", "severity", ""))
+        labels: { severity: '{{ $labels.severity }}', component: kafka }
         annotations:
           summary: Retention is about to delete records that a consumer group has not read.
           description: |-
-            {{ if lt $value 0.0 }}{{ printf "%.80q" $labels.consumergroup }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} was about to lose records to retention. Its current state is unknown.{{ else -}} {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" (or $labels.job "") (or $labels.namespace "") (or $labels.cluster "") (or $labels.kafka_cluster "") -}} {{ printf "%.80q" $labels.consumergroup }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} has not read {{ $value | humanizePercentage }} of the retained records {{- range printf "topk(1, max by (topic) (kafka_ha_consumergroup_retention_used_ratio{consumergroup=%q,%s} unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:given_up unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) present_over_time(kafka_ha_alert_topic_ignored[2m])))" $labels.consumergroup $at | query }} of topic {{ .Labels.topic }}{{ end }}. The oldest records are deleted first. If the disks have room, raise retention.ms or retention.bytes until the group has caught up. {{- end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkarecordsabouttobelost
-
-      - record: kafka_ha:consumergroup_topic:beyond_end
-        expr: |-
-          count by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (
-            max by (job, namespace, cluster, kafka_cluster, consumergroup, topic, partition) (last_over_time(kafka_consumergroup_lag[2m])) < 0
-          )
-          and on (job, namespace, cluster, kafka_cluster, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds
-          unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:given_up
 
       - alert: KafkaCommitsBeyondEnd
         expr: |-
-          max without (routing_id) (
-            (
-              kafka_ha:consumergroup_topic:beyond_end
-              * on (job, namespace, cluster, kafka_cluster, consumergroup, topic) group_right () kafka_ha:consumergroup_topic:labels
-              or on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:beyond_end
-            )
-            unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) present_over_time(kafka_ha_alert_topic_ignored[2m])
-          )
-          or on (job, namespace, cluster, kafka_cluster, consumergroup, topic)
-          -1 * group without (alertname, alertstate, severity, component) (ALERTS{alertname="KafkaCommitsBeyondEnd",alertstate="firing"})
-          and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha:source:blind{source=~"|topology|offsets|groups"}[3m])
-        for: 3m
-        labels: { severity: warning, component: kafka }
+          max without (alertname, routing_id) (label_replace(
+            kafka_ha:alert:firing{alertname="KafkaCommitsBeyondEnd"}
+            * on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) group_right () kafka_ha:alert:labels
+            or on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) kafka_ha:alert:firing{alertname="KafkaCommitsBeyondEnd"} and on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) kafka_ha:alert:active
+          , "severity", "warning", "severity", ""))
+        labels: { severity: '{{ $labels.severity }}', component: kafka }
         annotations:
           summary: A committed offset is beyond the log end. Records were lost.
-          description: '{{ if lt $value 0.0 }}{{ printf "%.80q" $labels.consumergroup }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} had committed offsets beyond the end of topic {{ $labels.topic }}. Its current state is unknown.{{ else -}} {{ $value }} partition{{ if gt $value 1.0 }}s{{ end }} of topic {{ $labels.topic }} in {{ or $labels.kafka_cluster $labels.cluster $labels.job }} end{{ if eq $value 1.0 }}s{{ end }} before the offset that {{ printf "%.80q" $labels.consumergroup }} has committed: a disk was replaced, or an unclean election truncated the log. New records may go unread until the group''s offsets are reset. Stop its consumers, then reset the offsets as the runbook describes. {{- end }}'
+          description: |-
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacommitsbeyondend
 
-      # Present if records arrived over 30 minutes ago, and the group commits in other partitions of the topic but has
-      # never committed in this one.
-      - record: kafka_ha:consumergroup_topic:never_committed
-        expr: |-
-          count by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (
-            max by (job, namespace, cluster, kafka_cluster, consumergroup, topic, partition) (
-              kafka_ha_consumergroup_uncommitted_records
-              and kafka_ha_consumergroup_uncommitted_records offset 20m
-              and kafka_ha_consumergroup_uncommitted_records offset 40m
-              and kafka_ha_consumergroup_uncommitted_records offset 1h
-              and on (job, namespace, cluster, kafka_cluster, instance, topic, partition)
-              (kafka_topic_partition_current_offset offset 30m > kafka_topic_partition_current_offset offset 1h)
-            )
-          )
-          and on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_consumergroup_current_offset_sum
-
-      # A new exporter has no samples from an hour ago; the last part keeps the alert firing meanwhile.
-      # The rule's input series disappear some seconds before kafka_ha:source:blind appears.
       - alert: KafkaPartitionNeverCommitted
         expr: |-
-          max without (routing_id) (
-            (
-              kafka_ha:consumergroup_topic:never_committed
-              * on (job, namespace, cluster, kafka_cluster, consumergroup, topic) group_right () kafka_ha:consumergroup_topic:labels
-              or on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:never_committed
-            )
-            unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) present_over_time(kafka_ha_alert_topic_ignored[2m])
-          )
-          or on (job, namespace, cluster, kafka_cluster, consumergroup, topic)
-          -1 * group without (alertname, alertstate, severity, component) (ALERTS{alertname="KafkaPartitionNeverCommitted",alertstate="firing"})
-          and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha:source:blind{source=~"|topology|offsets|groups"}[3m])
-          or on (job, namespace, cluster, kafka_cluster, consumergroup, topic)
-          -1 * group without (alertname, alertstate, severity, component) (ALERTS{alertname="KafkaPartitionNeverCommitted",alertstate="firing"})
-          and on (job, namespace, cluster, kafka_cluster, consumergroup, topic) (
-            kafka_ha_consumergroup_uncommitted_records > 0 unless kafka_ha_consumergroup_uncommitted_records offset 1h
-          )
-        for: 5m
-        keep_firing_for: 2m
-        labels: { severity: warning, component: kafka }
+          max without (alertname, routing_id) (label_replace(
+            kafka_ha:alert:firing{alertname="KafkaPartitionNeverCommitted"}
+            * on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) group_right () kafka_ha:alert:labels
+            or on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) kafka_ha:alert:firing{alertname="KafkaPartitionNeverCommitted"} and on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) kafka_ha:alert:active
+          , "severity", "warning", "severity", ""))
+        labels: { severity: '{{ $labels.severity }}', component: kafka }
         annotations:
           summary: A consumer group has never committed in an assigned partition.
-          description: '{{ if lt $value 0.0 }}{{ printf "%.80q" $labels.consumergroup }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} had never committed in a partition of topic {{ $labels.topic }}. Its current state is unknown.{{ else -}} {{ printf "%.80q" $labels.consumergroup }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} has committed nothing in {{ $value }} partition{{ if gt $value 1.0 }}s{{ end }} of topic {{ $labels.topic }} for an hour, although a member is assigned and records have arrived. Check the consumer''s log for a failing record. {{- end }}'
+          description: |-
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer's log for a failing record.{{ end }}
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionnevercommitted
 
-  # This alert needs Prometheus' history too.
+  # This alert needs Prometheus' history. While its condition is unknown, the last part of its rule (or ... ALERTS)
+  # keeps it firing.
   - name: kafka-ha-disks
     rules:
       # Fires with the exporter's decision, and sooner in two cases.
@@ -868,16 +774,20 @@ groups:
           description: Prometheus gets no kafka_ha_alert_* series for {{ or $labels.kafka_cluster $labels.cluster $labels.job }}, so alerts about brokers, partitions and the quorum cannot fire. Upgrade its exporters, or use the rules of their release. If they are current, check that no relabeling drops these series.
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahanodecisions
 
+      # Release 1.0.0 decides no alerts, and 1.1.0 only two of those about consumer groups.
       - alert: KafkaHaExporterOutdated
         expr: |-
           group by (job, namespace, cluster, kafka_cluster, instance) (last_over_time(kafka_ha_cluster_reachable[2m]))
           unless on (job, namespace, cluster, kafka_cluster, instance) last_over_time(kafka_ha_alert_all_checked[2m])
           and on (job, namespace, cluster, kafka_cluster) last_over_time(kafka_ha_alert_all_checked[2m])
+          or
+          group by (job, namespace, cluster, kafka_cluster, instance) (last_over_time(kafka_ha_alert_all_checked{alertname="KafkaRecordsLost"}[2m]))
+          unless on (job, namespace, cluster, kafka_cluster, instance) last_over_time(kafka_ha_alert_all_checked{alertname="KafkaCommitsBeyondEnd"}[2m])
         for: 15m
         labels: { severity: warning, component: exporter }
         annotations:
           summary: An exporter is older than the alert rules.
-          description: The exporter {{ $labels.instance }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} decides no alerts, so the rules ignore what it sees. Upgrade it.
+          description: The exporter {{ $labels.instance }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} does not decide every alert, so the rules miss faults that only it sees. Upgrade it.
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaexporteroutdated
 
       - alert: KafkaHaClustersMixed
@@ -1111,3 +1021,74 @@ groups:
 
       - record: kafka_ha:topic:truncated
         expr: group by (job, namespace, cluster, kafka_cluster, topic) (increase(kafka_ha_truncated_records_total[5m]) > 0)
+
+      - record: kafka_ha:consumergroup_last_use:timestamp_seconds
+        expr: |-
+          time() + 0 * (
+            group by (job, namespace, cluster, kafka_cluster, consumergroup) (
+              kafka_consumergroup_members > 0
+              or
+              max by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (kafka_consumergroup_current_offset_sum)
+              !=
+              max by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (kafka_consumergroup_current_offset_sum offset 15m)
+            )
+            and
+            group by (job, namespace, cluster, kafka_cluster, consumergroup) (kafka_consumergroup_current_offset_sum offset 15m)
+          )
+          or
+          max by (job, namespace, cluster, kafka_cluster, consumergroup) (
+            last_over_time(kafka_ha:consumergroup_last_use:timestamp_seconds[1h])
+          )
+          > time() - 3 * 86400
+
+      - record: kafka_ha:consumergroup_topic:given_up
+        expr: max by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (max_over_time(kafka_ha_consumergroup_assigned_partitions[10m])) == 0
+
+      - record: kafka_ha:consumergroup_topic:labels
+        expr: |-
+          topk by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (1,
+            kafka_ha:consumergroup_topic:labels
+            and on (job, namespace, cluster, kafka_cluster, consumergroup, topic, routing_id) present_over_time(kafka_ha_alert_topic_labels[3m])
+            or on (job, namespace, cluster, kafka_cluster, consumergroup, topic)
+            group without (instance, pod, container, endpoint, service, node, prometheus_replica, pod_template_hash, controller_revision_hash, kubernetes_pod_name) (kafka_ha_alert_topic_labels)
+            or on (job, namespace, cluster, kafka_cluster, consumergroup, topic)
+            kafka_ha:consumergroup_topic:labels
+            and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha:source:blind{source=~"|topology|offsets|groups"}[3m])
+          )
+
+      - record: kafka_ha:consumergroup_topic:retention_used
+        expr: |-
+          max by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (
+            last_over_time(kafka_ha_consumergroup_retention_used_ratio[2m]) > 0.8
+            unless last_over_time(kafka_ha_consumergroup_lag_seconds[2m]) < 7200
+            unless on (job, namespace, cluster, kafka_cluster, instance, consumergroup) max by (job, namespace, cluster, kafka_cluster, instance, consumergroup) (last_over_time(kafka_ha_consumergroup_lag_seconds[2m])) < 7200
+            unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:given_up
+            and on (job, namespace, cluster, kafka_cluster, instance, topic, partition) (
+              last_over_time(kafka_topic_partition_current_offset[2m])
+              - (last_over_time(kafka_topic_partition_oldest_offset[2m]) > 0)
+              >= 1000
+            )
+          )
+          and on (job, namespace, cluster, kafka_cluster, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds
+
+      - record: kafka_ha:consumergroup_topic:beyond_end
+        expr: |-
+          count by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (
+            max by (job, namespace, cluster, kafka_cluster, consumergroup, topic, partition) (last_over_time(kafka_consumergroup_lag[2m])) < 0
+          )
+          and on (job, namespace, cluster, kafka_cluster, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds
+          unless on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_ha:consumergroup_topic:given_up
+
+      - record: kafka_ha:consumergroup_topic:never_committed
+        expr: |-
+          count by (job, namespace, cluster, kafka_cluster, consumergroup, topic) (
+            max by (job, namespace, cluster, kafka_cluster, consumergroup, topic, partition) (
+              kafka_ha_consumergroup_uncommitted_records
+              and kafka_ha_consumergroup_uncommitted_records offset 20m
+              and kafka_ha_consumergroup_uncommitted_records offset 40m
+              and kafka_ha_consumergroup_uncommitted_records offset 1h
+              and on (job, namespace, cluster, kafka_cluster, instance, topic, partition)
+              (kafka_topic_partition_current_offset offset 30m > kafka_topic_partition_current_offset offset 1h)
+            )
+          )
+          and on (job, namespace, cluster, kafka_cluster, consumergroup, topic) kafka_consumergroup_current_offset_sum

@@ -78,6 +78,17 @@ tests:
           - { labels: '{alertname="KafkaHaNoDecisions",job="old"}', value: 1 }
           - { labels: '{alertname="KafkaHaExporterOutdated",job="mixed",instance="b"}', value: 1 }
 
+  - name: 'an exporter of 1.1.0 warns, because it decides only some alerts about groups'
+    interval: 1m
+    input_series:
+      - { series: 'kafka_ha_alert_all_checked{instance="old",alertname="KafkaRecordsLost"}', values: '1x20' }
+      - { series: 'kafka_ha_alert_all_checked{instance="new",alertname="KafkaRecordsLost"}', values: '1x20' }
+      - { series: 'kafka_ha_alert_all_checked{instance="new",alertname="KafkaCommitsBeyondEnd"}', values: '0x20' }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="KafkaHaExporterOutdated",alertstate="firing"})
+        eval_time: 16m
+        exp_samples: [{ labels: '{instance="old"}', value: 1 }]
+
   - name: "a data loss fires on the exporter's decision although its clock is far behind, and is not held"
     interval: 1m
     input_series:

@@ -43,12 +43,11 @@ tests:
           - { labels: '{alertname="KafkaHaExporterDown",job="kafka"}', value: 1 }
           - { labels: '{alertname="KafkaHaNoExporter",job="kafka"}', value: 1 }
 
-  - name: 'a deferred alert can begin for a consumer that commits without being a member, for 3 days after its last commit'
+  - name: 'a deferred alert can begin for 3 days after an exporter last found the group in use'
     interval: 5m
     input_series:
-      - { series: 'kafka_consumergroup_members{job="kafka-ha",instance="a",consumergroup="flink"}', values: '0x1200' }
-      - series: 'kafka_consumergroup_current_offset_sum{job="kafka-ha",instance="a",consumergroup="flink",topic="t"}'
-        values: '0+10x24 240x1200'
+      - series: 'kafka_ha_consumergroup_in_use{job="kafka-ha",instance="a",consumergroup="flink"}'
+        values: '1x24 stale'
       - series: 'kafka_ha_alert_deferred_wait_seconds{job="kafka-ha",instance="a",alertname="KafkaConsumerGroupBehind",consumergroup="flink",agreement="any",reason="unused"}'
         values: '_x48 300x1200'
     promql_expr_test:

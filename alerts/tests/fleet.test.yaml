@@ -465,7 +465,7 @@ tests:
         exp_samples:
           - { labels: '{alertname="KafkaBrokerDown",kafka_cluster="pay"}', value: 1 }
 
-  - name: 'KafkaRecordsAboutToBeLost: a group and a topic of the same name in another cluster neither hide nor cause it'
+  - name: 'the deprecated retention_used: a group and a topic of the same name in another cluster neither hide nor cause it'
     interval: 1m
     input_series:
       - {
@@ -541,12 +541,12 @@ tests:
           values: '0x90',
         }
     promql_expr_test:
-      - expr: count by (alertname, kafka_cluster) (ALERTS{alertname="KafkaRecordsAboutToBeLost",alertstate="firing"})
+      - expr: count by (kafka_cluster) (kafka_ha:consumergroup_topic:retention_used)
         eval_time: 25m
         exp_samples:
-          - { labels: '{alertname="KafkaRecordsAboutToBeLost",kafka_cluster="pay"}', value: 1 }
+          - { labels: '{kafka_cluster="pay"}', value: 1 }
 
-  - name: 'KafkaPartitionNeverCommitted: records in a topic of the same name in another cluster do not cause it'
+  - name: 'the deprecated never_committed: records in a topic of the same name in another cluster do not cause it'
     interval: 1m
     input_series:
       - {
@@ -574,7 +574,7 @@ tests:
           values: '5x90',
         }
     promql_expr_test:
-      - expr: count by (alertname, kafka_cluster) (ALERTS{alertname="KafkaPartitionNeverCommitted",alertstate="firing"})
+      - expr: count by (kafka_cluster) (kafka_ha:consumergroup_topic:never_committed)
         eval_time: 70m
         exp_samples:
-          - { labels: '{alertname="KafkaPartitionNeverCommitted",kafka_cluster="pay"}', value: 1 }
+          - { labels: '{kafka_cluster="pay"}', value: 1 }

@@ -2,7 +2,7 @@ rule_files: [../kafka-ha.rules.yaml]
 evaluation_interval: 1m
 
 tests:
-  - name: 'KafkaRecordsAboutToBeLost: fires before the next deletion loses records, resolves'
+  - name: 'the deprecated retention_used: present until the group catches up'
     interval: 1m
     input_series:
       - { series: 'kafka_consumergroup_members{job="kafka-ha",instance="a",consumergroup="slow"}', values: '1x100' }
@@ -16,19 +16,18 @@ tests:
         values: '50000x100'
       - series: 'kafka_topic_partition_oldest_offset{job="kafka-ha",instance="a",topic="t",partition="0"}'
         values: '20000x100'
-    alert_rule_test:
-      - { eval_time: 24m, alertname: KafkaRecordsAboutToBeLost }
-      - eval_time: 26m
-        alertname: KafkaRecordsAboutToBeLost
-        exp_alerts:
-          - exp_labels: { severity: warning, component: kafka, job: kafka-ha, consumergroup: slow }
-            exp_annotations:
-              summary: Retention is about to delete records that a consumer group has not read.
-              description: '"slow" of kafka-ha has not read 90% of the retained records of topic t. The oldest records are deleted first. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.'
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkarecordsabouttobelost
-      - { eval_time: 50m, alertname: KafkaRecordsAboutToBeLost }
+    promql_expr_test:
+      - expr: sum(kafka_ha:consumergroup_topic:retention_used)
+        eval_time: 18m
+        exp_samples: []
+      - expr: sum(kafka_ha:consumergroup_topic:retention_used)
+        eval_time: 26m
+        exp_samples: [{ value: 0.9 }]
+      - expr: sum(kafka_ha:consumergroup_topic:retention_used)
+        eval_time: 50m
+        exp_samples: []
 
-  - name: 'KafkaRecordsAboutToBeLost: silent for small, new and compacted topics, fresh records, and abandoned groups'
+  - name: 'the deprecated retention_used: absent for small, new and compacted topics, fresh records, and abandoned groups'
     interval: 1m
     input_series:
       - { series: 'kafka_consumergroup_members{job="kafka-ha",instance="a",consumergroup="used"}', values: '1x100' }
@@ -59,15 +58,21 @@ tests:
         values: '50000x100'
       - series: 'kafka_topic_partition_oldest_offset{job="kafka-ha",instance="a",topic="compacted",partition="0"}'
         values: '0x100'
-    alert_rule_test:
-      - { eval_time: 30m, alertname: KafkaRecordsAboutToBeLost }
-      - { eval_time: 90m, alertname: KafkaRecordsAboutToBeLost }
+    promql_expr_test:
+      - expr: sum(kafka_ha:consumergroup_topic:retention_used)
+        eval_time: 30m
+        exp_samples: []
+      - expr: sum(kafka_ha:consumergroup_topic:retention_used)
+        eval_time: 90m
+        exp_samples: []
 
-  - name: 'KafkaConsumerGroupBehind: silent for a group that was used for only 10 minutes'
+  - name: 'KafkaConsumerGroupBehind: silent for a group that had members for an hour, and that the exporter knows to be retired'
     interval: 1m
     input_series:
       - series: 'kafka_consumergroup_members{job="kafka-ha",instance="a",consumergroup="look"}'
-        values: '_x9 1x9 0x200'
+        values: '_x9 1x60 0x150'
+      - series: 'kafka_ha_consumergroup_in_use{job="kafka-ha",instance="a",consumergroup="look"}'
+        values: '_x9 1x60 0x30 stale'
       - series: 'kafka_consumergroup_current_offset_sum{job="kafka-ha",instance="a",consumergroup="look",topic="t"}'
         values: '_x9 70x210'
       - series: 'kafka_ha_alert_deferred_wait_seconds{job="kafka-ha",instance="a",alertname="KafkaConsumerGroupBehind",consumergroup="look",agreement="any",reason="unused"}'
@@ -76,7 +81,7 @@ tests:
       - { eval_time: 2h30m, alertname: KafkaConsumerGroupBehind }
       - { eval_time: 3h20m, alertname: KafkaConsumerGroupBehind }
 
-  - name: 'KafkaCommitsBeyondEnd: fires after a disk was replaced, silent for a brief negative lag'
+  - name: 'the deprecated beyond_end: counts the partitions with a negative lag'
     interval: 1m
     input_series:
       - { series: 'kafka_consumergroup_members{job="kafka-ha",instance="a",consumergroup="etl"}', values: '1x60' }
@@ -92,18 +97,18 @@ tests:
           series: 'kafka_consumergroup_lag{job="kafka-ha",instance="a",consumergroup="etl",topic="solo",partition="1"}',
           values: '0x19 -400x1 0x40',
         }
-    alert_rule_test:
-      - { eval_time: 21m, alertname: KafkaCommitsBeyondEnd }
-      - eval_time: 30m
-        alertname: KafkaCommitsBeyondEnd
-        exp_alerts:
-          - exp_labels: { severity: warning, component: kafka, job: kafka-ha, consumergroup: etl, topic: solo }
-            exp_annotations:
-              summary: A committed offset is beyond the log end. Records were lost.
-              description: '1 partition of topic solo in kafka-ha ends before the offset that "etl" has committed: a disk was replaced, or an unclean election truncated the log. New records may go unread until the group''s offsets are reset. Stop its consumers, then reset the offsets as the runbook describes.'
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacommitsbeyondend
+    promql_expr_test:
+      - expr: sum(kafka_ha:consumergroup_topic:beyond_end)
+        eval_time: 18m
+        exp_samples: []
+      - expr: sum(kafka_ha:consumergroup_topic:beyond_end)
+        eval_time: 21m
+        exp_samples: [{ value: 2 }]
+      - expr: sum(kafka_ha:consumergroup_topic:beyond_end)
+        eval_time: 30m
+        exp_samples: [{ value: 1 }]
 
-  - name: 'KafkaPartitionNeverCommitted: fires for a first record that blocks the consumer, silent for an idle partition'
+  - name: 'the deprecated never_committed: counts a blocked partition, but not an idle one'
     interval: 1m
     input_series:
       - {
@@ -126,16 +131,13 @@ tests:
           series: 'kafka_topic_partition_current_offset{job="kafka-ha",instance="a",topic="half",partition="2"}',
           values: '9x200',
         }
-    alert_rule_test:
-      - { eval_time: 50m, alertname: KafkaPartitionNeverCommitted }
-      - eval_time: 90m
-        alertname: KafkaPartitionNeverCommitted
-        exp_alerts:
-          - exp_labels: { severity: warning, component: kafka, job: kafka-ha, consumergroup: poisoned, topic: half }
-            exp_annotations:
-              summary: A consumer group has never committed in an assigned partition.
-              description: '"poisoned" of kafka-ha has committed nothing in 1 partition of topic half for an hour, although a member is assigned and records have arrived. Check the consumer''s log for a failing record.'
-              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionnevercommitted
+    promql_expr_test:
+      - expr: sum(kafka_ha:consumergroup_topic:never_committed)
+        eval_time: 50m
+        exp_samples: []
+      - expr: sum(kafka_ha:consumergroup_topic:never_committed)
+        eval_time: 90m
+        exp_samples: [{ value: 1 }]
 
   - name: 'an unusable internal topic alerts until it is known to be fixed, but not during a staggered first start'
     interval: 1m

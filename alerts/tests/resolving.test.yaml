@@ -47,14 +47,10 @@ tests:
         values: 3x22 stale _x12 0x20
       - series: kafka_ha_quorum_configured_voters{job="k",instance="a",kind="kraft"}
         values: 3x22 stale _x12 3x20
-      - series: kafka_consumergroup_members{job="k",instance="a",consumergroup="g"}
-        values: 1x22 stale _x12 1x20
-      - series: kafka_consumergroup_current_offset_sum{job="k",instance="a",consumergroup="g",topic="t"}
-        values: 5x22 stale _x12 5x20
       - series: kafka_ha_alert_state{job="k",instance="a",consumergroup="g",alertname="KafkaConsumerGroupBehind",agreement="any"}
         values: 1x4 2x17 stale _x12 0x4 stale
-      - series: kafka_consumergroup_lag{job="k",instance="a",consumergroup="g",topic="t",partition="0"}
-        values: -4x22 stale _x12 0x20
+      - series: kafka_ha_alert_state{job="k",instance="a",consumergroup="g",topic="t",alertname="KafkaCommitsBeyondEnd",agreement="any"}
+        values: 1x2 2x19 stale _x12 0x4 stale
       - series: kafka_ha_alert_state{job="k",instance="a",consumergroup="g",alertname="KafkaRecordsLost",agreement="any"}
         values: 1x4 2x17 stale _x12 0x4 stale
       - series: kafka_ha_source_up{job="k",instance="a",source="topology"}

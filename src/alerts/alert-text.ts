@@ -10,12 +10,11 @@ import { headlineOf } from '../status/findings.ts'
 import { findingsOfFaults, leadingKinds, trailingKinds } from '../status/notice-text.ts'
 import { findingOf, textBesideDownBrokers } from '../status/problem-text.ts'
 import { topicsWithLostCopies } from '../verdicts/data-loss/lost-copies.ts'
-import { alertRules, isAboutGroup, type AlertName, type AlertSubject } from '../verdicts/faults/alerts.ts'
+import { alertRules, type AlertName, type AlertSubject } from '../verdicts/faults/alerts.ts'
 import { shownFaults } from '../verdicts/faults/faults.ts'
 import { runbookOf } from '../verdicts/faults/kinds.ts'
-import { breachOf } from '../verdicts/faults/group-breaches.ts'
-import { breachText } from '../status/group-diagnosis.ts'
 import { providerAdvice } from '../advice/managed-steps.ts'
+import { groupTextOf, hazardAdvice } from './group-text.ts'
 
 export interface AlertText {
   /** The problem, complete on its own. */
@@ -112,6 +111,15 @@ const rows: Readonly<Record<AlertName, Row>> = {
     (group) => `deletion of unread records of ${group}`,
     "If the disks have room, raise the topic's retention, then find the cause of the lag.",
   ),
+  KafkaRecordsAboutToBeLost: alone((group) => `lag of ${group} close to the retention`, hazardAdvice.near_retention),
+  KafkaCommitsBeyondEnd: alone(
+    (group, topic) => `offsets of ${group} beyond the end of ${topic}`,
+    hazardAdvice.beyond_end,
+  ),
+  KafkaPartitionNeverCommitted: alone(
+    (group, topic) => `partitions of ${topic} without a commit of ${group}`,
+    hazardAdvice.never_committed,
+  ),
   KafkaHaBlind: alone(() => 'unreadable cluster state', "Check the exporter's log and its ACLs."),
   KafkaHaCanaryNotWorking: alone(() => 'faulty canary setup', onStatusPage),
 }
@@ -138,11 +146,8 @@ export function alertTextOf(alert: Alert, state: State): AlertText {
   if (holds === false) return { text: `No longer seen: ${titleOf(alert)}.`, shared: [], advice: '' }
   if (holds === undefined)
     return { text: `Seen earlier, and cannot be checked now: ${titleOf(alert)}.`, shared: [], advice: '' }
-  const breach = isAboutGroup(name) ? breachOf(state, name === 'KafkaRecordsLost' ? 'loss' : 'lag', labels) : undefined
-  if (breach !== undefined) {
-    const { text, advice } = breachText(breach)
-    return { text, shared: [text], advice }
-  }
+  const ofGroup = groupTextOf(alert, state)
+  if (ofGroup !== undefined) return { ...ofGroup, shared: [ofGroup.text] }
   const findings = findingsOfAlert(state, name, labels)
   const isNeeded = isFixedByNextSteps(name) ? nextSteps(state).length === 0 : findings.length === 0
   const forOperator = isNeeded ? (rows[name].otherwise ?? '') : ''

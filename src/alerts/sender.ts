@@ -129,7 +129,7 @@ export class AlertSender {
     )
     this.#waits = alerts.waits
     this.#minSeverity = alerts.severity
-    this.#routings = [{}, ...config.groups.limits.entries.map(routingOf)]
+    this.#routings = [{}, ...config.groups.limits.entries.flatMap((entry) => [routingOf(entry), entry.labels])]
     this.#updateLabels()
   }
 

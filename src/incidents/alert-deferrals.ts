@@ -9,8 +9,12 @@ import { alertKeyOf } from './alerts.ts'
 
 export interface Deferral extends AlertSubject {
   readonly agreement: Agreement
-  /** `unused`: this exporter has not seen the group in use. `too_many`: the limit on alerts is reached. */
-  readonly reason: 'unused' | 'too_many'
+  /**
+   * - `unused`: this exporter has not seen the group in use.
+   * - `too_many`: the limit on alerts is reached.
+   * - `unconfirmed`: the fault only keeps an alert firing, which an earlier exporter process may have started.
+   */
+  readonly reason: 'unused' | 'too_many' | 'unconfirmed'
   readonly waitMs: number
 }
 
@@ -19,6 +23,8 @@ export interface Deferral extends AlertSubject {
  * takes up to three polls, and Prometheus sees the result a scrape later.
  */
 const minUnusedWaitMs = 90_000
+/** Ten years. The rules of 1.1.0 time every deferral, whatever its reason. */
+const endlessWaitMs = 3_650 * 86_400_000
 
 const kinds = alertingKinds.filter((kind) => isAboutGroup(faultKinds[kind].alert.name))
 
@@ -33,11 +39,15 @@ export function deferralsOf(
     const { name, agreement, forMs } = faultKinds[fault.kind].alert
     const alert = { name, labels: fault.subject }
     const key = alertKeyOf(alert)
-    const isUnused = fault.begins === false
+    if (decided.has(key) || waits.get(name) === Infinity) continue
     const ownWaitMs = customWaitOf({ name, waitsMs: [fault.waitMs] }, waits) ?? forMs
-    const waitMs = Math.max(ownWaitMs, isUnused ? minUnusedWaitMs : 0)
-    if (!decided.has(key) && waitMs < (deferrals.get(key)?.waitMs ?? Infinity))
-      deferrals.set(key, { ...alert, agreement, reason: isUnused ? 'unused' : 'too_many', waitMs })
+    const deferral = { ...alert, agreement, ...termsOf(ownWaitMs, fault.begins) }
+    if (deferral.waitMs < (deferrals.get(key)?.waitMs ?? Infinity)) deferrals.set(key, deferral)
   }
   return [...deferrals.values()]
+}
+
+function termsOf(waitMs: number, begins = true): Pick<Deferral, 'reason' | 'waitMs'> {
+  if (waitMs === Infinity) return { reason: 'unconfirmed', waitMs: endlessWaitMs }
+  return begins ? { reason: 'too_many', waitMs } : { reason: 'unused', waitMs: Math.max(waitMs, minUnusedWaitMs) }
 }

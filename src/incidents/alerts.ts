@@ -150,9 +150,13 @@ function canInhibit({ name, isPlanned, isOverdue }: AlertCondition): boolean {
 }
 
 function inhibits(cause: AlertSubject, consequence: AlertSubject): boolean {
-  const { inhibitedBy = [], inhibitedOnBrokerBy = [] } = alertRules[consequence.name]
-  const isSameBroker = cause.labels['broker'] === consequence.labels['broker']
-  return inhibitedBy.includes(cause.name) || (isSameBroker && inhibitedOnBrokerBy.includes(cause.name))
+  const { inhibitedBy = [], inhibitedOnBrokerBy = [], inhibitedOnTopicBy = [] } = alertRules[consequence.name]
+  const isSame = (label: string): boolean => cause.labels[label] === consequence.labels[label]
+  return (
+    inhibitedBy.includes(cause.name) ||
+    (isSame('broker') && inhibitedOnBrokerBy.includes(cause.name)) ||
+    (isSame('topic') && inhibitedOnTopicBy.includes(cause.name))
+  )
 }
 
 /** An earlier process may have fired the alert for the very part of the condition that is unknown now. */

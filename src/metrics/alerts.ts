@@ -22,10 +22,11 @@ function labelsOf({ name, labels }: AlertSubject): Readonly<Record<string, strin
   }
 }
 
-const ofGroup = ['alertname', 'consumergroup', 'routing_id']
+const ofGroup = ['alertname', 'consumergroup', 'topic', 'routing_id']
 
 function groupLabelsOf({ name, labels }: AlertSubject): Readonly<Record<string, string>> {
-  return { alertname: name, consumergroup: labels['consumergroup'] ?? '', routing_id: routingIdOf(routingIn(labels)) }
+  const { consumergroup = '', topic = '' } = labels
+  return { alertname: name, consumergroup, topic, routing_id: routingIdOf(routingIn(labels)) }
 }
 
 const decisionSeries = (decision: Decision, value: number): Row =>
@@ -85,7 +86,7 @@ export function alertFamilies(exporterState: () => ExporterState = () => ({})): 
     ),
     gauge(
       'kafka_ha_alert_deferred_wait_seconds',
-      `How long Prometheus should wait before it fires a group's alert that the exporter leaves to it. Reasons: the exporter has not seen the group in use (unused), or has reached its limit of alerts (too_many). ${aggregation.min}`,
+      `How long Prometheus should wait before it fires a group's alert that the exporter leaves to it. Reasons: the exporter has not seen the group in use (unused), has reached its limit of alerts (too_many), or sees only enough to keep an alert firing (unconfirmed). ${aggregation.min}`,
       [...ofGroup, 'agreement', 'reason'],
       (state) =>
         deferrals(state).map(({ agreement, reason, waitMs, ...alert }) =>

@@ -1,6 +1,8 @@
 /** The verdict on each consumer group, and its limits. No family has a series for each partition. */
+import { clockStepMs, wallOf, type Instant } from '../model/instant.ts'
+import type { Situation } from '../verdicts/situation.ts'
 import { labelsOf } from '../verdicts/groups/limits.ts'
-import { exceeds } from '../verdicts/groups/breaches.ts'
+import { exceeds, isKnownInUse } from '../verdicts/groups/breaches.ts'
 import { diagnosisTraits, groupLevels } from '../verdicts/groups/diagnosis.ts'
 import { judgeGroups } from '../verdicts/groups/states.ts'
 import type { GroupVerdict } from '../verdicts/groups/verdict.ts'
@@ -9,16 +11,24 @@ import { aggregation, counter, gauge, series, type Family, type Row } from './fa
 const levels = groupLevels.toReversed()
 
 const forEachGroup =
-  (rowsOf: (verdict: GroupVerdict) => readonly Row[]): Family['rows'] =>
+  (rowsOf: (verdict: GroupVerdict, situation: Situation) => readonly Row[]): Family['rows'] =>
   (state) =>
-    (judgeGroups(state) ?? []).flatMap(rowsOf)
+    (judgeGroups(state) ?? []).flatMap((verdict) => rowsOf(verdict, state))
 
 /** A value that is not finite has no series. */
-const valueOfGroup = (valueOf: (verdict: GroupVerdict) => number): Family['rows'] =>
-  forEachGroup((verdict) => {
-    const value = valueOf(verdict)
+const valueOfGroup = (valueOf: (verdict: GroupVerdict, situation: Situation) => number): Family['rows'] =>
+  forEachGroup((verdict, situation) => {
+    const value = valueOf(verdict, situation)
     return Number.isFinite(value) ? [series({ consumergroup: verdict.id }, value)] : []
   })
+
+/** Each reading of the two clocks differs by a millisecond, which would pass for progress. One serves until the clock is set. */
+let clockReading: Instant | undefined
+
+function unixSecondsOf(mono: number, now: Instant): number {
+  if (clockReading === undefined || clockStepMs(clockReading, now) !== 0) clockReading = now
+  return Math.floor(wallOf(mono, clockReading) / 1_000)
+}
 
 export const groupVerdictFamilies: readonly Family[] = [
   gauge(
@@ -34,6 +44,18 @@ export const groupVerdictFamilies: readonly Family[] = [
     `1 if the group is over a limit for its lag, or is expected and missing. Abandoned groups count too. ${aggregation.max}`,
     ['consumergroup'],
     valueOfGroup((verdict) => Number(exceeds(verdict))),
+  ),
+  gauge(
+    'kafka_ha_consumergroup_in_use',
+    `1 if the group's consumers are running or are missed; 0 if it was short-lived, or is retired or abandoned. Absent if the exporter has never seen its consumers. ${aggregation.max}`,
+    ['consumergroup'],
+    valueOfGroup((verdict, { view, at }) => Number(isKnownInUse(verdict, (view.groups?.at ?? at).mono))),
+  ),
+  gauge(
+    'kafka_ha_consumergroup_last_progress_timestamp_seconds',
+    `When the exporter last saw a committed offset of the group advance. Absent if it never has. A group with nothing to read makes no progress. ${aggregation.max}`,
+    ['consumergroup'],
+    valueOfGroup(({ use: { advancedAt = Number.NaN } }, { at }) => unixSecondsOf(advancedAt, at)),
   ),
   gauge(
     'kafka_ha_consumergroup_lag_limit_seconds',

@@ -11,7 +11,8 @@ export function routingOf({ labels, severity }: GroupLimit): Labels {
 
 /** The part of an alert's subject that came from `routingOf`. */
 export function routingIn({ consumergroup, ...rest }: Labels): Labels {
-  return consumergroup === undefined ? {} : rest
+  if (consumergroup === undefined) return {}
+  return Object.fromEntries(Object.entries(rest).filter(([name]) => name !== 'topic'))
 }
 
 export function isSameRouting(a: Labels, b: Labels): boolean {

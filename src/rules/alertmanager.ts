@@ -1,7 +1,7 @@
 /** Alertmanager's configuration for the rules: routes and inhibitions from the table, and the receivers' templates. */
 import { stringify } from 'yaml'
 import { groupBy } from '../model/group-by.ts'
-import { alertNames, alertRules } from '../verdicts/faults/alerts.ts'
+import { alertNames, alertRules, subjectLabels } from '../verdicts/faults/alerts.ts'
 import { causesInTableOfFaults } from './decided.ts'
 import { allAlerts } from './groups.ts'
 import { cluster, filled, namingLabels } from './placeholders.ts'
@@ -37,7 +37,7 @@ export function inhibitionsOf(settings: Settings): readonly Inhibition[] {
       // A cause has no target label that the settings leave out.
       equal: filled(equal, settings)
         .split(', ')
-        .filter((label) => label === 'broker' || settings.clusterLabels.includes(label)),
+        .filter((label) => subjectLabels.includes(label) || settings.clusterLabels.includes(label)),
     })),
   )
 }

@@ -122,7 +122,7 @@ function ruleOf(name: AlertName): Alerting {
   const time = eventTimes[name]
   const withoutDecision =
     time === undefined ? undecidable[name] : `0 * group by (${labels}) (time() - max_over_time(${time}[1h]) < 3600)`
-  const subject = isAboutGroup(name) ? group : by.map((label) => `${label}={{ $labels.${label} }}`).join(', ')
+  const subject = by.map((label) => (label === 'consumergroup' ? group : `${label}={{ $labels.${label} }}`)).join(', ')
   const doubt = time === undefined && 'This may be out of date: no exporter has details now.'
   const withoutLookup = [summary, subject && `(${subject})`, doubt, adviceWithoutSteps(name)].filter(Boolean).join(' ')
   return {
@@ -143,19 +143,31 @@ function ruleOf(name: AlertName): Alerting {
   }
 }
 
-/** `group.limits` can make a group's alert critical, so its rule must not take an evaluation longer than the others. */
-export function decidedRules(maxSeverity: Alerting['severity']): readonly Rule[] {
-  return decided
-    .filter((name) => (isAboutGroup(name) ? 'critical' : alertRules[name].severity) === maxSeverity)
-    .map(ruleOf)
+/** `group.limits` can make these critical, so their rules must not take an evaluation longer than the other critical ones. */
+const mayBeCritical: readonly AlertName[] = ['KafkaConsumerGroupBehind', 'KafkaRecordsLost']
+
+type Section = Alerting['severity'] | 'consumers'
+
+function sectionOf(name: AlertName): Section {
+  if (mayBeCritical.includes(name)) return 'critical'
+  return isAboutGroup(name) ? 'consumers' : alertRules[name].severity
+}
+
+export function decidedRules(section: Section): readonly Rule[] {
+  return decided.filter((name) => sectionOf(name) === section).map(ruleOf)
 }
 
 /** The inhibitions that the exporter applies to its direct alerts. */
 export function causesInTableOfFaults(name: string): readonly Cause[] {
   const known = alertNames.find((each) => each === name)
-  const { inhibitedBy = [], inhibitedOnBrokerBy = [] } = known === undefined ? {} : alertRules[known]
+  const {
+    inhibitedBy = [],
+    inhibitedOnBrokerBy = [],
+    inhibitedOnTopicBy = [],
+  } = known === undefined ? {} : alertRules[known]
   return [
     ...inhibitedBy.map((cause) => ({ alert: cause, equal: cluster })),
     ...inhibitedOnBrokerBy.map((cause) => ({ alert: cause, equal: `${cluster}, broker` })),
+    ...inhibitedOnTopicBy.map((cause) => ({ alert: cause, equal: `${cluster}, topic` })),
   ]
 }

@@ -1,6 +1,8 @@
 /** The series that earlier rules recorded. No alert reads them, but users' own rules and dashboards may. */
-import { cluster, runbookUrl } from './placeholders.ts'
+import { cluster, replica, runbookUrl } from './placeholders.ts'
 import type { Rule } from './rule.ts'
+
+const ofTopic = `${cluster}, consumergroup, topic`
 
 export const deprecatedRules: readonly Rule[] = [
   {
@@ -115,5 +117,82 @@ export const deprecatedRules: readonly Rule[] = [
   {
     record: 'kafka_ha:topic:truncated',
     expr: `group by (${cluster}, topic) (increase(kafka_ha_truncated_records_total[5m]) > 0)`,
+  },
+  {
+    record: 'kafka_ha:consumergroup_last_use:timestamp_seconds',
+    expr: `
+      time() + 0 * (
+        group by (${cluster}, consumergroup) (
+          kafka_consumergroup_members > 0
+          or
+          max by (${cluster}, consumergroup, topic) (kafka_consumergroup_current_offset_sum)
+          !=
+          max by (${cluster}, consumergroup, topic) (kafka_consumergroup_current_offset_sum offset 15m)
+        )
+        and
+        group by (${cluster}, consumergroup) (kafka_consumergroup_current_offset_sum offset 15m)
+      )
+      or
+      max by (${cluster}, consumergroup) (
+        last_over_time(kafka_ha:consumergroup_last_use:timestamp_seconds[1h])
+      )
+      > time() - 3 * 86400`,
+  },
+  {
+    record: 'kafka_ha:consumergroup_topic:given_up',
+    expr: `max by (${cluster}, consumergroup, topic) (max_over_time(kafka_ha_consumergroup_assigned_partitions[10m])) == 0`,
+  },
+  {
+    record: 'kafka_ha:consumergroup_topic:labels',
+    expr: `
+      topk by (${ofTopic}) (1,
+        kafka_ha:consumergroup_topic:labels
+        and on (${ofTopic}, routing_id) present_over_time(kafka_ha_alert_topic_labels[3m])
+        or on (${ofTopic})
+        group without (${replica}) (kafka_ha_alert_topic_labels)
+        or on (${ofTopic})
+        kafka_ha:consumergroup_topic:labels
+        and on (${cluster}) present_over_time(kafka_ha:source:blind{source=~"|topology|offsets|groups"}[3m])
+      )`,
+  },
+  {
+    record: 'kafka_ha:consumergroup_topic:retention_used',
+    expr: `
+      max by (${cluster}, consumergroup, topic) (
+        last_over_time(kafka_ha_consumergroup_retention_used_ratio[2m]) > 0.8
+        unless last_over_time(kafka_ha_consumergroup_lag_seconds[2m]) < 7200
+        unless on (${cluster}, instance, consumergroup) max by (${cluster}, instance, consumergroup) (last_over_time(kafka_ha_consumergroup_lag_seconds[2m])) < 7200
+        unless on (${cluster}, consumergroup, topic) kafka_ha:consumergroup_topic:given_up
+        and on (${cluster}, instance, topic, partition) (
+          last_over_time(kafka_topic_partition_current_offset[2m])
+          - (last_over_time(kafka_topic_partition_oldest_offset[2m]) > 0)
+          >= 1000
+        )
+      )
+      and on (${cluster}, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds`,
+  },
+  {
+    record: 'kafka_ha:consumergroup_topic:beyond_end',
+    expr: `
+      count by (${cluster}, consumergroup, topic) (
+        max by (${cluster}, consumergroup, topic, partition) (last_over_time(kafka_consumergroup_lag[2m])) < 0
+      )
+      and on (${cluster}, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds
+      unless on (${cluster}, consumergroup, topic) kafka_ha:consumergroup_topic:given_up`,
+  },
+  {
+    record: 'kafka_ha:consumergroup_topic:never_committed',
+    expr: `
+      count by (${cluster}, consumergroup, topic) (
+        max by (${cluster}, consumergroup, topic, partition) (
+          kafka_ha_consumergroup_uncommitted_records
+          and kafka_ha_consumergroup_uncommitted_records offset 20m
+          and kafka_ha_consumergroup_uncommitted_records offset 40m
+          and kafka_ha_consumergroup_uncommitted_records offset 1h
+          and on (${cluster}, instance, topic, partition)
+          (kafka_topic_partition_current_offset offset 30m > kafka_topic_partition_current_offset offset 1h)
+        )
+      )
+      and on (${cluster}, consumergroup, topic) kafka_consumergroup_current_offset_sum`,
   },
 ]

@@ -1,5 +1,5 @@
 /** The table of Prometheus rules, in the order of the file. Hosted rulers take at most 20 rules in a group. */
-import { consumerRules } from './consumers.ts'
+import { deferralRules } from './consumers.ts'
 import { decidedRules, sharedRules } from './decided.ts'
 import { deprecatedRules } from './deprecated.ts'
 import { exporterRules } from './exporter.ts'
@@ -29,12 +29,17 @@ export const mainGroups: readonly Group[] = [
   },
   {
     name: 'kafka-ha-consumers',
-    comment: `
-      These alerts need Prometheus' history. While a condition is unknown, the last part of its rule (or ... ALERTS)
-      keeps the alert firing, with the value -1.`,
-    rules: consumerRules,
+    comment:
+      'The warnings about consumer groups that the exporter decides, and the waits that it leaves to Prometheus.',
+    rules: [...deferralRules, ...decidedRules('consumers')],
   },
-  { name: 'kafka-ha-disks', comment: "This alert needs Prometheus' history too.", rules: diskRules },
+  {
+    name: 'kafka-ha-disks',
+    comment: `
+      This alert needs Prometheus' history. While its condition is unknown, the last part of its rule (or ... ALERTS)
+      keeps it firing.`,
+    rules: diskRules,
+  },
   {
     name: 'kafka-ha-targets',
     comment: `

@@ -1,13 +1,12 @@
 /**
  * Gives the alerts about consumer groups the labels of `group.limits`. Their names are not known here, so they can pass
  * only through `without`, and unusual target labels pass with them. Those may differ between exporters, and change with
- * a pod. Each recording rule therefore picks the labels of one exporter, and keeps them.
+ * a pod. The recording rule therefore picks the labels of one exporter, and keeps them.
  */
 import { cluster, replica, withDefaultLabels } from './placeholders.ts'
 import type { Recording } from './rule.ts'
 
-const ofAlert = `${cluster}, alertname, consumergroup, routing_id`
-const ofTopic = `${cluster}, consumergroup, topic`
+const ofAlert = `${cluster}, alertname, consumergroup, topic, routing_id`
 
 export const alertLabelsRule: Recording = {
   record: 'kafka_ha:alert:labels',
@@ -21,42 +20,16 @@ export const alertLabelsRule: Recording = {
     and on (${ofAlert}) kafka_ha:alert:active`,
 }
 
-export const topicLabelsRule: Recording = {
-  record: 'kafka_ha:consumergroup_topic:labels',
-  comment: `The labels from group.limits, as one exporter had them. They stay while the groups are unknown.`,
-  expr: `
-    topk by (${ofTopic}) (1,
-      kafka_ha:consumergroup_topic:labels
-      and on (${ofTopic}, routing_id) present_over_time(kafka_ha_alert_topic_labels[3m])
-      or on (${ofTopic})
-      group without (${replica}) (kafka_ha_alert_topic_labels)
-      or on (${ofTopic})
-      kafka_ha:consumergroup_topic:labels
-      and on (${cluster}) present_over_time(kafka_ha:source:blind{source=~"|topology|offsets|groups"}[3m])
-    )`,
-}
-
-/** The expression of an alert that the exporter decides. */
+/**
+ * The expression of an alert that the exporter decides. When the alert resolves, a rule in another group may see its labels
+ * go before `firing` does. `active` goes first, and so prevents an alert without labels.
+ */
 export function firingWithLabels(name: string): string {
   const firing = `kafka_ha:alert:firing{alertname="${name}"}`
   return `
     max without (alertname, routing_id) (${withDefaultLabels(`
       ${firing}
       * on (${ofAlert}) group_right () kafka_ha:alert:labels
-      or on (${ofAlert}) ${firing}
+      or on (${ofAlert}) ${firing} and on (${ofAlert}) kafka_ha:alert:active
     `)})`
-}
-
-export const unlessIgnored = `unless on (${ofTopic}) present_over_time(kafka_ha_alert_topic_ignored[2m])`
-
-/** `recorded` has a series for each group and topic. The result has one for each `subject` and set of labels. */
-export function withTopicLabels(recorded: string, subject: 'group' | 'topic'): string {
-  return `max without (routing_id${subject === 'group' ? ', topic' : ''}) (${withDefaultLabels(`
-        (
-          ${recorded}
-          * on (${ofTopic}) group_right () kafka_ha:consumergroup_topic:labels
-          or on (${ofTopic}) ${recorded}
-        )
-        ${unlessIgnored}
-      `)})`
 }

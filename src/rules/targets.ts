@@ -196,16 +196,20 @@ export const coverageRules: readonly Rule[] = [
   },
   {
     alert: 'KafkaHaExporterOutdated',
+    comment: 'Release 1.0.0 decides no alerts, and 1.1.0 only two of those about consumer groups.',
     expr: `
       group by (${cluster}, instance) (last_over_time(kafka_ha_cluster_reachable[2m]))
       unless on (${cluster}, instance) last_over_time(kafka_ha_alert_all_checked[2m])
-      and on (${cluster}) last_over_time(kafka_ha_alert_all_checked[2m])`,
+      and on (${cluster}) last_over_time(kafka_ha_alert_all_checked[2m])
+      or
+      group by (${cluster}, instance) (last_over_time(kafka_ha_alert_all_checked{alertname="KafkaRecordsLost"}[2m]))
+      unless on (${cluster}, instance) last_over_time(kafka_ha_alert_all_checked{alertname="KafkaCommitsBeyondEnd"}[2m])`,
     for: '15m',
     severity: 'warning',
     component: 'exporter',
     summary: 'An exporter is older than the alert rules.',
     description: `
-      The exporter {{ $labels.instance }} of ${clusterName} decides no alerts, so the rules ignore what it sees. Upgrade it.`,
+      The exporter {{ $labels.instance }} of ${clusterName} does not decide every alert, so the rules miss faults that only it sees. Upgrade it.`,
   },
   {
     alert: 'KafkaHaClustersMixed',

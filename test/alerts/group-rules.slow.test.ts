@@ -35,13 +35,10 @@ function expectAlerts(
 const at = (pod: string): string => `instance="${pod}",pod="${pod}",service="s",zone="${pod}",consumergroup="g"`
 const [warning, critical] = ['severity="warning"', 'severity="critical"']
 const pay = `team="pay",${critical}`
-const inUse = {
-  [`kafka_consumergroup_members{${at('old')}}`]: '1x20 stale',
-  [`kafka_consumergroup_current_offset_sum{${at('old')},topic="t"}`]: '5x99',
-}
+const inUse = (values: string): Series => ({ [`kafka_ha_consumergroup_in_use{${at('old')}}`]: values })
 
 describeWithPromtool('promtool', () => {
-  for (const name of ['KafkaConsumerGroupBehind', 'KafkaRecordsLost']) {
+  for (const name of ['KafkaConsumerGroupBehind', 'KafkaRecordsLost', 'KafkaRecordsAboutToBeLost']) {
     const of = (pod: string, routing: string) =>
       `${at(pod)},alertname="${name}",routing_id="${routing.replaceAll('"', '')}"`
     const labelled = (pod: string, values: string, routing: string): Series =>
@@ -83,35 +80,46 @@ describeWithPromtool('promtool', () => {
       )
     })
 
-    it(`a deferred ${name} fires after its wait, unless the group is abandoned`, () => {
+    it(`a deferred ${name} fires after its wait, unless the group is abandoned or retired`, () => {
       const firing = { 34: [], 35: ofPay, 50: ofPay, 54: [] }
-      expectAlerts(name, { ...deferred('unused'), ...inUse }, firing)
+      expectAlerts(name, { ...deferred('unused'), ...inUse('1x20 stale') }, firing)
+      for (const retired of ['1x20 0x70', '1x20 0x3 stale'])
+        expectAlerts(name, { ...deferred('unused'), ...inUse(retired) }, { 45: [] })
       expectAlerts(name, deferred('too_many'), firing)
       expectAlerts(name, deferred('unused'), { 45: [] })
     })
   }
 
-  it.each([
-    ['KafkaRecordsAboutToBeLost', 'kafka_ha_consumergroup_retention_used_ratio', '0.9', warning],
-    ['KafkaCommitsBeyondEnd', 'kafka_consumergroup_lag', '-5', `${warning},topic="t"`],
-    ['KafkaPartitionNeverCommitted', 'kafka_ha_consumergroup_uncommitted_records', '5', `${warning},topic="t"`],
-  ])('%s follows labels and ignore, also while the groups are unknown', (name, metric, value, labels) => {
-    const series = {
-      ...inUse,
-      [`${metric}{${at('a')},topic="t",partition="0"}`]: `${value}x80 stale`,
-      'kafka_topic_partition_current_offset{instance="a",topic="t",partition="0"}': '9000+1x99',
-      'kafka_topic_partition_oldest_offset{instance="a",topic="t",partition="0"}': '1x99',
-      'kafka_ha:source:blind{source="groups"}': '_x81 1x18',
+  for (const name of ['KafkaCommitsBeyondEnd', 'KafkaPartitionNeverCommitted']) {
+    const of = (topic: string) => `${at('a')},alertname="${name}",topic="${topic}",routing_id="1"`
+    const state = (topic: string) => `kafka_ha_alert_state{${of(topic)},agreement="any"}`
+    const deferred = (topic: string, reason: string) =>
+      `kafka_ha_alert_deferred_wait_seconds{${of(topic)},agreement="any",reason="${reason}"}`
+    const common = {
+      ...inUse('1x60'),
+      ...Object.fromEntries(['t', 'u'].map((topic) => [`kafka_ha_alert_labels{${of(topic)},team="pay"}`, '1x60'])),
+      [`kafka_ha_alert_all_checked{alertname="${name}"}`]: '1x60',
     }
-    const team = (pod: string) => `kafka_ha_alert_topic_labels{${at(pod)},topic="t",routing_id="1",team="pay"}`
-    const ofTeam = [`${labels},team="pay",zone="a"`]
-    expectAlerts(name, series, { 70: [labels], 95: [labels] })
-    expectAlerts(
-      name,
-      { ...series, [team('a')]: '1x70 stale', [team('b')]: '_x68 1x12 stale' },
-      { 70: ofTeam, 77: ofTeam, 95: ofTeam },
-      '--labels=team=kafka',
-    )
-    expectAlerts(name, { ...series, [`kafka_ha_alert_topic_ignored{${at('a')},topic="t"}`]: '1x99' }, { 70: [] })
-  })
+    const alerts = (...topics: string[]) => topics.map((topic) => `${warning},team="pay",zone="a",topic="${topic}"`)
+
+    it(`${name} fires and resolves for each topic, whether decided or deferred`, () => {
+      const series = { ...common, [state('t')]: '2x9 0x5', [deferred('u', 'too_many')]: '300x20 stale' }
+      expectAlerts(
+        name,
+        series,
+        { 1: alerts('t'), 7: alerts('t', 'u'), 12: alerts('u'), 25: [] },
+        '--labels=team=kafka',
+      )
+    })
+
+    it(`an unconfirmed ${name} keeps firing, but does not begin`, () => {
+      const series = {
+        ...common,
+        [state('t')]: '2x3 stale',
+        [deferred('t', 'unconfirmed')]: '_x4 300x30 stale',
+        [deferred('u', 'unconfirmed')]: '300x60',
+      }
+      expectAlerts(name, series, { 30: alerts('t'), 40: [] })
+    })
+  }
 })

@@ -47,24 +47,9 @@ const decided = alertNames.filter((name) =>
   rules.some(({ alert, expr }) => alert === name && expr.includes('kafka_ha:alert:firing')),
 )
 
-const groupInUse = {
-  'kafka_consumergroup_members{consumergroup="g"}': always(1),
-  'kafka_consumergroup_current_offset_sum{consumergroup="g",topic="t"}': always(5),
-}
-
 /** The series of each alert's cluster. Unless overridden, the cluster has an exporter `a` that is up and reaches Kafka. */
 const faultSeries: Readonly<Record<string, Readonly<Record<string, Value>>>> = {
   ...Object.fromEntries(decided.map((name) => [name, decision(name)])),
-  KafkaRecordsAboutToBeLost: {
-    ...groupInUse,
-    'kafka_ha_consumergroup_retention_used_ratio{consumergroup="g",topic="t",partition="0"}': level(0, 0.9),
-    'kafka_topic_partition_current_offset{topic="t",partition="0"}': always(9_000),
-    'kafka_topic_partition_oldest_offset{topic="t",partition="0"}': always(1_000),
-  },
-  KafkaCommitsBeyondEnd: {
-    ...groupInUse,
-    'kafka_consumergroup_lag{consumergroup="g",topic="t",partition="0"}': level(0, -40),
-  },
   KafkaHaNoDecisions: { kafka_ha_alert_all_checked: level(1, undefined) },
   KafkaHaExporterOutdated: {
     'kafka_ha_cluster_reachable{instance="b"}': level(undefined, 1),
@@ -97,7 +82,7 @@ const faultSeries: Readonly<Record<string, Readonly<Record<string, Value>>>> = {
   KafkaHaNoExporter: { up: level(1, undefined), kafka_ha_cluster_reachable: level(1, undefined) },
 }
 /** Tested in alerts/tests instead: these alerts need hours of history, or a Prometheus without any exporter. */
-const elsewhere = ['KafkaHaNeverScraped', 'KafkaDiskFullSoon', 'KafkaPartitionNeverCommitted']
+const elsewhere = ['KafkaHaNeverScraped', 'KafkaDiskFullSoon']
 
 /** The scrape times. The scrape after the one that sees a fault begin is 10 s late, as a worst case. */
 function scrapesEvery(interval: number): ReadonlySet<number> {

@@ -69,6 +69,15 @@ describe('the rules', () => {
     },
   )
 
+  it('read no deprecated series outside their group', () => {
+    const deprecated = rulesIn(ruleFile, 'kafka-ha-deprecated').flatMap((rule) =>
+      'record' in rule ? [rule.record] : [],
+    )
+    const others = JSON.stringify([...rules, ...recordings.filter(({ record }) => !deprecated.includes(record))])
+    expect(deprecated).toContain('kafka_ha:consumergroup_last_use:timestamp_seconds')
+    expect(deprecated.filter((name) => others.includes(name))).toEqual([])
+  })
+
   it('have at most 20 rules in a group', () => {
     const { groups } = parse(readFileSync(ruleFile, 'utf8')) as { groups: readonly { rules: readonly object[] }[] }
     expect(Math.max(...groups.map((group) => group.rules.length))).toBeLessThanOrEqual(20)

@@ -9,7 +9,7 @@ import { watch } from '../services/watch.ts'
 import { expectParts, pathOfPage, table } from './generated.ts'
 
 /** The series of each unit. Those of a broker and of the cluster vary with Kafka's version and mode. */
-const byDefault = { partition: 7, topic: 5, commit: 4, subscription: 3, group: 6, broker: 54, cluster: 360 }
+const byDefault = { partition: 7, topic: 5, commit: 4, subscription: 3, group: 8, broker: 54, cluster: 360 }
 type Counts = typeof byDefault
 const perLogDir = 4
 const canaryPerBroker = 32
@@ -17,9 +17,9 @@ const unreadPerPartition = 5
 
 const settings: Readonly<Record<string, Partial<Counts>>> = {
   '--group.granularity=topic': { commit: 0, subscription: 5 },
-  '--group.granularity=group': { commit: 0, group: 8 },
+  '--group.granularity=group': { commit: 0, group: 10 },
   '--no-source.groups': { commit: 0, subscription: 0, group: 0 },
-  '--topic.exclude=.': { partition: 0, topic: 0, commit: 0, subscription: 0 },
+  '--topic.exclude=.': { partition: 0, topic: 0, commit: 0, subscription: 0, group: 7 },
 }
 
 const names: Readonly<Record<keyof Counts, string>> = {

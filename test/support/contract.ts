@@ -26,13 +26,15 @@ export const contract: readonly string[] = `
   kafka_ha_alert_text_id gauge alertname kind broker problem topic address log_dir consumergroup source routing_id
   kafka_ha_alert_text_rank gauge alertname kind broker problem topic address log_dir consumergroup source routing_id
   kafka_ha_alert_text gauge text_id annotation piece text
-  kafka_ha_alert_deferred_wait_seconds gauge alertname consumergroup routing_id agreement reason
-  kafka_ha_alert_labels gauge alertname consumergroup routing_id severity
+  kafka_ha_alert_deferred_wait_seconds gauge alertname consumergroup topic routing_id agreement reason
+  kafka_ha_alert_labels gauge alertname consumergroup topic routing_id severity
   kafka_ha_alert_topic_labels gauge consumergroup topic routing_id
   kafka_ha_alert_topic_ignored gauge consumergroup topic
   kafka_ha_consumergroup_state gauge consumergroup state
   kafka_ha_consumergroup_diagnosis gauge consumergroup diagnosis cause
   kafka_ha_consumergroup_over_limit gauge consumergroup
+  kafka_ha_consumergroup_in_use gauge consumergroup
+  kafka_ha_consumergroup_last_progress_timestamp_seconds gauge consumergroup
   kafka_ha_consumergroup_lag_limit_seconds gauge consumergroup
   kafka_ha_consumergroup_lag_limit_records gauge consumergroup
   kafka_ha_consumergroup_skipped_records_total counter consumergroup

@@ -15,6 +15,7 @@ const ofPrometheus: ReadonlyMap<string, ReadonlySet<string>> = new Map([
   ),
   ['kafka_ha:canary_objective:ratio', new Set<string>()],
   ['kafka_ha:canary_burn_rate:5m', new Set<string>()],
+  ['kafka_ha:consumergroup_in_use:timestamp_seconds', new Set(['consumergroup'])],
   ['kafka_ha:consumergroup_last_use:timestamp_seconds', new Set(['consumergroup'])],
   ...['given_up', 'retention_used', 'beyond_end', 'never_committed'].map(
     (name) => [`kafka_ha:consumergroup_topic:${name}`, new Set(['consumergroup', 'topic'])] as const,

@@ -33,7 +33,7 @@ export interface AlertSubject {
   readonly labels: Subject
 }
 
-/** The subject of such an alert also has the labels and the severity from `group.limits`. */
+/** The subject of such an alert also has the labels, and possibly the severity, from `group.limits`. */
 export const isAboutGroup = (name: AlertName): boolean => alertRules[name].by?.includes('consumergroup') === true
 
 export function severityOf({ name, labels }: AlertSubject): AlertRule['severity'] {

@@ -40,7 +40,7 @@ export interface Detection<Detail = undefined> {
   readonly allowsStops?: boolean
   /** false: the fault keeps an alert about its consumer group firing, but starts none. */
   readonly begins?: boolean
-  /** Replaces the wait of the alert, unless the user has disabled the alert. */
+  /** Replaces the wait of the alert, unless the user has disabled the alert. Infinity: the fault is not confirmed. */
   readonly waitMs?: number | undefined
   readonly detail: Detail
 }
@@ -111,6 +111,8 @@ export interface Firing<Name extends string = string> {
   readonly inhibitedBy?: readonly string[]
   /** This alert is not sent while one of these alerts is firing for the same broker. */
   readonly inhibitedOnBrokerBy?: readonly string[]
+  /** This alert is not sent while one of these alerts is firing for the same topic. */
+  readonly inhibitedOnTopicBy?: readonly string[]
   /** Set if the alert can stay pending for much longer than its consequences wait. It then inhibits them only once due. */
   readonly inhibitsOnlyWhenDue?: true
   /** The alert fires without its wait if its fault returns soon. Its "resolved" may not have been sent yet. */

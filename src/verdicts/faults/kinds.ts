@@ -14,6 +14,7 @@ import * as certificates from './certificates.ts'
 import * as connections from './connections.ts'
 import * as consumers from './consumers.ts'
 import * as breaches from './group-breaches.ts'
+import * as hazards from './group-hazards.ts'
 import type { AlertRule, Ending, Firing, IfUnknown, Row, Subject, Watched } from './fault.ts'
 import * as lostRecords from './lost-records.ts'
 import { noAccess } from './no-access.ts'
@@ -57,6 +58,7 @@ const ofRegisteredBroker = {
 /** For a fault that only the probes show. */
 const ofProbedBroker = { ...ofBroker, ifUnknown: 'keeps_firing' } as const
 const ofLogDir = { by: ['broker', 'log_dir'], ifUnknown: checkedBy('disks') } as const
+const ofGroup = { agreement: 'any', by: ['consumergroup'], maxCount: 100, ifUnknown: checkedBy('groups') } as const
 const ofQuorum = {
   component: 'quorum',
   by: ['kind'],
@@ -723,12 +725,9 @@ export const faultKinds = {
     shows: 'nothing',
     forStop: { harmless: 'lag does not affect a failover' },
     alert: warning('KafkaConsumerGroupBehind', 'A consumer group has high lag.', {
-      agreement: 'any',
-      by: ['consumergroup'],
-      maxCount: 100,
+      ...ofGroup,
       forMs: 300_000,
       isOver: breaches.hasGroupCaughtUp,
-      ifUnknown: checkedBy('groups'),
     }),
   },
   group_lost_records: {
@@ -737,12 +736,49 @@ export const faultKinds = {
     shows: 'nothing',
     forStop: { harmless: 'records that a group has missed do not affect a failover' },
     alert: warning('KafkaRecordsLost', 'Records were deleted before a consumer group had read them.', {
-      agreement: 'any',
-      by: ['consumergroup'],
-      maxCount: 100,
+      ...ofGroup,
       forMs: 75_000,
       isOver: breaches.hasGroupStoppedLosing,
-      ifUnknown: checkedBy('groups'),
+    }),
+  },
+  group_near_retention: {
+    detect: hazards.detect('near_retention'),
+    severity: 'warning',
+    shows: 'nothing',
+    forStop: { harmless: 'lag does not affect a failover' },
+    alert: warning(
+      'KafkaRecordsAboutToBeLost',
+      'Retention is about to delete records that a consumer group has not read.',
+      {
+        ...ofGroup,
+        forMs: 300_000,
+        isOver: hazards.isOver('near_retention'),
+      },
+    ),
+  },
+  group_beyond_end: {
+    detect: hazards.detect('beyond_end'),
+    severity: 'warning',
+    shows: 'nothing',
+    forStop: { harmless: 'committed offsets do not affect a failover' },
+    alert: warning('KafkaCommitsBeyondEnd', 'A committed offset is beyond the log end. Records were lost.', {
+      ...ofGroup,
+      by: ['consumergroup', 'topic'],
+      forMs: 180_000,
+      isOver: hazards.isOver('beyond_end'),
+      inhibitedOnTopicBy: ['KafkaRecordsTruncated'],
+    }),
+  },
+  group_never_committed: {
+    detect: hazards.detect('never_committed'),
+    severity: 'warning',
+    shows: 'nothing',
+    forStop: { harmless: 'committed offsets do not affect a failover' },
+    alert: warning('KafkaPartitionNeverCommitted', 'A consumer group has never committed in an assigned partition.', {
+      ...ofGroup,
+      by: ['consumergroup', 'topic'],
+      forMs: 300_000,
+      isOver: hazards.isOver('never_committed'),
     }),
   },
 

@@ -45,12 +45,12 @@ const breachesIn = memoize((verdicts: readonly GroupVerdict[], nowMs: number) =>
   const loss: Breach[] = []
   for (const verdict of verdicts) {
     if (verdict.isRetired || (verdict.losses.length === 0 && !isOverLimit(verdict))) continue
-    const { id, use, expectedBy, diagnosis: ofGroup } = verdict
+    const { id, expectedBy, diagnosis: ofGroup } = verdict
     const breach = (limit: GroupLimit, diagnosis: Diagnosis, topics: readonly TopicVerdict[] = []): Breach => {
       return {
         id,
         limit,
-        begins: !verdict.awaitsAssignment && (expectedBy !== undefined || isInUse(id, use, limit, nowMs)),
+        begins: mayBeginAlert(verdict, limit, nowMs),
         verdict,
         diagnosis,
         topics,
@@ -65,6 +65,21 @@ const breachesIn = memoize((verdicts: readonly GroupVerdict[], nowMs: number) =>
   }
   return { lag, loss }
 })
+
+function isWanted({ id, use, expectedBy }: GroupVerdict, limit: GroupLimit, nowMs: number): boolean {
+  return expectedBy !== undefined || isInUse(id, use, limit, nowMs)
+}
+
+export function mayBeginAlert(verdict: GroupVerdict, limit: GroupLimit, nowMs: number): boolean {
+  return !verdict.awaitsAssignment && isWanted(verdict, limit, nowMs)
+}
+
+/** Whether the group's faults start alerts. undefined if the exporter has never seen its consumers, as after a restart. */
+export function isKnownInUse(verdict: GroupVerdict, nowMs: number): boolean | undefined {
+  if (verdict.isRetired) return false
+  if (verdict.use.usedAt === undefined && verdict.expectedBy === undefined) return undefined
+  return verdict.limits.every((limit) => isWanted(verdict, limit, nowMs))
+}
 
 const isOverLimit = ({ topics, isMissing }: GroupVerdict): boolean =>
   isMissing || topics.some((topic) => topic.isOverLimit)
@@ -100,7 +115,8 @@ export function isLossOver(situation: Situation, id: string): boolean {
   })
 }
 
-function holdsFor(situation: Situation, id: string, holds: (verdict: GroupVerdict) => boolean): boolean {
+/** Whether the group's verdict passes the test, or fresh facts show that the group was deleted. */
+export function holdsFor(situation: Situation, id: string, holds: (verdict: GroupVerdict) => boolean): boolean {
   const groups = situation.view.groups?.value
   if (groups === undefined) return false
   const verdict = verdictOnGroup(situation, id)

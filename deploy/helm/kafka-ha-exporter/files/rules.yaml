@@ -115,7 +115,7 @@ groups:
               or
               2 + 0 * (
                 time() - kafka_ha:alert:deferred_since@{clusterSelector}@
-                >= min by (@cluster@, alertname, consumergroup, routing_id, agreement) (kafka_ha_alert_deferred_wait_seconds@{selector}@)
+                >= min by (@cluster@, alertname, consumergroup, topic, routing_id, agreement) (kafka_ha_alert_deferred_wait_seconds@{selector}@)
               )
               or
               kafka_ha:alert:active{@clusterSelector,@alertname!~"KafkaRecordsTruncated|KafkaCanaryRecordsLost|KafkaUncleanLeaderElection"}
@@ -126,19 +126,19 @@ groups:
                 min by (@cluster@, alertname) (kafka_ha_alert_all_checked@{selector}@) == 1
                 unless on (@cluster@, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id, agreement)
                 present_over_time(kafka_ha_alert_state@{selector}@[5m])
-                unless on (@cluster@, alertname, consumergroup, routing_id, agreement)
+                unless on (@cluster@, alertname, consumergroup, topic, routing_id, agreement)
                 present_over_time(kafka_ha_alert_deferred_wait_seconds@{selector}@[2m])
               )
             )
             unless on (@cluster@) kafka_ha:cluster:retired@{clusterSelector}@
         - record: kafka_ha:alert:labels
           expr: |-
-            topk by (@cluster@, alertname, consumergroup, routing_id) (1,
+            topk by (@cluster@, alertname, consumergroup, topic, routing_id) (1,
               kafka_ha:alert:labels@{clusterSelector}@
-              or on (@cluster@, alertname, consumergroup, routing_id)
+              or on (@cluster@, alertname, consumergroup, topic, routing_id)
               group without (@replica@) (last_over_time(kafka_ha_alert_labels@{selector}@[2m]))
             )
-            and on (@cluster@, alertname, consumergroup, routing_id) kafka_ha:alert:active@{clusterSelector}@
+            and on (@cluster@, alertname, consumergroup, topic, routing_id) kafka_ha:alert:active@{clusterSelector}@
         - record: kafka_ha:alert:firing
           expr: |-
             max by (@cluster@, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id) (
@@ -315,8 +315,8 @@ groups:
           expr: |-
             max without (alertname, routing_id) (@defaults@
               kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaConsumerGroupBehind"}
-              * on (@cluster@, alertname, consumergroup, routing_id) group_right () kafka_ha:alert:labels@{clusterSelector}@
-              or on (@cluster@, alertname, consumergroup, routing_id) kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaConsumerGroupBehind"}
+              * on (@cluster@, alertname, consumergroup, topic, routing_id) group_right () kafka_ha:alert:labels@{clusterSelector}@
+              or on (@cluster@, alertname, consumergroup, topic, routing_id) kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaConsumerGroupBehind"} and on (@cluster@, alertname, consumergroup, topic, routing_id) kafka_ha:alert:active@{clusterSelector}@
             @endDefaults@)
           labels:
             severity: warning
@@ -329,8 +329,8 @@ groups:
           expr: |-
             max without (alertname, routing_id) (@defaults@
               kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaRecordsLost"}
-              * on (@cluster@, alertname, consumergroup, routing_id) group_right () kafka_ha:alert:labels@{clusterSelector}@
-              or on (@cluster@, alertname, consumergroup, routing_id) kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaRecordsLost"}
+              * on (@cluster@, alertname, consumergroup, topic, routing_id) group_right () kafka_ha:alert:labels@{clusterSelector}@
+              or on (@cluster@, alertname, consumergroup, topic, routing_id) kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaRecordsLost"} and on (@cluster@, alertname, consumergroup, topic, routing_id) kafka_ha:alert:active@{clusterSelector}@
             @endDefaults@)
           labels:
             severity: warning
@@ -557,150 +557,66 @@ groups:
             runbook_url: '@runbookUrl@#kafkamigrationunsafe'
     - name: kafka-ha-consumers
       rules:
-        - record: kafka_ha:consumergroup_last_use:timestamp_seconds
+        - record: kafka_ha:consumergroup_in_use:timestamp_seconds
           expr: |-
-            time() + 0 * (
-              group by (@cluster@, consumergroup) (
-                kafka_consumergroup_members@{selector}@ > 0
-                or
-                max by (@cluster@, consumergroup, topic) (kafka_consumergroup_current_offset_sum@{selector}@)
-                !=
-                max by (@cluster@, consumergroup, topic) (kafka_consumergroup_current_offset_sum@{selector}@ offset 15m)
-              )
-              and
-              group by (@cluster@, consumergroup) (kafka_consumergroup_current_offset_sum@{selector}@ offset 15m)
-            )
+            time() * max by (@cluster@, consumergroup) (kafka_ha_consumergroup_in_use@{selector}@)
             or
             max by (@cluster@, consumergroup) (
-              last_over_time(kafka_ha:consumergroup_last_use:timestamp_seconds@{clusterSelector}@[1h])
+              last_over_time(kafka_ha:consumergroup_in_use:timestamp_seconds@{clusterSelector}@[1h])
             )
             > time() - 3 * 86400
         - record: kafka_ha:alert:deferred_since
           expr: |-
             (
               kafka_ha:alert:deferred_since@{clusterSelector}@
-              or time() * group by (@cluster@, alertname, consumergroup, routing_id, agreement) (kafka_ha_alert_deferred_wait_seconds@{selector}@)
+              or time() * group by (@cluster@, alertname, consumergroup, topic, routing_id, agreement) (kafka_ha_alert_deferred_wait_seconds@{selector}@)
             )
-            and on (@cluster@, alertname, consumergroup, routing_id, agreement) (
+            and on (@cluster@, alertname, consumergroup, topic, routing_id, agreement) (
               kafka_ha_alert_deferred_wait_seconds{@selector,@reason="too_many"}
-              or kafka_ha_alert_deferred_wait_seconds@{selector}@
-              and on (@cluster@, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds@{clusterSelector}@
+              or kafka_ha_alert_deferred_wait_seconds{@selector,@reason="unused"}
+              and on (@cluster@, consumergroup) kafka_ha:consumergroup_in_use:timestamp_seconds@{clusterSelector}@ > 0
             )
-        - record: kafka_ha:consumergroup_topic:given_up
-          expr: max by (@cluster@, consumergroup, topic) (max_over_time(kafka_ha_consumergroup_assigned_partitions@{selector}@[10m])) == 0
-        - record: kafka_ha:consumergroup_topic:labels
-          expr: |-
-            topk by (@cluster@, consumergroup, topic) (1,
-              kafka_ha:consumergroup_topic:labels@{clusterSelector}@
-              and on (@cluster@, consumergroup, topic, routing_id) present_over_time(kafka_ha_alert_topic_labels@{selector}@[3m])
-              or on (@cluster@, consumergroup, topic)
-              group without (@replica@) (kafka_ha_alert_topic_labels@{selector}@)
-              or on (@cluster@, consumergroup, topic)
-              kafka_ha:consumergroup_topic:labels@{clusterSelector}@
-              and on (@cluster@) present_over_time(kafka_ha:source:blind{@clusterSelector,@source=~"|topology|offsets|groups"}[3m])
-            )
-        - record: kafka_ha:consumergroup_topic:retention_used
-          expr: |-
-            max by (@cluster@, consumergroup, topic) (
-              last_over_time(kafka_ha_consumergroup_retention_used_ratio@{selector}@[2m]) > 0.8
-              unless last_over_time(kafka_ha_consumergroup_lag_seconds@{selector}@[2m]) < 7200
-              unless on (@cluster@, instance, consumergroup) max by (@cluster@, instance, consumergroup) (last_over_time(kafka_ha_consumergroup_lag_seconds@{selector}@[2m])) < 7200
-              unless on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:given_up@{clusterSelector}@
-              and on (@cluster@, instance, topic, partition) (
-                last_over_time(kafka_topic_partition_current_offset@{selector}@[2m])
-                - (last_over_time(kafka_topic_partition_oldest_offset@{selector}@[2m]) > 0)
-                >= 1000
-              )
-            )
-            and on (@cluster@, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds@{clusterSelector}@
         - alert: KafkaRecordsAboutToBeLost
           expr: |-
-            max without (routing_id, topic) (@defaults@
-              (
-                kafka_ha:consumergroup_topic:retention_used@{clusterSelector}@
-                * on (@cluster@, consumergroup, topic) group_right () kafka_ha:consumergroup_topic:labels@{clusterSelector}@
-                or on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:retention_used@{clusterSelector}@
-              )
-              unless on (@cluster@, consumergroup, topic) present_over_time(kafka_ha_alert_topic_ignored@{selector}@[2m])
+            max without (alertname, routing_id) (@defaults@
+              kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaRecordsAboutToBeLost"}
+              * on (@cluster@, alertname, consumergroup, topic, routing_id) group_right () kafka_ha:alert:labels@{clusterSelector}@
+              or on (@cluster@, alertname, consumergroup, topic, routing_id) kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaRecordsAboutToBeLost"} and on (@cluster@, alertname, consumergroup, topic, routing_id) kafka_ha:alert:active@{clusterSelector}@
             @endDefaults@)
-            or on (@cluster@, consumergroup)
-            -1 * group without (alertname, alertstate, severity, component) (ALERTS{@clusterSelector,@alertname="KafkaRecordsAboutToBeLost",alertstate="firing"})
-            and on (@cluster@) present_over_time(kafka_ha:source:blind{@clusterSelector,@source=~"|topology|offsets|groups"}[3m])
-          for: 5m
           labels:
             severity: warning
             component: kafka
           annotations:
             summary: Retention is about to delete records that a consumer group has not read.
-            description: '{{ if lt $value 0.0 }}{{ printf "%.80q" $labels.consumergroup }} of {{ or @names@ }} was about to lose records to retention. Its current state is unknown.{{ else -}} {{ $at := printf "@matchers@" @values@ -}} {{ printf "%.80q" $labels.consumergroup }} of {{ or @names@ }} has not read {{ $value | humanizePercentage }} of the retained records {{- range printf "topk(1, max by (topic) (kafka_ha_consumergroup_retention_used_ratio{consumergroup=%q,%s} unless on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:given_up unless on (@cluster@, consumergroup, topic) present_over_time(kafka_ha_alert_topic_ignored[2m])))" $labels.consumergroup $at | query }} of topic {{ .Labels.topic }}{{ end }}. The oldest records are deleted first. If the disks have room, raise retention.ms or retention.bytes until the group has caught up. {{- end }}'
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}'
             runbook_url: '@runbookUrl@#kafkarecordsabouttobelost'
-        - record: kafka_ha:consumergroup_topic:beyond_end
-          expr: |-
-            count by (@cluster@, consumergroup, topic) (
-              max by (@cluster@, consumergroup, topic, partition) (last_over_time(kafka_consumergroup_lag@{selector}@[2m])) < 0
-            )
-            and on (@cluster@, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds@{clusterSelector}@
-            unless on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:given_up@{clusterSelector}@
         - alert: KafkaCommitsBeyondEnd
           expr: |-
-            max without (routing_id) (@defaults@
-              (
-                kafka_ha:consumergroup_topic:beyond_end@{clusterSelector}@
-                * on (@cluster@, consumergroup, topic) group_right () kafka_ha:consumergroup_topic:labels@{clusterSelector}@
-                or on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:beyond_end@{clusterSelector}@
-              )
-              unless on (@cluster@, consumergroup, topic) present_over_time(kafka_ha_alert_topic_ignored@{selector}@[2m])
+            max without (alertname, routing_id) (@defaults@
+              kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaCommitsBeyondEnd"}
+              * on (@cluster@, alertname, consumergroup, topic, routing_id) group_right () kafka_ha:alert:labels@{clusterSelector}@
+              or on (@cluster@, alertname, consumergroup, topic, routing_id) kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaCommitsBeyondEnd"} and on (@cluster@, alertname, consumergroup, topic, routing_id) kafka_ha:alert:active@{clusterSelector}@
             @endDefaults@)
-            or on (@cluster@, consumergroup, topic)
-            -1 * group without (alertname, alertstate, severity, component) (ALERTS{@clusterSelector,@alertname="KafkaCommitsBeyondEnd",alertstate="firing"})
-            and on (@cluster@) present_over_time(kafka_ha:source:blind{@clusterSelector,@source=~"|topology|offsets|groups"}[3m])
-          for: 3m
           labels:
             severity: warning
             component: kafka
           annotations:
             summary: A committed offset is beyond the log end. Records were lost.
-            description: '{{ if lt $value 0.0 }}{{ printf "%.80q" $labels.consumergroup }} of {{ or @names@ }} had committed offsets beyond the end of topic {{ $labels.topic }}. Its current state is unknown.{{ else -}} {{ $value }} partition{{ if gt $value 1.0 }}s{{ end }} of topic {{ $labels.topic }} in {{ or @names@ }} end{{ if eq $value 1.0 }}s{{ end }} before the offset that {{ printf "%.80q" $labels.consumergroup }} has committed: a disk was replaced, or an unclean election truncated the log. New records may go unread until the group''s offsets are reset. Stop its consumers, then reset the offsets as the runbook describes. {{- end }}'
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}'
             runbook_url: '@runbookUrl@#kafkacommitsbeyondend'
-        - record: kafka_ha:consumergroup_topic:never_committed
-          expr: |-
-            count by (@cluster@, consumergroup, topic) (
-              max by (@cluster@, consumergroup, topic, partition) (
-                kafka_ha_consumergroup_uncommitted_records@{selector}@
-                and kafka_ha_consumergroup_uncommitted_records@{selector}@ offset 20m
-                and kafka_ha_consumergroup_uncommitted_records@{selector}@ offset 40m
-                and kafka_ha_consumergroup_uncommitted_records@{selector}@ offset 1h
-                and on (@cluster@, instance, topic, partition)
-                (kafka_topic_partition_current_offset@{selector}@ offset 30m > kafka_topic_partition_current_offset@{selector}@ offset 1h)
-              )
-            )
-            and on (@cluster@, consumergroup, topic) kafka_consumergroup_current_offset_sum@{selector}@
         - alert: KafkaPartitionNeverCommitted
           expr: |-
-            max without (routing_id) (@defaults@
-              (
-                kafka_ha:consumergroup_topic:never_committed@{clusterSelector}@
-                * on (@cluster@, consumergroup, topic) group_right () kafka_ha:consumergroup_topic:labels@{clusterSelector}@
-                or on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:never_committed@{clusterSelector}@
-              )
-              unless on (@cluster@, consumergroup, topic) present_over_time(kafka_ha_alert_topic_ignored@{selector}@[2m])
+            max without (alertname, routing_id) (@defaults@
+              kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaPartitionNeverCommitted"}
+              * on (@cluster@, alertname, consumergroup, topic, routing_id) group_right () kafka_ha:alert:labels@{clusterSelector}@
+              or on (@cluster@, alertname, consumergroup, topic, routing_id) kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaPartitionNeverCommitted"} and on (@cluster@, alertname, consumergroup, topic, routing_id) kafka_ha:alert:active@{clusterSelector}@
             @endDefaults@)
-            or on (@cluster@, consumergroup, topic)
-            -1 * group without (alertname, alertstate, severity, component) (ALERTS{@clusterSelector,@alertname="KafkaPartitionNeverCommitted",alertstate="firing"})
-            and on (@cluster@) present_over_time(kafka_ha:source:blind{@clusterSelector,@source=~"|topology|offsets|groups"}[3m])
-            or on (@cluster@, consumergroup, topic)
-            -1 * group without (alertname, alertstate, severity, component) (ALERTS{@clusterSelector,@alertname="KafkaPartitionNeverCommitted",alertstate="firing"})
-            and on (@cluster@, consumergroup, topic) (
-              kafka_ha_consumergroup_uncommitted_records@{selector}@ > 0 unless kafka_ha_consumergroup_uncommitted_records@{selector}@ offset 1h
-            )
-          for: 5m
-          keep_firing_for: 2m
           labels:
             severity: warning
             component: kafka
           annotations:
             summary: A consumer group has never committed in an assigned partition.
-            description: '{{ if lt $value 0.0 }}{{ printf "%.80q" $labels.consumergroup }} of {{ or @names@ }} had never committed in a partition of topic {{ $labels.topic }}. Its current state is unknown.{{ else -}} {{ printf "%.80q" $labels.consumergroup }} of {{ or @names@ }} has committed nothing in {{ $value }} partition{{ if gt $value 1.0 }}s{{ end }} of topic {{ $labels.topic }} for an hour, although a member is assigned and records have arrived. Check the consumer''s log for a failing record. {{- end }}'
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer''s log for a failing record.{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionnevercommitted'
     - name: kafka-ha-disks
       rules:
@@ -887,13 +803,16 @@ groups:
             group by (@cluster@, instance) (last_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
             unless on (@cluster@, instance) last_over_time(kafka_ha_alert_all_checked@{selector}@[2m])
             and on (@cluster@) last_over_time(kafka_ha_alert_all_checked@{selector}@[2m])
+            or
+            group by (@cluster@, instance) (last_over_time(kafka_ha_alert_all_checked{@selector,@alertname="KafkaRecordsLost"}[2m]))
+            unless on (@cluster@, instance) last_over_time(kafka_ha_alert_all_checked{@selector,@alertname="KafkaCommitsBeyondEnd"}[2m])
           for: 15m
           labels:
             severity: warning
             component: exporter
           annotations:
             summary: An exporter is older than the alert rules.
-            description: The exporter {{ $labels.instance }} of {{ or @names@ }} decides no alerts, so the rules ignore what it sees. Upgrade it.
+            description: The exporter {{ $labels.instance }} of {{ or @names@ }} does not decide every alert, so the rules miss faults that only it sees. Upgrade it.
             runbook_url: '@runbookUrl@#kafkahaexporteroutdated'
         - alert: KafkaHaClustersMixed
           expr: |-
@@ -1121,6 +1040,71 @@ groups:
             )
         - record: kafka_ha:topic:truncated
           expr: group by (@cluster@, topic) (increase(kafka_ha_truncated_records_total@{selector}@[5m]) > 0)
+        - record: kafka_ha:consumergroup_last_use:timestamp_seconds
+          expr: |-
+            time() + 0 * (
+              group by (@cluster@, consumergroup) (
+                kafka_consumergroup_members@{selector}@ > 0
+                or
+                max by (@cluster@, consumergroup, topic) (kafka_consumergroup_current_offset_sum@{selector}@)
+                !=
+                max by (@cluster@, consumergroup, topic) (kafka_consumergroup_current_offset_sum@{selector}@ offset 15m)
+              )
+              and
+              group by (@cluster@, consumergroup) (kafka_consumergroup_current_offset_sum@{selector}@ offset 15m)
+            )
+            or
+            max by (@cluster@, consumergroup) (
+              last_over_time(kafka_ha:consumergroup_last_use:timestamp_seconds@{clusterSelector}@[1h])
+            )
+            > time() - 3 * 86400
+        - record: kafka_ha:consumergroup_topic:given_up
+          expr: max by (@cluster@, consumergroup, topic) (max_over_time(kafka_ha_consumergroup_assigned_partitions@{selector}@[10m])) == 0
+        - record: kafka_ha:consumergroup_topic:labels
+          expr: |-
+            topk by (@cluster@, consumergroup, topic) (1,
+              kafka_ha:consumergroup_topic:labels@{clusterSelector}@
+              and on (@cluster@, consumergroup, topic, routing_id) present_over_time(kafka_ha_alert_topic_labels@{selector}@[3m])
+              or on (@cluster@, consumergroup, topic)
+              group without (@replica@) (kafka_ha_alert_topic_labels@{selector}@)
+              or on (@cluster@, consumergroup, topic)
+              kafka_ha:consumergroup_topic:labels@{clusterSelector}@
+              and on (@cluster@) present_over_time(kafka_ha:source:blind{@clusterSelector,@source=~"|topology|offsets|groups"}[3m])
+            )
+        - record: kafka_ha:consumergroup_topic:retention_used
+          expr: |-
+            max by (@cluster@, consumergroup, topic) (
+              last_over_time(kafka_ha_consumergroup_retention_used_ratio@{selector}@[2m]) > 0.8
+              unless last_over_time(kafka_ha_consumergroup_lag_seconds@{selector}@[2m]) < 7200
+              unless on (@cluster@, instance, consumergroup) max by (@cluster@, instance, consumergroup) (last_over_time(kafka_ha_consumergroup_lag_seconds@{selector}@[2m])) < 7200
+              unless on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:given_up@{clusterSelector}@
+              and on (@cluster@, instance, topic, partition) (
+                last_over_time(kafka_topic_partition_current_offset@{selector}@[2m])
+                - (last_over_time(kafka_topic_partition_oldest_offset@{selector}@[2m]) > 0)
+                >= 1000
+              )
+            )
+            and on (@cluster@, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds@{clusterSelector}@
+        - record: kafka_ha:consumergroup_topic:beyond_end
+          expr: |-
+            count by (@cluster@, consumergroup, topic) (
+              max by (@cluster@, consumergroup, topic, partition) (last_over_time(kafka_consumergroup_lag@{selector}@[2m])) < 0
+            )
+            and on (@cluster@, consumergroup) kafka_ha:consumergroup_last_use:timestamp_seconds@{clusterSelector}@
+            unless on (@cluster@, consumergroup, topic) kafka_ha:consumergroup_topic:given_up@{clusterSelector}@
+        - record: kafka_ha:consumergroup_topic:never_committed
+          expr: |-
+            count by (@cluster@, consumergroup, topic) (
+              max by (@cluster@, consumergroup, topic, partition) (
+                kafka_ha_consumergroup_uncommitted_records@{selector}@
+                and kafka_ha_consumergroup_uncommitted_records@{selector}@ offset 20m
+                and kafka_ha_consumergroup_uncommitted_records@{selector}@ offset 40m
+                and kafka_ha_consumergroup_uncommitted_records@{selector}@ offset 1h
+                and on (@cluster@, instance, topic, partition)
+                (kafka_topic_partition_current_offset@{selector}@ offset 30m > kafka_topic_partition_current_offset@{selector}@ offset 1h)
+              )
+            )
+            and on (@cluster@, consumergroup, topic) kafka_consumergroup_current_offset_sum@{selector}@
   canary-slo:
     - name: kafka-ha-canary-slo
       interval: 1m
