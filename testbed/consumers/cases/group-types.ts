@@ -66,8 +66,8 @@ export const GROUP_TYPES: readonly Case[] = [
       { ...START_STREAMS, topics: ['in', 'other'] },
     ],
     steps: [[130, { do: 'delete topic', topic: 'other' }]],
-    phases: [[130, 'unread_partitions']],
-    says: { unread_partitions: /source topic/ },
+    phases: [[130, 'not_ready']],
+    says: { not_ready: /source topic/ },
     alert,
   },
 ]
