@@ -53,7 +53,11 @@ const plots = {
   short_retention: {
     script: (s) => [retention(s.random), s.cycle, { do: 'pause_traffic', seconds: s.random.pick([0, 400]) }, 500],
   },
-  dropped_topic: { types: [...subscribing, 'share'], hasTwoTopics: true, script: (s) => ['drop_topic', s.untilAlert] },
+  dropped_topic: {
+    types: [...subscribing, 'share', 'streams'],
+    hasTwoTopics: true,
+    script: (s) => ['drop_topic', s.untilAlert],
+  },
   generated_ids: {
     types: subscribing,
     naming: 'generated',

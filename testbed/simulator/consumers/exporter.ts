@@ -23,7 +23,6 @@ import type { World } from './world.ts'
 export interface Answer {
   /** Of the application's current group. `absent` if the exporter shows no such group. */
   readonly diagnosis: string
-  /** The counter of skipped records, added up over restarts as Prometheus does. */
   readonly skipped: number
   readonly commands: readonly string[]
   /** The firing alerts of all its groups. `holds` is false while an alert is about to resolve. */
@@ -35,7 +34,6 @@ export interface Saved {
   readonly json: string
   readonly writtenAt: number
   readonly alerts: readonly InheritedAlert[]
-  readonly skipped: ReadonlyMap<World, number>
 }
 
 const otherSources = ['liveness', 'topology', 'configs', 'offsets'] as const
@@ -46,7 +44,6 @@ export class Exporter {
   readonly #stories: readonly Story[]
   readonly #clock: Clock
   readonly #store: Store
-  readonly #skippedEarlier: Saved['skipped']
   #source: GroupsSource
   #alerts: readonly Alert[]
 
@@ -59,7 +56,6 @@ export class Exporter {
     this.#store = new Store({ clock: this.#clock, ...settingsOf(stories) })
     for (const name of otherSources) this.#store.addSource(name, sources[name].pace.maxAgeMs)
     this.#source = this.#newSource()
-    this.#skippedEarlier = saved?.skipped ?? new Map()
     this.#alerts = withInherited([], saved?.alerts ?? [], this.#clock())
     if (saved !== undefined)
       groupSection(this.#store, this.#clock).read(JSON.parse(saved.json) as Record<string, unknown>, saved.writtenAt)
@@ -80,7 +76,6 @@ export class Exporter {
       json: JSON.stringify(Object.fromEntries(withArrays)),
       writtenAt: this.#clock().wall,
       alerts: this.#alerts.filter(isFiring).map(({ name, labels, startsAt = 0 }) => ({ name, labels, startsAt })),
-      skipped: new Map(this.#brokers.running.map((world) => [world, this.answerOn(world).skipped])),
     }
   }
 
@@ -101,10 +96,7 @@ export class Exporter {
     const commands = verdicts.flatMap((verdict) => (verdict ? commandsFor(verdict.diagnosis, verdict, state) : []))
     return {
       diagnosis: verdicts.at(-1)?.diagnosis.kind ?? 'absent',
-      skipped: verdicts.reduce(
-        (sum, verdict) => sum + (verdict?.use.skippedTotal ?? 0),
-        this.#skippedEarlier.get(world) ?? 0,
-      ),
+      skipped: verdicts.reduce((sum, verdict) => sum + (verdict?.use.skippedTotal ?? 0), 0),
       commands: commands.map(({ command }) => command),
       alerts: this.#alerts.filter(isFiring).flatMap(({ name, labels: { consumergroup: group = '' }, holds }) => {
         return world.groups.some(({ id }) => id === group) ? [{ name, group, holds }] : []

@@ -16,6 +16,7 @@ interface Moment extends Poll {
   readonly story: Story
   /** The polls so far, with this one. */
   readonly past: readonly Poll[]
+  readonly gapSeconds: number
   /** Whether an alert whose cause was first seen at that second has had its wait. */
   readonly isDue: (since: number) => boolean
 }
@@ -30,7 +31,7 @@ export function judge(story: Story, polls: readonly Poll[], disturbance?: Distur
     // An alert needs its cause to be seen for the whole wait, so a wait begins again after a gap.
     const seesSince = second < at ? 0 : at + seconds + pollSeconds
     const isDue = (since: number): boolean => second >= Math.max(since, seesSince) + story.limit.wait + pollSeconds
-    const moment = { ...poll, story, past: polls.slice(0, i + 1), isDue }
+    const moment = { ...poll, story, past: polls.slice(0, i + 1), gapSeconds: seconds, isDue }
     const checks = poll.truth.isHealthy ? [leavesAlone, seesRhythm] : [alertsOnLag, alertsOnLoss, seesRecovery]
     return checks.flatMap((check) => [...check(moment)]).map((signature) => ({ signature, second }))
   })
@@ -55,7 +56,8 @@ function* seesRhythm({ story, second, truth, answer, isBlind }: Moment): Iterabl
 function* alertsOnLag(moment: Moment): Iterable<string> {
   const { story, past } = moment
   // From outside, a partition without an offset may hold records from before the group's time. Its next ones count.
-  const unseen = story.acts.some((act) => act.do === 'new_partition') ? story.traffic.every + 2 * pollSeconds : 0
+  const untilSeen = story.traffic.every + 2 * pollSeconds + moment.gapSeconds
+  const unseen = story.acts.some((act) => act.do === 'new_partition') ? untilSeen : 0
   // A record's age is known to within a poll.
   const since = heldSince(past, ({ unreadAge }) => unreadAge > story.limit.maxLag + pollSeconds + unseen)
   yield* mustFire(lagAlert, since, moment)

@@ -1,24 +1,52 @@
-/** Holds a disturbed exporter against its undisturbed twin: the same answer, or "unknown" until the next poll. */
+/**
+ * Holds a disturbed exporter against its undisturbed twin: the same answer, or "unknown" until the next poll. "From
+ * outside" marks each rule for what a gap really hides. None of them applies to a disturbance without a gap.
+ */
 import type { Violation } from './judge.ts'
 import type { Poll } from './play.ts'
 import { pollSeconds, type Story } from './story.ts'
 
 export function* compareTwins(story: Story, calm: readonly Poll[], disturbed: readonly Poll[]): Iterable<Violation> {
-  const { kind, at, seconds } = story.disturbance
-  for (const { second, answer, isBlind } of disturbed) {
-    // The calm twin's last answers have no later ones to be compared with.
-    if (second < at || second + seconds > story.seconds - pollSeconds) continue
-    // From outside, what happened in a gap has no exact time. An answer may come earlier or later by the gap's length.
-    const near = calm.filter((poll) => Math.abs(poll.second - second) <= seconds).map((poll) => poll.answer)
-    const allowed = near.map(({ diagnosis }) => diagnosis)
-    if (second < at + seconds + pollSeconds) allowed.push('unknown')
-    // A coordinator that is loading really takes no commits.
-    if (isBlind && kind === 'failover') allowed.push('stalled')
-    if (!allowed.includes(answer.diagnosis)) {
-      const expected = calm.find((poll) => poll.second === second)?.answer.diagnosis
-      yield { signature: `twin: ${answer.diagnosis} instead of ${expected}`, second }
-    }
-    if (!isBlind && near.every(({ skipped }) => skipped > 0 !== answer.skipped > 0))
-      yield { signature: `twin: counts ${answer.skipped > 0 ? 'more' : 'no'} skipped records`, second }
+  const { at, seconds } = story.disturbance
+  // From outside, what happened between the two polls around a gap has no exact time. An answer may shift by that much.
+  const shift = seconds === 0 ? 0 : seconds + pollSeconds
+  for (const poll of disturbed) {
+    const { second, answer, isBlind } = poll
+    if (second < at || second + shift > story.seconds) continue
+    const near = calm.filter((other) => Math.abs(other.second - second) <= shift).map((other) => other.answer)
+    const allowed = [...near.map(({ diagnosis }) => diagnosis), ...withLessEvidence(story, calm, poll)]
+    if (!allowed.includes(answer.diagnosis))
+      yield { signature: `twin: ${answer.diagnosis} instead of ${diagnosesIn(calm, second, second).join()}`, second }
+    if (isBlind) continue
+    if (near.every(({ skipped }) => skipped < answer.skipped)) yield { signature: 'twin: counts more skips', second }
+    if (near.every(({ skipped }) => skipped > answer.skipped)) yield { signature: 'twin: counts fewer skips', second }
   }
+}
+
+/** The further diagnoses that are right for an exporter that has seen less. */
+function* withLessEvidence(story: Story, calm: readonly Poll[], { second, truth, isBlind }: Poll): Iterable<string> {
+  const { kind, at, seconds } = story.disturbance
+  const until = at + seconds
+  if (second < until + pollSeconds) yield 'unknown'
+  if (seconds === 0) return
+  // A coordinator that is loading really takes no commits.
+  if (isBlind && kind === 'failover') yield 'stalled'
+  if (isBlind && !calm.some((poll) => poll.second < at && poll.truth.groupId === truth.groupId)) yield 'absent'
+  const [expected] = diagnosesIn(calm, second, second)
+  // While a new diagnosis is late by the gap, the exporter may say that it knows no cause yet.
+  const isNew = diagnosesIn(calm, second - seconds - pollSeconds, second).some((earlier) => earlier !== expected)
+  const hidesAct = story.acts.some((act) => act.at >= at - pollSeconds && act.at < until + pollSeconds)
+  if (hidesAct && isNew && expected !== 'keeping_up') yield* ['behind', 'unknown']
+  // From outside, a first long pause shows the rhythm only by its end. If that was in the gap, the next one is a first.
+  const ofFirstPause = ['behind', 'not_committing']
+  const hidesFirstPause = diagnosesIn(calm, at - pollSeconds, until).some((earlier) => ofFirstPause.includes(earlier))
+  const cycle = story.application.commitEvery + story.traffic.every
+  if (expected === 'periodic' && hidesFirstPause && second < until + 2 * cycle) yield* ofFirstPause
+  // From outside, the trend of a lag that grows in bursts depends on the polls that sample it. Both answers are true.
+  const ofSlow = ['behind', 'too_slow']
+  if (truth.condition === 'slow' && story.traffic.every > 1 && ofSlow.includes(expected ?? '')) yield* ofSlow
+}
+
+function diagnosesIn(polls: readonly Poll[], from: number, to: number): readonly string[] {
+  return polls.filter(({ second }) => second >= from && second <= to).map(({ answer }) => answer.diagnosis)
 }
