@@ -80,8 +80,8 @@ function manyGroups(length: number, nowMs: number): Groups {
   })
   const fact = groupsOf(specs, nowMs)
   // Object literals, as the source builds them. The fixture's spreads give each group a hidden class of its own.
-  const groups = fact.groups.map(({ id, type, state, members, coordinator, advancedAt, observedSince = nowMs }) => {
-    return { id, type, state, members, coordinator, advancedAt, observedSince }
+  const groups = fact.groups.map(({ id, type, state, members, coordinator }) => {
+    return { id, type, state, members, coordinator }
   })
   return { ...fact, groups, knownIds: fact.commits.layout.ids }
 }

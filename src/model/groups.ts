@@ -38,16 +38,10 @@ export interface Group {
   readonly memberList?: readonly Member[] | undefined
   /** The members for `membersOf`. They are rarely needed, and as objects they would take ten times the memory. */
   readonly membersJson?: string | undefined
-  /** The coordinator has listed the group, but not returned its offsets. */
+  /** The coordinator has listed the group, but not returned all of its offsets. */
   readonly areOffsetsUnknown?: boolean | undefined
-  /**
-   * When the group's committed offsets last advanced, in `mono` ms. Offsets can advance in a group without members,
-   * because consumers that use assign() also commit. Undefined if the offsets have not advanced since `observedSince`.
-   */
-  readonly advancedAt?: number | undefined
-  readonly observedSince?: number
-  /** The first and the last poll (`mono` ms) of a run of rebalances during which no committed offset has advanced. */
-  readonly rebalances?: { readonly since: number; readonly lastAt: number } | undefined
+  /** The most records that may be finished although they count as lag. Set for share groups before Kafka 4.2. */
+  readonly maxTrail?: number | undefined
   /** The id of the broker that reported the group. */
   readonly coordinator: number
 }
@@ -74,6 +68,14 @@ export function membersOf({ memberList, membersJson = '[]' }: Group): readonly M
 const rebalanceStates = new Set(['PreparingRebalance', 'CompletingRebalance', 'Assigning', 'Reconciling'])
 
 export const isRebalancing = ({ state = '' }: Pick<Group, 'state'>): boolean => rebalanceStates.has(state)
+
+/** A streams group is NotReady while a topic of its topology is missing, and then assigns no tasks. */
+export const isUnsettled = (group: Pick<Group, 'state'>): boolean => isRebalancing(group) || group.state === 'NotReady'
+
+/** Kafka Connect and Schema Registry use classic groups only to coordinate their own processes. */
+export function readsTopics({ type, protocolType = '' }: Group): boolean {
+  return type !== 'classic' || protocolType === '' || protocolType === 'consumer'
+}
 
 /**
  * Maps each row (array index) of the arrays in `Commits` to a group and a partition. The object is reused from poll to
@@ -112,17 +114,12 @@ export interface Commits {
    */
   readonly writtenAt: Float64Array
   /**
-   * The number of records that were deleted before the group consumed them. Offsets that a consumer would have skipped
-   * anyway are not counted. NaN if `start` is unknown.
+   * The number of records after the committed offset that Kafka has deleted. Offsets that a consumer would have skipped
+   * anyway are not counted. NaN if `start` or the lag is unknown.
    */
   readonly lost: Float64Array
   /** The rows whose next record is at the last stable offset. Known only where the exporter may fetch. */
   readonly atOpenTransaction?: ReadonlySet<number>
-  /** Since when the committed offset has stayed the same although there were records to read, in `mono` ms. */
-  readonly unmovedSince?: Float64Array
-  /** For how long the offset had been unmoved when it last advanced, and by how much it did. 0: it was not seen to. */
-  readonly lastPauseMs?: Float32Array
-  readonly lastStep?: Float32Array
   /** The leader that reported `end`, or -1 if no leader did. */
   readonly answeredBy: Int32Array
 }
@@ -136,22 +133,10 @@ export function isPurgedBy(group: string, topic: string): boolean {
   return topic.startsWith(group) && /-repartition$|-subscription-(?:registration|response)-(?:\d+-)?topic$/i.test(topic)
 }
 
-/** Records that a group has passed without reading them, after Kafka had deleted its position. */
-export interface Skip {
-  readonly group: string
-  readonly topic: string
-  readonly partition: number
-  readonly records: number
-  /** The consumer was running, so the number is estimated from its pace. */
-  readonly isInferred: boolean
-}
-
 export interface Groups {
   /** The groups of the coordinators that responded, sorted by id. */
   readonly groups: readonly Group[]
   readonly commits: Commits
-  /** Since the previous poll. */
-  readonly skips?: readonly Skip[]
   /** The ids of all groups that are known to exist, including groups whose coordinator is not responding. */
   readonly knownIds: readonly string[]
   /**

@@ -1,13 +1,19 @@
 /** Words the diagnosis of a consumer group: its evidence, and the step that can help. */
 import { isPrintable, tool } from '../advice/commands.ts'
 import type { GroupLimit } from '../model/group-limits.ts'
-import { membersOf, type Member } from '../model/groups.ts'
+import { membersOf, readsTopics, type Member } from '../model/groups.ts'
 import { shellWord } from '../model/shell.ts'
 import { count, durationText, nameText, ranges, records, thousands, timeOfDay, truncate } from '../model/text.ts'
 import type { Breach } from '../verdicts/groups/breaches.ts'
-import type { Diagnosis, DiagnosisKind, OfPartition, UnknownReason } from '../verdicts/groups/diagnosis.ts'
+import {
+  activityOf,
+  type Diagnosis,
+  type DiagnosisKind,
+  type OfPartition,
+  type UnknownReason,
+} from '../verdicts/groups/diagnosis.ts'
 import type { StalledGroup } from '../verdicts/groups/stalled-groups.ts'
-import { pausedMs } from '../verdicts/groups/use.ts'
+import { pausedMs } from '../verdicts/groups/times.ts'
 import type { GroupVerdict } from '../verdicts/groups/verdict.ts'
 import type { Situation } from '../verdicts/situation.ts'
 
@@ -16,6 +22,7 @@ export const diagnosisLabels: Readonly<Record<DiagnosisKind, string>> = {
   waiting_for_kafka: 'waiting for Kafka',
   records_skipped: 'records skipped',
   offsets_expired: 'offsets expired',
+  not_ready: 'not ready',
   missing: 'missing',
   beyond_log_end: 'beyond the log end',
   consumers_gone: 'consumers gone',
@@ -42,6 +49,7 @@ export interface DiagnosisText {
 const said = (evidence: string, step = ''): DiagnosisText => ({ evidence, step })
 const timeText = (ms = 0): string => durationText(Math.round(ms / 1_000))
 const topicText = (topic: string): string => truncate(topic, 60)
+const mayBeWorking = 'A job that commits at checkpoints or in large batches may be working.'
 const forCluster = 'Follow the steps for the cluster, and leave the consumers alone.'
 
 export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): DiagnosisText {
@@ -59,22 +67,22 @@ export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): Diag
         `Kafka has expired the group's offsets in ${topicText(diagnosis.topic)}, with ${records(diagnosis.records)} unread.`,
         'Check auto.offset.reset before you start the consumers: latest skips these records, and earliest reads the whole topic again. If the group is retired, ignore it in group.limits.',
       )
+    case 'not_ready':
+      return said(
+        'Kafka assigns no tasks to this streams group, because a topic of its topology is missing or has the wrong number of partitions.',
+        "The application's log names the topic. Check that it exists, and that the application may create its internal topics.",
+      )
     case 'missing':
       return said(
         `Entry ${verdict.expectedBy?.entry ?? 0} of group.limits expects this group, but Kafka shows neither offsets nor working consumers of it.`,
         'Check that the application runs with this group.id, and that no ACL hides the group from the exporter. If the group is retired, remove it from the entry.',
       )
     case 'unread_partitions':
-      return unreadText(diagnosis)
+      return unreadText(diagnosis, verdict)
     case 'unknown':
-      return said(unknownTexts[diagnosis.reason](diagnosis.partitions))
+      return said(unknownTexts[diagnosis.reason](diagnosis.partitions, verdict))
     case 'no_consumers':
-      return said(
-        verdict.totals.lost > 0 ? `Kafka deleted ${records(verdict.totals.lost)} before the group had read them.` : '',
-        verdict.topics.some(({ isOverLimit }) => isOverLimit)
-          ? 'The exporter has not seen this group in regular use, so it starts no alert. If the group should run, name it exactly in group.limits.'
-          : '',
-      )
+      return noConsumersText(verdict)
     case 'keeping_up':
       return said('')
   }
@@ -82,10 +90,13 @@ export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): Diag
 
 function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): DiagnosisText {
   const { kind, topic, partition, partitions, offset, unmovedMs } = diagnosis
-  const { idleMs, rebalancingMs, trend } = verdict.activity ?? {}
+  const { idleMs, rebalancingMs, trend } = activityOf(verdict.use)
   const name = `${topicText(topic)}-${partition}`
   const names = partitions === 1 ? name : `${name} and ${count(partitions - 1, 'more partition')}`
-  const unmoved = `${name} has been at offset ${offset} for at least ${timeText(unmovedMs)}.`
+  const failover = diagnosis.beganAtFailover
+    ? " The pause began when the partition's leader or the group's coordinator changed, so the client may not have recovered from that."
+    : ''
+  const unmoved = `${name} has been at offset ${offset} for at least ${timeText(unmovedMs)}.${failover}`
   const isUnmoved = unmovedMs >= pausedMs
   const oldest = isUnmoved ? unmoved : `The oldest unread record is in ${name}.`
   const rates = trend && `The group reads ${rateText(trend.consumed)}, and producers write ${rateText(trend.produced)}.`
@@ -94,7 +105,7 @@ function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): Diagnosis
       ? ' A lag of one record can also mean that it commits the last offset instead of the next.'
       : ''
   const check = (): string =>
-    `Check whether ${consumerText(memberOf(diagnosis, verdict))} hangs, or fails on a record at or after that offset.${offByOne}`
+    `Check whether ${consumerText(memberOf(diagnosis, verdict))} hangs, or fails on a record at or after that offset.${offByOne}${connectorHint(verdict)}`
   switch (kind) {
     case 'waiting_for_kafka':
       return said(
@@ -109,7 +120,7 @@ function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): Diagnosis
     case 'consumers_gone':
       return said(
         `The group has no members, and records are waiting in ${names}.`,
-        'Check why its consumers have stopped, or when they run next. If the group is retired, delete it.',
+        `Check why its consumers have stopped, or when they run next.${connectorHint(verdict)} If the group is retired, delete it.`,
       )
     case 'rebalancing':
       return said(
@@ -128,8 +139,8 @@ function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): Diagnosis
       )
     case 'not_committing':
       return said(
-        `No offset has advanced for at least ${timeText(idleMs)}. The oldest unread record is at offset ${offset} of ${name}.`,
-        `${check()} A job that commits at checkpoints or in large batches may be working.`,
+        `No offset has advanced for at least ${timeText(idleMs)}. The oldest unread record is at offset ${offset} of ${name}.${failover}`,
+        `${check()} ${mayBeWorking}`,
       )
     case 'too_slow':
       return said(`${rates ?? ''} ${oldest}`, isUnmoved ? `${check()} ${speedText(verdict)}` : speedText(verdict))
@@ -140,7 +151,8 @@ function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): Diagnosis
       )
     }
     case 'behind':
-      return trend?.direction === 'steady' && !isUnmoved
+      if (isUnmoved) return said(unmoved, `${check()} ${mayBeWorking}`)
+      return trend?.direction === 'steady'
         ? said(`${oldest} The lag is not falling.`, speedText(verdict))
         : said(oldest, 'Check whether the consumers are running, or are stuck on a record.')
     case 'periodic':
@@ -154,12 +166,41 @@ function rateText(perSecond: number): string {
 
 /** A partition has only one consumer, except in a share group. */
 function speedText({ group, totals }: GroupVerdict): string {
-  return group?.type !== 'share' && (group?.members ?? 0) >= totals.known
-    ? 'Speed up the consumers. More of them would stay idle, because the group has one for each partition.'
+  if (group === undefined || group.type === 'share') return 'Speed up the consumers, or add more.'
+  const members = membersOf(group)
+  const idle = members.filter(({ assignment = [] }) => [...assignment].every(([, numbers]) => numbers.length === 0))
+  const hasOneEach = (group.members ?? 0) >= totals.known
+  if (hasOneEach)
+    return 'Speed up the consumers. More of them would stay idle, because the group has one for each partition.'
+  return idle.length > 0 && idle.length < members.length
+    ? `Speed up the consumers, or check the assignor: it leaves ${count(idle.length, 'member')} without a partition, so more consumers would not help.`
     : 'Speed up the consumers, or add more.'
 }
 
-function unreadText({ topic, reason, numbers }: Extract<Diagnosis, { kind: 'unread_partitions' }>): DiagnosisText {
+/** Kafka Connect names a sink's group after its connector. A connector stays RUNNING when its tasks have failed. */
+function connectorHint({ id }: GroupVerdict): string {
+  return id.startsWith('connect-')
+    ? ' If this is a sink of Kafka Connect, check the status of its tasks: a failed task does not restart by itself.'
+    : ''
+}
+
+function noConsumersText({ group, use, totals, topics, isRetired }: GroupVerdict): DiagnosisText {
+  if (use.successor !== undefined)
+    return said(`The id looks generated, and ${nameText(use.successor)} has taken over, so this group raises no alert.`)
+  if (group !== undefined && topics.length === 0 && !readsTopics(group))
+    return said('The group coordinates processes, such as the workers of Kafka Connect. It reads no topics.')
+  return said(
+    totals.deleted > 0 ? `Kafka has deleted ${records(totals.deleted)} beyond the group's last commit.` : '',
+    !isRetired && topics.some(({ isOverLimit }) => isOverLimit)
+      ? 'The exporter has not seen this group in regular use, so it starts no alert. If the group should run, name it exactly in group.limits.'
+      : '',
+  )
+}
+
+function unreadText(
+  { topic, reason, numbers }: Extract<Diagnosis, { kind: 'unread_partitions' }>,
+  verdict: GroupVerdict,
+): DiagnosisText {
   const which = numbers.length === 0 ? '' : `partition${numbers.length === 1 ? '' : 's'} ${ranges(numbers)} of `
   const name = `${which}${topicText(topic)}`
   const ifDropped = which === '' ? ' If the group no longer needs the topic, delete its offsets there.' : ''
@@ -167,7 +208,7 @@ function unreadText({ topic, reason, numbers }: Extract<Diagnosis, { kind: 'unre
     case 'unassigned':
       return said(
         `No member is assigned ${name}, where records are waiting.`,
-        `Check whether the consumers of that topic are running.${ifDropped}`,
+        `Check whether the consumers of that topic are running.${connectorHint(verdict)}${ifDropped}`,
       )
     case 'unmoved':
       return said(
@@ -182,13 +223,22 @@ function unreadText({ topic, reason, numbers }: Extract<Diagnosis, { kind: 'unre
   }
 }
 
-const unknownTexts: Readonly<Record<UnknownReason, (partitions: number) => string>> = {
+const unknownTexts: Readonly<Record<UnknownReason, (partitions: number, verdict: GroupVerdict) => string>> = {
   unreported: () => 'Its coordinator has not reported its offsets.',
   lag: (partitions) => `The lag of ${count(partitions, 'partition')} is not known.`,
   age: () => 'The age of the unread records is not known yet.',
   no_offsets: () => 'Without committed offsets, a group has no lag.',
   uncommitted: (partitions) => `No offset is committed in ${count(partitions, 'assigned partition')} with records.`,
   rebalance: () => 'A rebalance is in progress.',
+  deleted: () =>
+    "Kafka has deleted records beyond the group's last commit. The consumers may have read them first, or may have missed them. The next commit shows which.",
+  trailing: (partitions, { group }) =>
+    group?.type === 'share'
+      ? `Records are waiting in ${count(partitions, 'partition')}, or the group has acknowledged them and its start offset trails. Kafka 4.2 and newer report which.`
+      : `The lag stays at one record in ${count(partitions, 'partition')}. Either the consumer commits the last offset instead of the next, or it has not processed that record. The next record shows which.`,
+  timestamps: () =>
+    'The unread records have old timestamps. Either the group is behind, or the producer sets old timestamps. The next commits show which.',
+  gap: () => 'Its coordinator has just come back, and the consumers have not committed since.',
 }
 
 function stallText({ offsetsPartition, since, cause }: StalledGroup): string {
@@ -263,7 +313,7 @@ export function commandsFor(
   if (!hasTool || !('topic' in diagnosis) || !isPrintable(id) || !isPrintable(diagnosis.topic)) return []
   const start = `${tool('kafka-consumer-groups.sh', situation)} --group=${shellWord(id)}`
   // A job without members, such as Flink's, takes its position from its own checkpoints.
-  if (diagnosis.kind === 'stuck' && group.members !== 0) {
+  if (diagnosis.kind === 'stuck' && diagnosis.isBlocked && group.members !== 0) {
     const { topic, partition, offset } = diagnosis
     const text = `If the consumer's log shows that it fails on offset ${offset}, you can skip that record. The group then never processes it. Stop all consumers of the group, and run this with --execute in place of --dry-run:`
     return [

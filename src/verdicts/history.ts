@@ -62,8 +62,8 @@ import {
   type EligibleMemory,
 } from './partitions/elr.ts'
 import { nextEpochHistory, type EpochHistory } from './data-loss/epoch-history.ts'
-import { downBrokers } from './groups/commits.ts'
-import { nextGroupUses, noGroupUses, type GroupUses } from './groups/use.ts'
+import { corrected, nextGroupUses } from './groups/history.ts'
+import { noGroupUses, type GroupUses } from './groups/use.ts'
 import { judgeStalledGroups, type StalledGroup } from './groups/stalled-groups.ts'
 import type { PartitionHealth, WriteEvidence } from './partitions/health.ts'
 import { countMovements, noMovements, type Movements } from './partitions/leader-changes.ts'
@@ -341,9 +341,16 @@ function applyOnce(history: History, arrivedView: View, arrived: FactName, now: 
   const { movements, uncleanRows } = updateMovements(update, brokerUpdate)
   const { epochHistory, dataLoss } = updateDataLoss(update, brokerUpdate, uncleanRows)
   const { disagreements, znodeDisagreements } = updateDisagreements(update, brokerUpdate, quorumUpdate, partitions)
-  const groups = view.groups?.value ?? before.groups
+  const stalledGroups = updateStalledGroups(
+    update,
+    view.groups?.value ?? before.groups,
+    partitions,
+    brokerUpdate.brokerStates,
+  )
+  const groupUses = nextGroupUses(before.groupUses, view, arrived === 'groups', stalledGroups?.value)
+  const groups = arrived === 'groups' ? corrected(view.groups, groupUses) : view.groups
   return {
-    view: { ...view, knownBrokers, lastTopology: topology, epochQueries: epochHistory?.queries },
+    view: { ...view, groups, knownBrokers, lastTopology: topology, epochQueries: epochHistory?.queries },
     history: {
       startedAt: before.startedAt,
       recognition: update.recognition,
@@ -399,9 +406,9 @@ function applyOnce(history: History, arrivedView: View, arrived: FactName, now: 
       silentFollowers,
       canary,
       logs: view.logs?.value ?? before.logs,
-      groups,
-      groupUses: arrived === 'groups' ? nextGroupUses(before.groupUses, view, downBrokers(brokers)) : before.groupUses,
-      stalledGroups: updateStalledGroups(update, groups, partitions, brokerUpdate.brokerStates),
+      groups: groups?.value ?? before.groups,
+      groupUses,
+      stalledGroups,
       changedAt: updateChangeTimes(update, brokerUpdate, quorums),
       // Keep the spread last. On Node 20, fields that follow a spread make this object take 70 times the memory.
       ...coordination,

@@ -1,5 +1,9 @@
 /** Builds the fact of the source `groups` from a few words per group, for the tests of the status and its views. */
 import type { Group, Groups } from '../../src/model/groups.ts'
+import { nextGroupUses } from '../../src/verdicts/groups/history.ts'
+import { readPast, writePast } from '../../src/verdicts/groups/pasts.ts'
+import { pollMs } from '../../src/verdicts/groups/times.ts'
+import type { GroupUse } from '../../src/verdicts/groups/use.ts'
 import { layoutOf } from './facts.ts'
 import type { TestStore } from './state.ts'
 
@@ -17,14 +21,15 @@ export interface OffsetSpec {
   readonly leader?: number
 }
 
-export interface GroupSpec extends Partial<Group> {
+export interface GroupSpec
+  extends Partial<Group>, Partial<Pick<GroupUse, 'advancedAt' | 'observedSince' | 'rebalances'>> {
   readonly id: string
   readonly offsets: readonly OffsetSpec[]
 }
 
 const endOffset = 10_000_000
 
-/** By default a group has two members, has been watched for an hour, and has just committed. */
+/** By default a group has two members. */
 export function groupsOf(specs: readonly GroupSpec[], nowMs: number, more: Partial<Groups> = {}): Groups {
   const sorted = specs.toSorted((a, b) => (a.id < b.id ? -1 : 1))
   const sizes = new Map<string, number>()
@@ -44,7 +49,7 @@ export function groupsOf(specs: readonly GroupSpec[], nowMs: number, more: Parti
   const column = (value: (row: (typeof rows)[number]) => number): Float64Array => Float64Array.from(rows, value)
   const defaults = { type: 'classic', state: 'Stable', members: 2, coordinator: 1 } as const
   return {
-    groups: sorted.map((group) => ({ ...defaults, advancedAt: nowMs, observedSince: nowMs - 3_600_000, ...group })),
+    groups: sorted.map((group) => ({ ...defaults, ...group })),
     commits: {
       layout: {
         ids: sorted.map(({ id }) => id),
@@ -60,7 +65,6 @@ export function groupsOf(specs: readonly GroupSpec[], nowMs: number, more: Parti
         if (lag === 'none' || Number.isNaN(lag)) return Number.NaN
         return lag <= 0 || ageMs === Infinity ? Infinity : nowMs - ageMs
       }),
-      unmovedSince: column(({ unmovedMs = 0 }) => nowMs - unmovedMs),
       lost: column(({ lost = 0 }) => lost),
       answeredBy: Int32Array.from(rows, ({ leader = 1 }) => leader),
     },
@@ -71,6 +75,55 @@ export function groupsOf(specs: readonly GroupSpec[], nowMs: number, more: Parti
   }
 }
 
+/**
+ * Gives the store a poll, and the past that the specs describe. By default a group has been watched for an hour, commits
+ * in each poll, and has just done so.
+ */
 export function withGroups(store: TestStore, specs: readonly GroupSpec[], more: Partial<Groups> = {}): TestStore {
-  return store.receives('groups', groupsOf(specs, store.now.mono, more))
+  const value = groupsOf(specs, store.now.mono, more)
+  const { view, history } = store.state
+  const fresh = nextGroupUses(
+    { ...history.groupUses, byId: new Map() },
+    { ...view, groups: { value, at: store.now } },
+    true,
+  ).byId
+  const byId = new Map(history.groupUses.byId)
+  for (const spec of specs) {
+    const use = fresh.get(spec.id)
+    if (use !== undefined) byId.set(spec.id, withPast(use, byId.get(spec.id), spec))
+  }
+  store.store.restoreHistory({ groupUses: { ...history.groupUses, byId } })
+  return store.receives('groups', value)
+}
+
+function withPast(fresh: GroupUse, known: GroupUse | undefined, spec: GroupSpec): GroupUse {
+  const { seenAt } = fresh
+  const hourAgo = seenAt - 3_600_000
+  const { advancedAt, observedSince = hourAgo, rebalances } = { advancedAt: seenAt, ...spec }
+  const rhythm = advancedAt !== seenAt ? {} : { usualWaitMs: pollMs, intervalMs: pollMs }
+  const topics = fresh.topics.map((use) => {
+    const { pasts, firstRow, endRow, committed, partitions } = use
+    const offsets = spec.offsets.filter(({ topic = 'orders' }) => topic === use.topic)
+    for (const [i, { unmovedMs = 0, lost = 0 }] of offsets.entries()) {
+      const past = Object.assign(readPast(pasts, firstRow + i), rhythm, {
+        unmovedMs,
+        isLost: lost > 1,
+        mayTrail: false,
+      })
+      writePast(pasts, firstRow + i, past)
+    }
+    const earlier = known?.topics.find(({ topic }) => topic === use.topic)
+    return { ...(earlier ?? use), pasts, firstRow, endRow, committed, partitions, observedSince }
+  })
+  const use = known ?? fresh
+  return {
+    ...use,
+    seenAt,
+    advancedAt,
+    usedAt: use.usedAt ?? advancedAt,
+    intervalMs: rhythm.intervalMs,
+    observedSince,
+    rebalances,
+    topics,
+  }
 }

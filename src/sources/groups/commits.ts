@@ -2,6 +2,7 @@
  * Turns OffsetFetch responses into the arrays of `Commits`, by looking up the partition of each committed offset in the
  * topology. A "row" is an index into such parallel arrays.
  */
+import { errorCodes } from '../../kafka/api.ts'
 import type { ShareGroupOffsets } from '../../kafka/describe-share-group-offsets.ts'
 import type { CommittedOffsets } from '../../kafka/offset-fetch.ts'
 import type { Assignment, Group, GroupLayout } from '../../model/groups.ts'
@@ -91,6 +92,31 @@ export function commitCount({ response, index }: Pick<GroupCommits, 'response' |
   return end === first ? 0 : (response?.topics[end - 1]?.end ?? 0) - (response?.topics[first]?.first ?? 0)
 }
 
+const unknownTopicId = 100
+/** With any other error, a partition's offset may exist, as while its share coordinator is down. */
+const answeredCodes: ReadonlySet<number> = new Set([
+  0,
+  errorCodes.unknownTopicOrPartition,
+  errorCodes.topicAuthorizationFailed,
+  unknownTopicId,
+])
+/** The default of group.share.partition.max.record.locks. The stored start offset trails by up to this many records. */
+const maxShareTrail = 2_000
+
+/** The group, with what its offsets do not show. */
+export function withCaveats({ group, response, index }: GroupCommits): Group {
+  if (response === undefined) return { ...group, areOffsetsUnknown: true }
+  const firstRow = response.topics[response.groups[index]?.first ?? 0]?.first ?? 0
+  const endRow = firstRow + commitCount({ response, index })
+  const lags = 'lags' in response ? response.lags : undefined
+  let lacksLag = false
+  for (let row = firstRow; row < endRow; row++) {
+    if (!answeredCodes.has(response.errors[row] ?? 0)) return { ...group, areOffsetsUnknown: true }
+    lacksLag ||= Number.isNaN(lags?.[row]) && !Number.isNaN(response.offsets[row])
+  }
+  return lacksLag ? { ...group, maxTrail: maxShareTrail } : group
+}
+
 /**
  * The committed offsets, as parallel arrays. `layout` stays the same object while the groups and their partitions are
  * unchanged.
@@ -98,10 +124,8 @@ export function commitCount({ response, index }: Pick<GroupCommits, 'response' |
 export interface CommittedColumns {
   readonly layout: GroupLayout
   readonly committed: Float64Array
-  /** The lag that the broker reports for share groups. NaN for other groups, and if the broker reports none. */
+  /** The lag that the broker reports for share groups. NaN for other groups, and if the broker reports none. Empty without any. */
   readonly reportedLag: Float64Array
-  /** For each group, the sum of its committed offsets. A growing sum shows that the group is making progress. */
-  readonly sums: Float64Array
 }
 
 /** One group's partitions, with and without committed offsets. */
@@ -135,22 +159,21 @@ export function* committedColumns(
   const groupOf = new Int32Array(length)
   const partitionOf = new Int32Array(length)
   const committed = new Float64Array(length).fill(Number.NaN)
-  const reportedLag = new Float64Array(length).fill(Number.NaN)
+  const reportedLag = new Float64Array(groups.some(({ group }) => group.type === 'share') ? length : 0).fill(Number.NaN)
   const columns = { partitionOf, committed, reportedLag }
-  const sums = new Float64Array(groups.length)
   let row = 0
   let sliceEnd = rowsPerSlice
   for (const [g, rows] of rowsByGroup.entries()) {
     if (rows === undefined) continue
     groupOf.fill(g, row, row + rowCount(rows))
-    sums[g] = writeGroup(columns, row, rows)
+    writeGroup(columns, row, rows)
     row += rowCount(rows)
     if (row < sliceEnd) continue
     sliceEnd = row + rowsPerSlice
     yield
   }
   const layout = { ids: groups.map(({ group }) => group.id), partitions: topics.layout, groupOf, partitionOf }
-  return { layout: last !== undefined && sameGroupLayout(last, layout) ? last : layout, committed, reportedLag, sums }
+  return { layout: last !== undefined && sameGroupLayout(last, layout) ? last : layout, committed, reportedLag }
 }
 
 function groupRows({ group, response, index }: GroupCommits, topics: WantedTopics): GroupRows | undefined {
@@ -165,11 +188,10 @@ function rowCount({ from, to, uncommitted }: GroupRows): number {
   return to - from + uncommitted.length
 }
 
-/** Writes a group's partitions, with or without a commit, into the arrays. Returns the sum of its committed offsets. */
-function writeGroup(columns: Columns, firstRow: number, rows: GroupRows): number {
+/** Writes a group's partitions, with or without a commit, into the arrays. */
+function writeGroup(columns: Columns, firstRow: number, rows: GroupRows): void {
   const { response, mapped, from, to, uncommitted } = rows
   const lags = 'lags' in response ? response.lags : undefined
-  let sum = 0
   for (let row = firstRow, c = from, u = 0; c < to || u < uncommitted.length; row++) {
     const isUncommittedNext =
       c === to || (u < uncommitted.length && (uncommitted[u] ?? 0) < (mapped.partitionOf[c] ?? 0))
@@ -179,12 +201,9 @@ function writeGroup(columns: Columns, firstRow: number, rows: GroupRows): number
     }
     columns.partitionOf[row] = mapped.partitionOf[c] ?? 0
     const responseRow = mapped.responseRow[c++] ?? 0
-    const offset = response.offsets[responseRow] ?? 0
-    columns.committed[row] = offset
-    sum += offset
+    columns.committed[row] = response.offsets[responseRow] ?? 0
     if (lags !== undefined) columns.reportedLag[row] = lags[responseRow] ?? Number.NaN
   }
-  return sum
 }
 
 function sameGroupLayout(a: GroupLayout, b: GroupLayout): boolean {

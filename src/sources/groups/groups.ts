@@ -5,7 +5,7 @@
  */
 import { latest } from '../../kafka/list-offsets.ts'
 import { groupBy } from '../../model/group-by.ts'
-import { offsetsPartitionOf, offsetsTopic, type Commits, type Groups } from '../../model/groups.ts'
+import { offsetsPartitionOf, offsetsTopic, type Commits, type GroupLayout, type Groups } from '../../model/groups.ts'
 import { findRow, topicsByName, type Layout, type Offsets, type Partitions } from '../../model/topology.ts'
 import { runInSlice } from '../../net/event-loop.ts'
 import { answeringBrokers, type AnsweringBroker } from '../answering-brokers.ts'
@@ -15,14 +15,13 @@ import {
   commitCount,
   committedColumns,
   mapResponse,
+  withCaveats,
   type CommittedColumns,
   type GroupCommits,
   type WantedTopics,
 } from './commits.ts'
 import { readFromLeaders, lastKnown, offsetsRequests, type OffsetsRequests } from '../offsets.ts'
 import { OldestRecords } from './oldest-records.ts'
-import { mapCommitRows, nextMoves, nextProgress, type Progress } from './progress.ts'
-import { Skips } from './skips.ts'
 import { inSlices, forEachRowInSlices, timed, type Poll, type Counters, type Source } from '../source.ts'
 
 /**
@@ -48,14 +47,11 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
   /** Partitions of `__consumer_offsets` whose groups have been listed at least once. */
   readonly #listedPartitions = new Set<number>()
   readonly #oldest = new OldestRecords(this.setup)
-  readonly #skips = new Skips()
   #requests: OffsetsRequests | undefined
   #topics: WantedTopics | undefined
-  #last: Commits | undefined
+  #layout: GroupLayout | undefined
   /** Every group that a broker has listed so far. A group is removed when its coordinator reports it as deleted. */
   readonly #knownGroups = new Set<string>()
-  /** Group id -> when its committed offsets last advanced. */
-  #progress: ReadonlyMap<string, Progress> = new Map()
 
   async observe({ view }: Poll): Promise<Groups | undefined> {
     const { counters } = this.setup
@@ -66,10 +62,10 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     this.pool.retainOnly(brokers.map(({ address }) => address))
     for (const id of this.#coordinators.keys()) if (!view.knownBrokers.has(id)) this.#coordinators.delete(id)
     const leaderOf = coordinatorsIn(partitions)
-    if (this.#last === undefined) this.#inheritGroups(view.groups?.value)
+    if (this.#layout === undefined) this.#inheritGroups(view.groups?.value)
     const expected = groupBy(this.#knownGroups, leaderOf)
     const coordinators = brokers.map((broker) => this.#coordinatorAt(broker))
-    const askedAt = this.#last === undefined ? undefined : this.setup.clock().wall
+    const askedAt = this.#layout === undefined ? undefined : this.setup.clock().wall
     // With several brokers, a group that is no longer listed may have moved.
     const keepsUnlisted = view.service.replication === 'hidden' && view.knownBrokers.size === 1
     const responded = await Promise.all(
@@ -81,19 +77,13 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     for (const response of new Set(groups.map((group) => group.response))) {
       if (response !== undefined) await runInSlice(() => timed(counters, () => mapResponse(response, topics)), counters)
     }
-    const columns = await inSlices(counters, committedColumns(this.#last?.layout, groups, topics))
+    const columns = await inSlices(counters, committedColumns(this.#layout, groups, topics))
     const known = timed(counters, () => lastKnown(view.offsets?.value, partitions.layout))
     const ends = await this.#readHighWatermarks(columns, partitions, known, brokers)
     const commits = await commitsOf(counters, columns, ends, known.latest)
     const offsets = view.offsets && { value: known, at: view.offsets.at }
     const oldest = await this.#oldest.find(commits, ends.latest, partitions, offsets, brokers)
-    const { mono } = this.setup.clock()
-    const last = this.#last
-    const earlierRows = timed(counters, () => mapCommitRows(last?.layout, commits.layout))
-    const current = { ...commits, ...oldest, ...timed(counters, () => nextMoves(last, commits, earlierRows, mono)) }
-    const skips = timed(counters, () => this.#skips.find(last, current, earlierRows, known, mono, view.configs?.value))
-    this.#last = current
-    this.#progress = timed(counters, () => nextProgress(this.#progress, groups, columns.sums, mono))
+    this.#layout = commits.layout
     const listed = new Set(groups.map(({ group }) => group.id))
     for (const id of [...coordinators.flatMap(({ deleted }) => deleted), ...(expected.get(undefined) ?? [])])
       this.#knownGroups.delete(id)
@@ -106,28 +96,8 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     const { pace } = this.setup
     this.pace = loadingCoordinators.size > 0 ? { ...pace, calmMs: pace.alertMs } : pace
     return {
-      // List the fields explicitly: an object spread for each of thousands of groups would take longer than the rest of
-      // the poll.
-      groups: groups.map(({ group, response }) => {
-        const { id, type, state, members, assignment, memberList, membersJson, coordinator } = group
-        const { advancedAt, observedSince = mono, rebalances } = this.#progress.get(id) ?? {}
-        return {
-          id,
-          type,
-          state,
-          members,
-          assignment,
-          memberList,
-          membersJson,
-          areOffsetsUnknown: response === undefined,
-          coordinator,
-          advancedAt,
-          observedSince,
-          rebalances,
-        }
-      }),
-      commits: current,
-      skips,
+      groups: groups.map(withCaveats),
+      commits: { ...commits, ...oldest },
       knownIds: this.#knownGroups.size === groups.length ? columns.layout.ids : [...this.#knownGroups].sort(),
       // Ignore NOT_COORDINATOR for a group that another broker lists. The old coordinator returns that error while the
       // group's offsets partition moves.

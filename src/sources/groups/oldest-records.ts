@@ -90,7 +90,7 @@ export class OldestRecords {
   /** Indexed like the topology's partitions. */
   #partitions: (PartitionInfo | undefined)[] = []
   #ends: readonly LogEnds[] = []
-  #last: CommittedOffsets | undefined
+  #last: Pick<Commits, 'layout' | 'committed'> | undefined
   /** Topic -> when to retry it, in `mono` ms. Each denial adds a line to the broker's authorizer log. */
   readonly #unreadable = new Map<string, number>()
   /** Broker id -> the time at which the broker's quota stops throttling the exporter, in `mono` ms. */
@@ -135,7 +135,7 @@ export class OldestRecords {
       if (!times.observe(end, mono)) positions.clear()
     })
     const last = this.#last?.layout === commits.layout ? this.#last : undefined
-    this.#last = commits
+    this.#last = { layout: commits.layout, committed: commits.committed }
     const rows = commits.committed.length
     const columns = {
       writtenAt: new Float64Array(rows).fill(Number.NaN),
@@ -216,7 +216,8 @@ export class OldestRecords {
     i: number,
     mono: number,
   ): HeaderQuery | undefined {
-    const position = committed[i] ?? Number.NaN
+    // A share group's start offset trails the records that it has acknowledged. Only its lag accounts for them.
+    const position = Math.max(committed[i] ?? Number.NaN, (end[i] ?? Number.NaN) - (lag[i] ?? Number.NaN))
     const start = starts[i] ?? Number.NaN
     // The common case: the group has no lag, and no record was deleted before the group consumed it.
     if (lag[i] === 0 && start <= position) return undefined

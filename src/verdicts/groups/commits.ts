@@ -59,7 +59,7 @@ export function isAbsent({ knownIds, unlistedPartitions = [] }: Groups, id: stri
 }
 
 /** The list of ids keeps its identity from poll to poll while the groups stay the same. */
-const setOf = memoize((ids: readonly string[]) => new Set(ids))
+export const setOf = memoize((ids: readonly string[]) => new Set(ids))
 
 /** The age of the oldest unread record, or 0 without lag. NaN: not known. */
 export function lagSeconds({ lag, writtenAt }: Commits, row: number, { at }: Situation): number {

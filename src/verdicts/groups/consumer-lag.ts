@@ -1,7 +1,7 @@
 /** Lists the consumer groups whose oldest unread record is at least a minute old. */
 import { memoize } from '../../model/memoize.ts'
 import type { Situation } from '../situation.ts'
-import { settledMs } from './diagnosis.ts'
+import { settledMs } from './times.ts'
 import { judgeGroups } from './states.ts'
 import type { GroupVerdict, TopicVerdict } from './verdict.ts'
 

@@ -1,10 +1,12 @@
 /** Lists the partitions of one consumer group, worst first, each with its diagnosis and its member. */
 import type { Member } from '../../model/groups.ts'
 import type { Situation } from '../situation.ts'
-import { PartitionJudge, rankOf, type DiagnosisKind } from './diagnosis.ts'
-import { addRow, emptyTotals, lagOf, type Lag } from './lag-totals.ts'
+import { activityOf, rankOf, type DiagnosisKind } from './diagnosis.ts'
+import { lagOf, totalsOf, type Lag } from './lag-totals.ts'
+import { Partition, PartitionJudge } from './partition-rules.ts'
+import { readPast, type Pasts } from './pasts.ts'
 import { pollFactsOf, verdictOnGroup } from './states.ts'
-import { worstTopicFirst, type TopicVerdict } from './verdict.ts'
+import { withoutAbandoned, worstTopicFirst, type TopicVerdict } from './verdict.ts'
 
 export interface TopicLag extends Pick<TopicVerdict, 'topic' | 'isAbandoned' | 'limit' | 'isOverLimit'> {
   readonly partitions: number
@@ -33,21 +35,27 @@ const maxPartitions = 50
 /** `row` is -1 for a partition that the group has neither committed in nor been assigned. */
 interface Judged extends Pick<PartitionLag, 'topic' | 'partition' | 'diagnosis'> {
   readonly row: number
+  readonly pasts: Pasts
 }
 
 /** undefined if no coordinator that is up has reported the group. */
 export function groupDetailOf(situation: Situation, id: string): GroupDetail | undefined {
   const poll = pollFactsOf(situation)
   const verdict = verdictOnGroup(situation, id)
-  if (poll === undefined || verdict?.group === undefined || verdict.activity === undefined) return undefined
+  if (poll === undefined || verdict?.group === undefined) return undefined
   const { commits, isValid, nowMs } = poll
-  const consumed = verdict.topics.flatMap(({ totals, isAbandoned }) => (isAbandoned ? [] : [totals]))
-  const judge = new PartitionJudge(poll, verdict.group, verdict.use, verdict.activity, consumed)
+  const judge = new PartitionJudge(
+    poll,
+    verdict.group,
+    verdict.use,
+    activityOf(verdict.use),
+    withoutAbandoned(verdict.topics),
+  )
   const shown = verdict.topics.filter(({ isAbandoned, diagnosis }) => !isAbandoned || diagnosis !== undefined)
-  const hasLoss = ({ row, topic, partition, diagnosis }: Judged): boolean =>
+  const hasLoss = ({ row, pasts, topic, partition, diagnosis }: Judged): boolean =>
     rankOf[diagnosis] > rankOf.records_skipped &&
     verdict.losses.some((loss) => loss.topic === topic) &&
-    ((commits.lost[row] ?? 0) > 1 ||
+    (readPast(pasts, row).isLost ||
       verdict.use.skipped.some((run) => run.topic === topic && run.partition === partition))
   const all = shown
     .flatMap((topic) => partitionsOf(topic, judge))
@@ -67,9 +75,8 @@ export function groupDetailOf(situation: Situation, id: string): GroupDetail | u
         lag: lagOf(totals, nowMs),
       }
     }),
-    partitions: all.slice(0, maxPartitions).map(({ row, topic, partition, diagnosis }) => {
-      const totals = emptyTotals()
-      addRow(totals, commits, row, isValid(row))
+    partitions: all.slice(0, maxPartitions).map(({ row, pasts, topic, partition, diagnosis }) => {
+      const totals = totalsOf(poll, { pasts, firstRow: row, endRow: row + 1 })
       return {
         topic,
         partition,
@@ -87,12 +94,14 @@ export function groupDetailOf(situation: Situation, id: string): GroupDetail | u
 function partitionsOf(verdict: TopicVerdict, judge: PartitionJudge): readonly Judged[] {
   const { topic, totals, diagnosis, use } = verdict
   const unread = new Set(diagnosis?.kind === 'unread_partitions' ? diagnosis.numbers : [])
+  const { pasts } = use
+  const cursor = new Partition(judge, verdict)
   const judged: Judged[] = []
   for (let row = totals.firstRow; row < totals.endRow; row++) {
-    const partition = judge.numberAt(row)
-    const isUnread = unread.delete(partition) || use?.isDropped === true
-    judged.push({ row, topic, partition, diagnosis: isUnread ? 'unread_partitions' : judge.kindAt(row, verdict) })
+    const { partition } = cursor.at(row).past
+    const isUnread = unread.delete(partition) || use.isDropped
+    judged.push({ row, pasts, topic, partition, diagnosis: isUnread ? 'unread_partitions' : cursor.kind })
   }
-  for (const partition of unread) judged.push({ row: -1, topic, partition, diagnosis: 'unread_partitions' })
+  for (const partition of unread) judged.push({ row: -1, pasts, topic, partition, diagnosis: 'unread_partitions' })
   return judged
 }

@@ -1,7 +1,7 @@
 /** Sums the consumer lag of each group and topic over its partitions. */
-import { isPurgedBy, type Commits, type Group, type Groups } from '../../model/groups.ts'
-import { memoize } from '../../model/memoize.ts'
-import { validCommits } from './commits.ts'
+import type { Commits } from '../../model/groups.ts'
+import { Past, readPast, type PastRows } from './pasts.ts'
+import { settledMs } from './times.ts'
 
 /** The totals of some rows of `Commits`. */
 export interface LagTotals {
@@ -22,7 +22,10 @@ export interface LagTotals {
   readable: number
   /** When the oldest unread record was written, in `mono` ms. Infinity if no such record is known. */
   oldestAt: number
-  /** Records that were deleted before the group had read them. */
+  /** The partitions with an old lag that may consist of processed records. They count for no limit. */
+  trailing: number
+  /** The records after the committed offsets that Kafka has deleted, and those of them that the group had not read. */
+  deleted: number
   lost: number
 }
 
@@ -35,12 +38,7 @@ export interface TopicTotals extends Readonly<LagTotals> {
   readonly topicPartitions: number
 }
 
-export interface GroupLag {
-  readonly group: Group
-  readonly topics: readonly TopicTotals[]
-}
-
-export function emptyTotals(
+function emptyTotals(
   topic = '',
   firstRow = 0,
   topicPartitions = 0,
@@ -59,6 +57,8 @@ export function emptyTotals(
     records: 0,
     readable: 0,
     oldestAt: Infinity,
+    trailing: 0,
+    deleted: 0,
     lost: 0,
   }
 }
@@ -74,6 +74,8 @@ const summed = [
   'committed',
   'records',
   'readable',
+  'trailing',
+  'deleted',
   'lost',
 ] as const
 
@@ -87,14 +89,37 @@ export function sumOf(parts: readonly Readonly<LagTotals>[]): Readonly<LagTotals
   return sum
 }
 
+interface Polled {
+  readonly commits: Commits
+  readonly nowMs: number
+  /** By default every row is. */
+  readonly isValid?: (row: number) => boolean
+}
+
+const cursor = new Past()
+
+/** The rows are those of one group in one topic. */
+export function totalsOf(poll: Polled, { pasts, firstRow, endRow }: PastRows): TopicTotals {
+  const { partitions, partitionOf } = poll.commits.layout
+  const topic = partitions.topics[partitions.topicOf[partitionOf[firstRow] ?? -1] ?? -1]
+  const totals = emptyTotals(topic?.name, firstRow, topic?.count)
+  totals.endRow = endRow
+  for (let row = firstRow; row < endRow; row++) addRow(totals, poll, row, readPast(pasts, row, cursor))
+  return totals
+}
+
 /** Changes `totals` in place, because there may be half a million rows. */
-export function addRow(totals: LagTotals, commits: Commits, row: number, isValid: boolean): void {
+function addRow(totals: LagTotals, poll: Polled, row: number, past: Past): void {
+  const { commits, nowMs } = poll
+  const isValid = poll.isValid?.(row) !== false
   const lag = commits.lag[row] ?? Number.NaN
   if (Number.isNaN(commits.committed[row])) {
     if (!isValid || commits.end[row] !== commits.start[row]) totals.uncommitted++
     return
   }
   totals.committed += commits.committed[row] ?? 0
+  totals.deleted += past.deleted
+  if (past.isLost) totals.lost += past.deleted
   if (!isValid || Number.isNaN(lag)) {
     totals.unknown++
     return
@@ -104,6 +129,10 @@ export function addRow(totals: LagTotals, commits: Commits, row: number, isValid
   if (lag <= 0) return
   totals.records += lag
   const writtenAt = commits.writtenAt[row] ?? Number.NaN
+  if (past.mayTrail) {
+    if (!(nowMs - writtenAt < settledMs)) totals.trailing++
+    return
+  }
   if (writtenAt !== Infinity) totals.readable += lag
   if (Number.isNaN(writtenAt)) totals.undated++
   else if (writtenAt < totals.oldestAt) totals.oldestAt = writtenAt
@@ -121,7 +150,8 @@ export interface Lag {
 }
 
 export function lagOf(totals: Readonly<LagTotals>, nowMs: number): Lag {
-  const { known, unknown, undated, oldestAt } = totals
+  const { known, unknown, oldestAt } = totals
+  const undated = totals.undated + totals.trailing
   const isDated = known > 0 && (undated === 0 || oldestAt !== Infinity)
   return {
     records: known === 0 ? undefined : totals.records,
@@ -129,37 +159,4 @@ export function lagOf(totals: Readonly<LagTotals>, nowMs: number): Lag {
     isPartial: unknown > 0,
     isAgePartial: unknown + undated > 0,
   }
-}
-
-/** Parallel to `groups.groups`. */
-export const sumLags = memoize((groups: Groups, down: ReadonlySet<number>): readonly GroupLag[] => {
-  const { commits, isValid } = validCommits(groups, down)
-  const { groupOf, partitionOf, partitions } = commits.layout
-  let row = 0
-  return groups.groups.map((group, index) => {
-    const topics: TopicTotals[] = []
-    while (groupOf[row] === index) {
-      const topic = partitions.topicOf[partitionOf[row] ?? -1]
-      const { name, count } = partitions.topics[topic ?? -1] ?? {}
-      const totals = emptyTotals(name, row, count)
-      for (; groupOf[row] === index && partitions.topicOf[partitionOf[row] ?? -1] === topic; row++) {
-        addRow(totals, commits, row, isValid(row))
-        totals.lost += lostAt(commits, row, group)
-      }
-      if (totals.lost > 0 && isPurgedBy(group.id, totals.topic)) totals.lost = 0
-      totals.endRow = row
-      topics.push(totals)
-    }
-    return { group, topics }
-  })
-})
-
-/**
- * Transaction markers and aborted records that were deleted before the exporter started look like lost records. So a
- * single offset does not count, nor does an empty log at whose end a consumer may have been waiting all along.
- */
-function lostAt({ lost, start, end, lastPauseMs }: Commits, row: number, { members }: Group): number {
-  const records = lost[row] ?? 0
-  if (!(records > 1)) return 0
-  return start[row] === end[row] && members !== 0 && !lastPauseMs?.[row] ? 0 : records
 }

@@ -1,4 +1,5 @@
 /** Decides whether a group that commits is catching up or falling behind. */
+import { settledMs } from './times.ts'
 
 /** Taken when the group commits, which is the low point of the sawtooth of its lag. */
 export interface LagMark {
@@ -25,20 +26,34 @@ export interface LagTrend {
   readonly produced: number
 }
 
-/** Four polls. */
-const windowMs = 55_000
+/** With room for the jitter of polls. */
+const windowMs = 0.9 * settledMs
 
 export function nextMarks(before: LagMarks | undefined, mark: LagMark): LagMarks {
   const pauseMs = mark.at - (before?.newest.at ?? mark.at)
-  // What came before a stall or a rewind says nothing about the consumers' speed now.
+  // What came before a stall, a rewind or a repair says nothing about the consumers' speed now.
   const isContinued =
     before?.newest.partitions === mark.partitions &&
     mark.committed > before.newest.committed &&
-    pauseMs <= Math.max(windowMs, 2 * before.pauseMs)
+    !isRepaired(before, mark) &&
+    (pauseMs <= Math.max(windowMs, 2 * before.pauseMs) || hasKeptPace(before, mark))
   if (!isContinued) return { oldest: mark, middle: mark, newest: mark, pauseMs }
   return mark.at - before.middle.at < windowMs
     ? { oldest: before.oldest, middle: before.middle, newest: mark, pauseMs }
     : { oldest: before.middle, middle: mark, newest: mark, pauseMs }
+}
+
+const paceOf = (from: LagMark, to: LagMark): number => (to.committed - from.committed) / (to.at - from.at)
+
+/** Distinguishes a gap in the polls from a stall of the consumers. */
+function hasKeptPace({ oldest, newest }: LagMarks, mark: LagMark): boolean {
+  return Math.abs(paceOf(newest, mark) / paceOf(oldest, newest) - 1) < 0.25
+}
+
+/** The lag had grown, and now falls because the consumers are much faster. */
+function isRepaired({ oldest, newest }: LagMarks, mark: LagMark): boolean {
+  const hasTurned = newest.lag > oldest.lag && mark.lag < newest.lag
+  return hasTurned && paceOf(newest, mark) > 2 * paceOf(oldest, newest)
 }
 
 /** undefined until the group has committed for long enough. */

@@ -18,14 +18,25 @@ export function candidatesFor(limits: GroupLimits, id: string): readonly GroupLi
   return [...candidates, limits.byDefault]
 }
 
-/** Parallel to `ids`, which keeps its identity while the groups stay the same. */
-export const candidatesOfAll = memoize((ids: readonly string[], limits: GroupLimits) =>
-  ids.map((id) => candidatesFor(limits, id)),
+/** A group's limit for a topic. */
+export type LimitOf = (topic: string) => GroupLimit
+
+const forAllTopics = memoize(
+  (limit: GroupLimit): LimitOf =>
+    () =>
+      limit,
 )
 
-export function limitFor(limits: GroupLimits, candidates: readonly GroupLimit[], topic: string): GroupLimit {
-  return candidates.find((entry) => topicMatcher(entry)(topic)) ?? limits.byDefault
+export function limitsOfGroup(limits: GroupLimits, id: string): LimitOf {
+  const candidates = candidatesFor(limits, id)
+  if (candidates.length === 1) return forAllTopics(candidates[0] ?? limits.byDefault)
+  return (topic) => candidates.find((entry) => topicMatcher(entry)(topic)) ?? limits.byDefault
 }
+
+/** Parallel to `ids`, which keeps its identity while the groups stay the same. */
+export const limitsOfAll = memoize((ids: readonly string[], limits: GroupLimits) =>
+  ids.map((id) => limitsOfGroup(limits, id)),
+)
 
 /** Group id -> the entry that names it exactly, or else the earlier one that applies in its place. */
 export const expectedGroups = memoize((limits: GroupLimits): ReadonlyMap<string, GroupLimit> => {

@@ -1,16 +1,15 @@
 /** Judges all consumer groups. The page, the JSON, the series, `status` and the alerts read these verdicts. */
 import { groupBy } from '../../model/group-by.ts'
 import { defaultLimits, type GroupLimit, type GroupLimits } from '../../model/group-limits.ts'
-import type { Groups } from '../../model/groups.ts'
+import type { Group, Groups } from '../../model/groups.ts'
 import { memoize } from '../../model/memoize.ts'
 import { mapRows } from '../../model/topology.ts'
 import type { Observed } from '../../model/view.ts'
 import { isUnwritable, type PartitionHealth } from '../partitions/health.ts'
 import type { Situation } from '../situation.ts'
-import { downBrokers, isAbsent, validCommits } from './commits.ts'
+import { downBrokers, isAbsent, setOf, validCommits } from './commits.ts'
 import { groupLevels, type PollFacts } from './diagnosis.ts'
-import { sumLags, type GroupLag } from './lag-totals.ts'
-import { candidatesFor, candidatesOfAll, expectedGroups, limitFor } from './limits.ts'
+import { expectedGroups, limitsOfAll, limitsOfGroup } from './limits.ts'
 import type { StalledGroup } from './stalled-groups.ts'
 import { neverUsed, type GroupUses } from './use.ts'
 import { judgeGroup, type GroupVerdict } from './verdict.ts'
@@ -38,7 +37,16 @@ const pollOf = memoize(
     const rows = health && mapRows(health.layout, commits.layout.partitions)
     const isUnwritableAt =
       health && ((row: number) => isUnwritable(health, rows?.[commits.layout.partitionOf[row] ?? -1] ?? -1))
-    return { groups, down, commits, isValid, blocked, nowMs: at.mono, isUnwritable: isUnwritableAt }
+    return {
+      groups,
+      down,
+      commits,
+      isValid,
+      areAllValid: down.size === 0,
+      blocked,
+      nowMs: at.mono,
+      isUnwritable: isUnwritableAt,
+    }
   },
 )
 
@@ -67,24 +75,29 @@ function judgeAll(
 ): readonly GroupVerdict[] {
   const stalls = new Map(stalled.map((stall) => [stall.id, stall]))
   const expected = expectedGroups(limits)
-  const verdictOn = (id: string, candidates: readonly GroupLimit[] = candidatesFor(limits, id), lag?: GroupLag) => {
+  // The memory lacks the poll if a state file was loaded or discarded since.
+  const current = poll !== undefined && poll.commits === uses.commits ? poll : undefined
+  const verdictOn = (id: string, limitOf = limitsOfGroup(limits, id), group?: Group) => {
     const facts = {
       id,
-      lag: lag !== undefined && poll?.down.has(lag.group.coordinator) === false ? lag : undefined,
-      isAbsent: lag === undefined && poll !== undefined && isAbsent(poll.groups, id),
+      group: group !== undefined && current?.down.has(group.coordinator) === false ? group : undefined,
+      isAbsent: group === undefined && current !== undefined && isAbsent(current.groups, id),
       use: uses.byId.get(id) ?? neverUsed,
       stall: stalls.get(id),
       expectedBy: expected.get(id),
-      limitOf: (topic: string) => limitFor(limits, candidates, topic),
+      limitOf,
     }
     return judgeGroup(facts, poll, poll?.nowMs ?? 0)
   }
   if (poll === undefined) return worstFirst(stalled.map(({ id }) => verdictOn(id)))
   const { ids } = poll.commits.layout
-  const candidates = candidatesOfAll(ids, limits)
-  const reported = sumLags(poll.groups, poll.down).map((lag, i) => verdictOn(lag.group.id, candidates[i], lag))
-  const others = new Set([...poll.groups.knownIds, ...stalls.keys(), ...expected.keys(), ...uses.byId.keys()])
-  for (const id of ids) others.delete(id)
+  const limitsOf = limitsOfAll(ids, limits)
+  const reported = poll.groups.groups.map((group, i) => verdictOn(group.id, limitsOf[i], group))
+  const listed = setOf(ids)
+  const others = new Set<string>()
+  for (const known of [poll.groups.knownIds, stalls.keys(), expected.keys(), uses.byId.keys()]) {
+    if (known !== ids) for (const id of known) if (!listed.has(id)) others.add(id)
+  }
   return worstFirst([...reported, ...[...others].map((id) => verdictOn(id))])
 }
 

@@ -1,7 +1,9 @@
 /** Remembers how a group uses one topic: whether it still reads it, and which partitions it has never committed in. */
-import type { Commits, Group } from '../../model/groups.ts'
+import type { Commits, Group, GroupType } from '../../model/groups.ts'
 import { topicsByName, type Offsets } from '../../model/topology.ts'
-import type { TopicTotals } from './lag-totals.ts'
+import { noTopicTotals, type TopicTotals } from './lag-totals.ts'
+import { noProgress, type Movement, type TopicProgress } from './progress.ts'
+import { keepExpiredMs, pollMs } from './times.ts'
 
 /** A partition with records, in which the group has no committed offset. */
 export interface Uncommitted {
@@ -13,8 +15,14 @@ export interface Uncommitted {
 }
 
 /** Times are in `mono` ms. */
-export interface TopicUse {
+export interface TopicUse extends TopicProgress {
   readonly topic: string
+  readonly topicId?: string | undefined
+  /** As of the last poll that showed the group. */
+  readonly totals: TopicTotals
+  readonly observedSince: number
+  /** The last change of an offset came after this time. */
+  readonly movedAfter?: number | undefined
   /** When the topic was last assigned to a member, or an offset changed. */
   readonly usedAt?: number | undefined
   /** In the last known assignment, no member had the topic. That outlasts a rebalance and an empty group. */
@@ -45,36 +53,49 @@ export interface TopicFacts {
 /** Enough to show the fault. Thousands of groups may each read one partition of a large topic. */
 export const maxUncommitted = 16
 const noneUncommitted: readonly Uncommitted[] = []
-/** Bounds the memory of groups that never return. */
-const keepExpiredMs = 30 * 86_400_000
-/** The exporter sees a group's last commit up to a poll late. */
-const expirySlackMs = 20_000
 
-export function nextTopicUse(
-  before: TopicUse | undefined,
-  { assignment, members = 0 }: Group,
-  totals: TopicTotals,
-  isOver: boolean,
-  facts: TopicFacts,
-): TopicUse {
+/** What one poll shows of a group in one topic. */
+interface PolledTopic {
+  readonly group: Group
+  readonly topicId: string | undefined
+  readonly totals: TopicTotals
+  readonly movement: Movement
+  /** The poll before, of those that showed the group. */
+  readonly lastSeenAt: number
+}
+
+export function nextTopicUse(before: TopicUse | undefined, polled: PolledTopic, facts: TopicFacts): TopicUse {
+  const { group, topicId, totals, movement, lastSeenAt } = polled
+  const { assignment, members = 0 } = group
   const { topic, committed, known, unknown, readable, oldestAt } = totals
   const { nowMs } = facts
   const partitions = known + unknown
-  const hasMoved = before?.partitions === partitions && before.committed !== committed
+  const hasMoved = movement.hasAdvanced || (before?.partitions === partitions && before.committed !== committed)
   // A group in which no member has an assignment has a fault, and has dropped nothing.
   const isAssigned = assignment?.size ? assignment.has(topic) : undefined
   const isDropped = isAssigned === undefined ? before?.isDropped === true && !hasMoved : !isAssigned
   const isKnown = unknown + totals.undated === 0
   const wasAssigned = isAssigned === true || before?.wasAssigned === true
   const isComplete = partitions === totals.topicPartitions
+  const wasOverLimit = before?.wasOverLimit === true
+  const usedAt = members > 0 ? nowMs : hasMoved ? lastSeenAt : undefined
   return {
     topic,
-    usedAt: !isDropped && (members > 0 || hasMoved) ? nowMs : before?.usedAt,
+    topicId,
+    totals,
+    pasts: movement.pasts,
+    firstRow: movement.firstRow,
+    endRow: movement.endRow,
+    commitsExactly: movement.commitsExactly,
+    jumps: movement.jumps,
+    observedSince: before?.observedSince ?? nowMs,
+    movedAfter: hasMoved ? lastSeenAt : before?.movedAfter,
+    usedAt: (isDropped ? undefined : usedAt) ?? before?.usedAt,
     isDropped,
     wasAssigned,
-    wasOverLimit: (isOver && wasAssigned && !isDropped) || (before?.wasOverLimit === true && (isOver || !isKnown)),
+    wasOverLimit,
     wasComplete: isComplete || before?.wasComplete === true,
-    uncommitted: isComplete || isDropped ? noneUncommitted : nextUncommitted(before, totals, facts),
+    uncommitted: isComplete || (isDropped && !wasOverLimit) ? noneUncommitted : nextUncommitted(before, totals, facts),
     committed,
     partitions,
     records: isKnown ? readable : Math.max(readable, before?.records ?? 0),
@@ -110,13 +131,30 @@ function nextUncommitted(before: TopicUse | undefined, totals: TopicTotals, fact
 }
 
 /**
- * For a topic in which the group has no offsets any more. Kafka expires them after `offsets.retention.minutes` without
- * use. If they are gone sooner, they were deleted on purpose, and the result is undefined.
+ * For a topic in which the group has no offsets any more. Kafka expires them after `offsets.retention.minutes`, except
+ * those of share groups. If they are gone sooner, they were deleted on purpose, and the result is undefined.
  */
-export function ifExpired(before: TopicUse, { commits, offsetsRetentionMs, nowMs }: TopicFacts): TopicUse | undefined {
-  const { topic, expiredAt, oldestAt = nowMs, usedAt = oldestAt, records } = before
-  if (!topicsByName(commits.layout.partitions).has(topic)) return undefined
+export function ifExpired(before: TopicUse, type: GroupType, facts: TopicFacts): TopicUse | undefined {
+  const { commits, offsetsRetentionMs, nowMs } = facts
+  const { topic, topicId, expiredAt, usedAt, movedAfter, isDropped, uncommitted } = before
+  const current = topicsByName(commits.layout.partitions).get(topic)
+  if (current === undefined || (topicId !== undefined && (current.id ?? topicId) !== topicId)) return undefined
   if (expiredAt !== undefined) return nowMs - expiredAt < keepExpiredMs ? before : undefined
-  const hasExpired = records > 0 && nowMs - usedAt >= offsetsRetentionMs - expirySlackMs
-  return hasExpired ? { ...before, uncommitted: noneUncommitted, expiredAt: nowMs } : undefined
+  // The offsets of the partitions with unread records may have been the first to expire.
+  const waiting = before.wasComplete ? uncommitted.flatMap(({ since }) => since ?? []) : []
+  const oldestAt = Math.min(before.oldestAt ?? nowMs, ...waiting)
+  const records = Math.max(before.records, waiting.length)
+  // A classic group counts from when it became empty. Other groups, and dropped topics, count from the last commit.
+  const lastCommitAt = movedAfter ?? Math.min(oldestAt, before.observedSince, usedAt ?? Infinity)
+  const from = type === 'classic' && !isDropped ? (usedAt ?? lastCommitAt) : lastCommitAt
+  if (type === 'share' || records === 0 || nowMs - from < offsetsRetentionMs - pollMs) return undefined
+  return {
+    ...before,
+    ...noProgress,
+    totals: noTopicTotals,
+    uncommitted: noneUncommitted,
+    records,
+    oldestAt,
+    expiredAt: nowMs,
+  }
 }

@@ -1,13 +1,11 @@
 /** Judges one consumer group: each of its topics against its limit, and the group by its worst partition. */
 import { groupBy } from '../../model/group-by.ts'
 import type { GroupLimit } from '../../model/group-limits.ts'
-import { isRebalancing, type Group } from '../../model/groups.ts'
+import { isUnsettled, readsTopics, type Group } from '../../model/groups.ts'
 import {
   activityOf,
   diagnosisTraits,
-  PartitionJudge,
   rankOf,
-  settledMs,
   type Activity,
   type Diagnosis,
   type GroupLevel,
@@ -15,25 +13,16 @@ import {
   type PollFacts,
   type UnknownReason,
 } from './diagnosis.ts'
-import { lagOf, noTopicTotals, sumOf, type GroupLag, type Lag, type LagTotals, type TopicTotals } from './lag-totals.ts'
-import { expectsTopic } from './limits.ts'
+import { lagOf, sumOf, totalsOf, type Lag, type LagTotals } from './lag-totals.ts'
+import type { LimitOf } from './limits.ts'
+import { measureTopics, type TopicMeasure } from './over-limit.ts'
+import { Partition, PartitionJudge } from './partition-rules.ts'
 import type { StalledGroup } from './stalled-groups.ts'
+import { isLaterThan, newsMs, pausedMs, settledMs } from './times.ts'
 import type { TopicUse } from './topic-use.ts'
-import { isMissed, isOfTool, pausedMs, type GroupUse } from './use.ts'
+import { isMissed, isRetired, type GroupUse } from './use.ts'
 
-export interface TopicVerdict {
-  readonly topic: string
-  readonly totals: TopicTotals
-  readonly use: TopicUse | undefined
-  readonly limit: GroupLimit
-  /** The group no longer consumes the topic, and is not expected to. Its lag does not count. */
-  readonly isAbandoned: boolean
-  /** What is held against the limit. It includes partitions without an offset, and offsets that have expired. */
-  readonly ageMs: number
-  readonly records: number
-  readonly isOverLimit: boolean
-  /** Only the producer's timestamps, which can be wrong, put the topic over its limit so far. */
-  readonly isAgeInDoubt: boolean
+export interface TopicVerdict extends TopicMeasure {
   /** Why the topic is behind. */
   readonly diagnosis: Diagnosis | undefined
 }
@@ -43,7 +32,6 @@ export interface GroupVerdict {
   /** Absent if the group does not exist, or while its coordinator does not respond. */
   readonly group: Group | undefined
   readonly use: GroupUse
-  readonly activity: Activity | undefined
   readonly level: GroupLevel
   readonly diagnosis: Diagnosis
   /** The next worst diagnosis of another kind. */
@@ -61,7 +49,7 @@ export interface GroupVerdict {
   readonly isMissing: boolean
   /** Fresh facts show the group's offsets, or that it does not exist. */
   readonly isReported: boolean
-  /** The group's consumers will not come back under this id. */
+  /** The group belongs to one of Kafka's tools, or has a successor. */
   readonly isRetired: boolean
   /** Only its first assignment shows which topics a group has dropped. */
   readonly awaitsAssignment: boolean
@@ -71,57 +59,55 @@ export type Loss = Extract<Diagnosis, { kind: 'records_skipped' }> & { readonly 
 
 export interface GroupFacts {
   readonly id: string
-  readonly lag: GroupLag | undefined
+  readonly group: Group | undefined
   readonly isAbsent: boolean
   readonly use: GroupUse
   readonly stall: StalledGroup | undefined
   readonly expectedBy: GroupLimit | undefined
-  readonly limitOf: (topic: string) => GroupLimit
+  readonly limitOf: LimitOf
 }
 
-const dayMs = 86_400_000
-/** Within two polls, a group that keeps up has passed the records that were written before the exporter started. */
-const confirmAgeMs = 25_000
+const keepingUp: Diagnosis = { kind: 'keeping_up' }
+const noConsumers: Diagnosis = { kind: 'no_consumers' }
+const noLosses: readonly Loss[] = []
 
 /** `poll` is undefined without current data on groups. */
 export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs: number): GroupVerdict {
-  const { id, lag, use, expectedBy, limitOf } = facts
-  const group = lag?.group
+  const { id, group, use, expectedBy, limitOf } = facts
   const isReported = facts.isAbsent || (group !== undefined && group.areOffsetsUnknown !== true)
-  const activity = group && activityOf(group, use, nowMs)
-  const topics = isReported ? measureTopics(facts, nowMs) : []
-  const counted = topics.filter(({ isAbandoned }) => !isAbandoned)
-  const consumed = counted.map(({ totals }) => totals)
-  const judge = poll && group && activity && new PartitionJudge(poll, group, use, activity, consumed)
-  for (const topic of topics) topic.diagnosis = diagnoseTopic(topic, use, judge, poll, nowMs)
-  const totals = sumOf(consumed)
-  const losses = lossesOf(facts, counted, nowMs)
+  const activity = activityOf(use)
+  const topics = isReported && poll !== undefined ? judgeTopics(facts, activity, poll) : []
+  const counted = withoutAbandoned(topics)
+  const totals = sumOf(counted.map((topic) => topic.totals))
+  const losses = use.skipped.length + totals.deleted === 0 ? noLosses : lossesOf(facts, counted, nowMs)
   const applying = isReported ? counted.map(({ limit }) => limit) : use.topics.map(({ topic }) => limitOf(topic))
-  const limits = applying.length === 0 ? [expectedBy ?? limitOf('')] : [...new Set(applying)]
+  if (applying.length === 0) applying.push(expectedBy ?? limitOf(''))
+  const limits = applying.length === 1 ? applying : [...new Set(applying)]
   const isIgnored = limits.every((limit) => limit.isIgnored)
   const isWanted = expectedBy !== undefined || limits.some((limit) => isMissed(id, use, limit, nowMs))
 
-  const found: Diagnosis[] = facts.stall === undefined ? [] : [{ kind: 'stalled', stall: facts.stall }]
+  const ofGroup = !isReported ? unknown('unreported') : isWanted ? diagnoseGroup(facts, totals, activity) : noConsumers
+  const found = [ofGroup]
+  if (facts.stall !== undefined) found.push({ kind: 'stalled', stall: facts.stall })
   if (isWanted) {
-    found.push(...losses.filter(({ limit }) => isIgnored || !limit.isIgnored))
-    for (const { diagnosis, limit } of topics.toSorted(worstTopicFirst))
+    for (const loss of losses) if (isIgnored || !loss.limit.isIgnored) found.push(loss)
+    for (const { diagnosis, limit } of topics.length > 1 ? topics.toSorted(worstTopicFirst) : topics)
       if (diagnosis !== undefined && (isIgnored || !limit.isIgnored)) found.push(diagnosis)
   }
-  found.push(isWanted || !isReported ? otherwise(facts, isReported, totals, activity) : { kind: 'no_consumers' })
-  const [diagnosis = { kind: 'keeping_up' }, ...others] = found.sort((a, b) => rankOf[a.kind] - rankOf[b.kind])
-  const also = others.find(({ kind }) => kind !== diagnosis.kind && rankOf[kind] < rankOf.behind)
-  const isMissing = found.some(({ kind }) => kind === 'missing')
-  const exceeded = isMissing ? [expectedBy] : topics.flatMap(({ isOverLimit, limit }) => (isOverLimit ? [limit] : []))
-  const isCritical = isWanted && exceeded.some((limit) => limit?.severity === 'critical')
-  const level = isIgnored ? 'idle' : isCritical ? 'critical' : diagnosisTraits[diagnosis.kind].level
+  if (found.length > 1) found.sort((a, b) => rankOf[a.kind] - rankOf[b.kind])
+  const diagnosis = found[0] ?? ofGroup
+  const neverStarts = ofGroup.kind === 'not_ready' && expectedBy !== undefined && topics.length === 0
+  const isMissing = ofGroup.kind === 'missing' || neverStarts
+  const isCritical = isMissing
+    ? expectedBy?.severity === 'critical'
+    : isWanted && topics.some(({ isOverLimit, limit }) => isOverLimit && limit.severity === 'critical')
   return {
     id,
     group,
     use,
-    activity,
-    level,
+    level: isIgnored ? 'idle' : isCritical ? 'critical' : diagnosisTraits[diagnosis.kind].level,
     diagnosis,
-    also,
+    also: found.find(({ kind }) => kind !== diagnosis.kind && rankOf[kind] < rankOf.behind),
     totals,
     lag: lagOf(totals, nowMs),
     topics,
@@ -130,14 +116,18 @@ export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs
     expectedBy,
     isMissing,
     isReported,
-    isRetired: use.isIdle && expectedBy === undefined && isOfTool(id),
+    isRetired: expectedBy === undefined && isRetired(id, use),
     awaitsAssignment: awaitsAssignment(group, use, nowMs),
   }
 }
 
 function awaitsAssignment(group: Group | undefined, use: GroupUse, nowMs: number): boolean {
-  if (group === undefined || use.topics.some(({ wasAssigned }) => wasAssigned)) return false
-  return (isRebalancing(group) || group.members === undefined) && nowMs - (group.observedSince ?? nowMs) < pausedMs
+  if (group === undefined || nowMs - use.observedSince >= pausedMs) return false
+  return (isUnsettled(group) || group.members === undefined) && !use.topics.some(({ wasAssigned }) => wasAssigned)
+}
+
+export function withoutAbandoned(topics: readonly TopicVerdict[]): readonly TopicVerdict[] {
+  return topics.some(({ isAbandoned }) => isAbandoned) ? topics.filter(({ isAbandoned }) => !isAbandoned) : topics
 }
 
 export function worstTopicFirst(a: TopicVerdict, b: TopicVerdict): number {
@@ -147,102 +137,99 @@ export function worstTopicFirst(a: TopicVerdict, b: TopicVerdict): number {
 
 type Draft = { -readonly [Key in keyof TopicVerdict]: TopicVerdict[Key] }
 
-function measureTopics(facts: GroupFacts, nowMs: number): readonly Draft[] {
-  const { lag, use: groupUse, limitOf } = facts
-  const measure = (topic: string, totals: TopicTotals, use: TopicUse | undefined): Draft => {
-    const limit = limitOf(topic)
-    const isAbandoned = use?.isDropped === true && !use.wasOverLimit && !expectsTopic(limit, topic)
-    const { records = totals.readable, oldestAt = totals.oldestAt } = use?.expiredAt === undefined ? {} : use
-    const ageMs = Math.max(0, nowMs - Math.min(oldestAt, uncommittedSince(facts, use, limit)))
-    const isTooOld = !isAbandoned && !limit.isIgnored && ageMs > limit.maxLagMs
-    const isAgeInDoubt =
-      isTooOld && nowMs - (lag?.group.observedSince ?? -Infinity) + (limit.waitMs ?? Infinity) < confirmAgeMs
-    const isOverLimit = isTooOld && !isAgeInDoubt
-    return { topic, totals, use, limit, isAbandoned, ageMs, records, isOverLimit, isAgeInDoubt, diagnosis: undefined }
-  }
-  const topics = (lag?.topics ?? []).map((totals, i) => measure(totals.topic, totals, groupUse.topics[i]))
-  for (const use of groupUse.topics) {
-    const expired = use.expiredAt === undefined ? undefined : measure(use.topic, noTopicTotals, use)
-    if (expired?.isAbandoned === false) topics.push(expired)
-  }
-  const byRecords = topics.filter(({ limit, isAbandoned }) => limit.maxRecords !== undefined && !isAbandoned)
-  for (const [{ maxRecords = Infinity }, ofLimit] of groupBy(byRecords, ({ limit }) => limit)) {
-    if (ofLimit.reduce((sum, { records }) => sum + records, 0) <= maxRecords) continue
-    for (const topic of ofLimit) topic.isOverLimit ||= topic.records > maxRecords / ofLimit.length
-  }
-  return topics
+function judgeTopics(facts: GroupFacts, activity: Activity, poll: PollFacts): readonly TopicVerdict[] {
+  const { group, use, expectedBy, limitOf, stall } = facts
+  // While Kafka stalls a group, its owners still need to hear that it is over its limit.
+  const excusedMs = stall === undefined ? activity.excusedMs : 0
+  const current = poll.areAllValid ? use.topics : use.topics.map((topic) => withValidTotals(topic, poll))
+  const limitFacts = { nowMs: poll.nowMs, excusedMs, isExpected: expectedBy !== undefined, limitOf }
+  const topics: readonly Draft[] = measureTopics(current, limitFacts)
+  const judge = group && new PartitionJudge(poll, group, use, activity, withoutAbandoned(topics))
+  for (const topic of topics) topic.diagnosis = diagnoseTopic(topic, use, judge, poll)
+  return topics.some(isForgotten) ? topics.filter((topic) => !isForgotten(topic)) : topics
 }
 
-/** Since when records have waited in a partition without an offset that the group has to read. Infinity: in none. */
-function uncommittedSince({ expectedBy }: GroupFacts, use: TopicUse | undefined, limit: GroupLimit): number {
-  if (use === undefined || use.uncommitted.length === 0) return Infinity
-  // Some applications never commit, and some read one partition for each group.
-  const isSubscribed = use.wasAssigned && (use.partitions > 0 || expectedBy !== undefined)
-  if (!isSubscribed && !use.wasComplete && !expectsTopic(limit, use.topic)) return Infinity
-  return Math.min(...use.uncommitted.map(({ since = Infinity }) => since))
+const isForgotten = ({ isAbandoned, use }: TopicVerdict): boolean => isAbandoned && use.expiredAt !== undefined
+
+/** Leaves out what a broker has reported that has died since the poll. */
+function withValidTotals(use: TopicUse, poll: PollFacts): TopicUse {
+  for (let row = use.firstRow; row < use.endRow; row++) {
+    if (!poll.isValid(row)) return { ...use, totals: totalsOf(poll, use) }
+  }
+  return use
 }
 
 function diagnoseTopic(
   verdict: TopicVerdict,
-  { advancedAt = -Infinity }: GroupUse,
+  { advancedAt = -Infinity, intervalMs = Number.NaN }: GroupUse,
   judge: PartitionJudge | undefined,
-  poll: PollFacts | undefined,
-  nowMs: number,
+  { nowMs, isUnwritable }: PollFacts,
 ): Diagnosis | undefined {
-  const { topic, use, totals, isAbandoned, isOverLimit, ageMs, records } = verdict
-  if (use?.expiredAt !== undefined) return { kind: 'offsets_expired', topic, records }
-  const isBehind = isOverLimit || ageMs >= settledMs
-  if (use?.isDropped === true) {
+  const { topic, use, totals, limit, isAbandoned, isOverLimit, ageMs, records } = verdict
+  if (use.expiredAt !== undefined) return { kind: 'offsets_expired', topic, records }
+  const isBehind = isOverLimit || ageMs >= Math.min(settledMs, limit.maxLagMs)
+  if (use.isDropped) {
     // A service that has died looks like a topic that was dropped on purpose. For a day, the page shows both.
-    const isShown = isBehind && (!isAbandoned || nowMs - (use.usedAt ?? -Infinity) < dayMs)
+    const isShown = isBehind && (!isAbandoned || nowMs - (use.usedAt ?? -Infinity) < newsMs)
     return isShown ? { kind: 'unread_partitions', topic, reason: 'unassigned', numbers: [] } : undefined
   }
-  const mayHaveFault = isBehind || totals.beyondEnd > 0 || poll?.isUnwritable !== undefined
-  const worst = mayHaveFault && judge && poll ? worstPartition(verdict, judge, poll) : undefined
-  if (worst !== undefined && rankOf[worst.kind] <= rankOf.catching_up) return worst
-  const numbers = (use?.uncommitted ?? [])
-    .filter(({ since }) => since !== undefined && (isOverLimit || (totals.known > 0 && advancedAt - since >= pausedMs)))
-    .map(({ partition }) => partition)
+  const mayHaveFault = isBehind || totals.beyondEnd > 0 || isUnwritable !== undefined
+  const worst = mayHaveFault && judge ? worstPartition(verdict, judge) : undefined
+  if (use.uncommitted.length === 0 || (worst !== undefined && rankOf[worst.kind] <= rankOf.catching_up)) return worst
+  const isLate = (since: number): boolean =>
+    isOverLimit || (totals.known > 0 && isLaterThan(intervalMs, advancedAt - since))
+  const numbers = use.uncommitted.flatMap(({ since, partition }) =>
+    since !== undefined && isLate(since) ? [partition] : [],
+  )
   return numbers.length === 0 ? worst : { kind: 'unread_partitions', topic, reason: 'uncommitted', numbers }
 }
 
-function worstPartition(verdict: TopicVerdict, judge: PartitionJudge, { commits }: PollFacts): Diagnosis | undefined {
+function worstPartition(verdict: TopicVerdict, judge: PartitionJudge): Diagnosis | undefined {
   const { topic, totals } = verdict
+  const partition = new Partition(judge, verdict)
   let kind = 'keeping_up' as PartitionKind
   let rows: number[] = []
   for (let row = totals.firstRow; row < totals.endRow; row++) {
-    const found = judge.kindAt(row, verdict)
-    if (found === 'unknown' || rankOf[found] > rankOf[kind]) continue
+    const found = partition.at(row).kind
+    if (found === 'keeping_up' || (Number.isNaN(partition.past.offset) && found === 'unknown')) continue
+    if (rankOf[found] > rankOf[kind]) continue
     if (found !== kind) rows = []
     kind = found
     rows.push(row)
   }
-  if (kind === 'keeping_up' || kind === 'unknown' || kind === 'no_consumers') return undefined
+  if (kind === 'keeping_up' || kind === 'no_consumers') return undefined
+  // The totals show the other reasons, and `diagnoseGroup` names them.
+  if (kind === 'unknown') return unknown(judge.activity.excusedMs > 0 ? 'gap' : 'timestamps')
   if (kind === 'unread_partitions') {
-    const numbers = rows.length === totals.topicPartitions ? [] : rows.map((row) => judge.numberAt(row))
-    return { kind, topic, reason: judge.knowsAssignment ? 'unassigned' : 'unmoved', numbers }
+    const numbers = rows.length === totals.topicPartitions ? [] : rows.map((row) => partition.at(row).past.partition)
+    return { kind, topic, reason: judge.group.assignment === undefined ? 'unmoved' : 'unassigned', numbers }
   }
-  const row = rows.reduce((oldest, next) => (judge.ageAt(next) > judge.ageAt(oldest) ? next : oldest))
-  const offset = commits.committed[row] ?? Number.NaN
+  const { writtenAt } = judge.poll.commits
+  const oldest = rows.reduce((row, next) => ((writtenAt[next] ?? 0) < (writtenAt[row] ?? 0) ? next : row))
+  const { past, isBlocked, beganAtFailover } = partition.at(oldest)
   return {
     kind,
     topic,
-    partition: judge.numberAt(row),
+    partition: past.partition,
     partitions: rows.length,
-    offset,
-    unmovedMs: judge.unmovedAt(row),
+    offset: past.offset,
+    unmovedMs: past.waitedMs,
+    isBlocked,
+    beganAtFailover,
   }
 }
 
 /** What the group has skipped recently, and what it is bound to skip. A loss that has not grown for a day is old news. */
-function lossesOf({ use, lag, limitOf }: GroupFacts, topics: readonly TopicVerdict[], nowMs: number): readonly Loss[] {
-  if (use.lost === 0 && use.skipped.length === 0) return []
-  const isNews = nowMs - (use.lostAt ?? -Infinity) < dayMs
-  // Running consumers may have fetched the records before the deletion. Between checkpoints, they usually have.
-  const isInferred = lag?.group.members !== 0 || !use.hadMembers
+function lossesOf(facts: GroupFacts, topics: readonly TopicVerdict[], nowMs: number): readonly Loss[] {
+  const { use, group, expectedBy, limitOf } = facts
+  // A group that was never seen in use starts no alert, so it need not get the benefit of the doubt.
+  const isUnused = use.isIdle && use.usedAt === undefined && expectedBy === undefined
+  const isNews = nowMs - (use.lostAt ?? use.observedSince) < newsMs
+  // Running consumers may have fetched the records before the deletion.
+  const isInferred = group?.members !== 0 || !use.hadMembers
   const ahead = topics
-    .filter(({ diagnosis }) => !isInferred || diagnosis?.kind !== 'periodic')
-    .flatMap(({ topic, totals: { lost } }) => (isNews && lost > 0 ? [{ topic, records: lost, isInferred }] : []))
+    .map(({ topic, totals }) => ({ topic, records: isUnused ? totals.deleted : totals.lost, isInferred }))
+    .filter(({ records }) => isNews && records > 0)
   const losses = [...groupBy([...use.skipped, ...ahead], ({ topic }) => topic)].map(([topic, parts]): Loss => ({
     kind: 'records_skipped',
     topic,
@@ -253,26 +240,28 @@ function lossesOf({ use, lag, limitOf }: GroupFacts, topics: readonly TopicVerdi
   return losses.sort((a, b) => b.records - a.records)
 }
 
-/** The diagnosis of a group in which no partition shows a fault. */
-function otherwise(
-  { lag, isAbsent, expectedBy }: GroupFacts,
-  isReported: boolean,
+const unknown = (reason: UnknownReason, partitions = 0): Diagnosis => ({ kind: 'unknown', reason, partitions })
+
+/** What the group shows apart from the faults of its partitions. The first line that holds gives the answer. */
+function diagnoseGroup(
+  { group, use, expectedBy }: GroupFacts,
   totals: Readonly<LagTotals>,
-  activity: Activity | undefined,
+  activity: Activity,
 ): Diagnosis {
-  const unknown = (reason: UnknownReason, partitions = 0): Diagnosis => ({ kind: 'unknown', reason, partitions })
-  if (!isReported) return unknown('unreported')
-  const isEmpty = isAbsent || (lag?.group.members === 0 && lag.topics.length === 0)
-  const neverSettles = lag?.topics.length === 0 && (activity?.rebalancingMs ?? 0) >= pausedMs
-  if (neverSettles && expectedBy !== undefined) return { kind: 'missing' }
-  if (isEmpty) return { kind: expectedBy === undefined ? 'no_consumers' : 'missing' }
+  const hasRows = use.topics.some(({ expiredAt }) => expiredAt === undefined)
+  const neverSettles = activity.rebalancingMs >= pausedMs
+  if (group === undefined || (group.members === 0 && !hasRows)) return expectedBy ? { kind: 'missing' } : noConsumers
+  if (neverSettles && group.state === 'NotReady') return { kind: 'not_ready' }
+  if (neverSettles && !hasRows && expectedBy !== undefined) return { kind: 'missing' }
+  if (!hasRows && !readsTopics(group)) return noConsumers
   if (totals.unknown > 0) return unknown('lag', totals.unknown)
+  if (totals.deleted > totals.lost) return unknown('deleted')
   if (totals.undated > 0) return unknown('age')
   if (totals.known === 0) return unknown('no_offsets')
   if (totals.uncommitted > 0) return unknown('uncommitted', totals.uncommitted)
+  if (totals.trailing > 0) return unknown('trailing', totals.trailing)
   // Between the rounds of an endless rebalance the group is Stable. Only a commit shows that it works.
-  const awaitsCommit = (activity?.rebalancingMs ?? 0) > 0 && totals.readable > 0 && lag?.group.members !== 0
-  if (awaitsCommit || (lag !== undefined && isRebalancing(lag.group))) return unknown('rebalance')
-  const hasNoSignOfLife = lag?.group.members === 0 && lag.group.advancedAt === undefined
-  return { kind: activity?.hasNoConsumers === true || hasNoSignOfLife ? 'no_consumers' : 'keeping_up' }
+  const awaitsCommit = activity.rebalancingMs > 0 && totals.readable > 0 && group.members !== 0
+  if (awaitsCommit || isUnsettled(group)) return unknown('rebalance')
+  return activity.hasNoConsumers || (group.members === 0 && !activity.hasAdvanced) ? noConsumers : keepingUp
 }

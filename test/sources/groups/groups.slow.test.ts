@@ -494,23 +494,6 @@ describe('assignments', () => {
     fake.commits = [{ ...committed('one'), error: 14, topics: [] }]
     expect(rowsOf(await setup.poll())).toEqual({})
   })
-
-  it('are not needed to detect a consumer: advancing commits reveal one that is not a member', async () => {
-    const fake = { listed: [{ id: 'flink', state: 'Empty' }], commits: [committed('flink', 5, 5)] }
-    const setup = new Setup([await coordinator(fake)])
-    const poll = async (...offsets: readonly number[]) => {
-      setup.now += 1_000
-      fake.commits = [committed('flink', ...offsets)]
-      const [group] = (await setup.poll())?.groups ?? []
-      return [group?.members, group?.advancedAt, group?.observedSince]
-    }
-    expect(await poll(5, 5)).toEqual([0, undefined, 2_000])
-    expect(await poll(5, 5)).toEqual([0, undefined, 2_000])
-    // The offsets were reset, which is not progress.
-    expect(await poll(0, 5)).toEqual([0, undefined, 2_000])
-    expect(await poll(0, 6)).toEqual([0, 5_000, 2_000])
-    expect(await poll(0, 6)).toEqual([0, 5_000, 2_000])
-  })
 })
 
 it('groups that a stopping coordinator no longer lists stay known while their offsets partition is leaderless', async () => {

@@ -1,8 +1,6 @@
-/** Plays polls of one consumer group through the source's memory and the store. A test changes the fields between polls. */
+/** Plays polls of one consumer group through the store. A test changes the fields between polls. */
 import { defaultLimits, type GroupLimit } from '../../../src/model/group-limits.ts'
-import type { Commits, Group } from '../../../src/model/groups.ts'
-import { mapCommitRows, nextMoves, nextProgress, type Progress } from '../../../src/sources/groups/progress.ts'
-import { Skips } from '../../../src/sources/groups/skips.ts'
+import type { Group } from '../../../src/model/groups.ts'
 import { groupSection } from '../../../src/state/groups-section.ts'
 import { isWithinLimits, lagBreaches, lossBreaches } from '../../../src/verdicts/groups/breaches.ts'
 import { verdictOnGroup } from '../../../src/verdicts/groups/states.ts'
@@ -21,6 +19,8 @@ export const partition = (topic = 'orders', committed = 10_000) => ({
 export class Story {
   id = 'billing'
   exists = true
+  /** The group's coordinator does not respond. */
+  hidden = false
   group: Partial<Group> = {}
   /** Sorted by topic. */
   partitions = [partition(), partition()]
@@ -36,9 +36,8 @@ export class Story {
     const store = new TestStore()
     const groupLimits = { ...defaultLimits, entries: this.#entries }
     store.store.reconfigure({ bootstrapServers: [], brokerRetentionMs: 0, groupLimits })
-    const progress: ReadonlyMap<string, Progress> = new Map()
     const section = groupSection(store.store, () => store.now)
-    return { store, section, progress, skips: new Skips(), last: undefined as Commits | undefined }
+    return { store, section }
   }
 
   restart(withStateFile: boolean): this {
@@ -59,7 +58,7 @@ export class Story {
     return this
   }
 
-  with(fields: Partial<Pick<Story, 'id' | 'exists' | 'group' | 'partitions'>>): this {
+  with(fields: Partial<Pick<Story, 'id' | 'exists' | 'hidden' | 'group' | 'partitions'>>): this {
     return Object.assign(this, fields)
   }
 
@@ -85,18 +84,18 @@ export class Story {
 
   #poll(): void {
     const { id, partitions } = this
-    const exporter = this.#exporter
-    const { store, last } = exporter
+    const { store } = this.#exporter
     const { mono } = store.now
     const layout = layoutOf(
       Object.fromEntries(
         partitions.map(({ topic }) => [topic, partitions.filter((each) => each.topic === topic).map(() => ({}))]),
       ),
     )
-    const rows = partitions.filter(({ committed }) => this.exists && !Number.isNaN(committed))
+    const rows = partitions.filter(({ committed }) => this.exists && !this.hidden && !Number.isNaN(committed))
     const column = (value: (row: (typeof rows)[number]) => number, of = rows) => Float64Array.from(of, value)
-    const ids = this.exists ? [id] : []
-    const polled = {
+    const knownIds = this.exists ? [id] : []
+    const ids = this.hidden ? [] : knownIds
+    const commits = {
       layout: {
         ids,
         partitions: layout,
@@ -120,22 +119,9 @@ export class Story {
       observedAt: column(() => mono, partitions),
       answeredBy: new Int32Array(partitions.length),
     }
-    const earlier = mapCommitRows(last?.layout, polled.layout)
-    const commits = { ...polled, ...nextMoves(last, polled, earlier, mono) }
     const group: Group = { id, type: 'classic', state: 'Stable', members: 1, coordinator: 1, ...this.group }
-    const sums = Float64Array.of(commits.committed.reduce((sum, offset) => sum + offset, 0))
-    exporter.progress = nextProgress(
-      exporter.progress,
-      ids.map(() => ({ group, response: {} as never, index: 0 })),
-      sums,
-      mono,
-    )
-    exporter.last = commits
-    const skips = exporter.skips.find(last, commits, earlier, offsets, mono)
-    const groups = ids.map(() => ({ ...group, ...exporter.progress.get(id) }))
-    store
-      .receives('offsets', offsets)
-      .receives('groups', { groups, commits, skips, knownIds: ids, deniedCount: 0, omitted: 0 })
+    const groups = ids.map(() => group)
+    store.receives('offsets', offsets).receives('groups', { groups, commits, knownIds, deniedCount: 0, omitted: 0 })
   }
 
   get state() {

@@ -171,7 +171,7 @@ const stories: readonly (readonly [string, string, () => Story])[] = [
   ],
   [
     'old timestamps at the first poll',
-    'behind, not known',
+    'unknown, not known',
     () => new Story({ ...minute, waitMs: 0 }).set({ committed: 0, reads: 0 }).run(15),
   ],
   [
@@ -324,7 +324,7 @@ describe('skipped records', () => {
     ['a reset to the earliest offset', 180, () => slow().set({ start: 10_300, committed: 10_300 })],
     [
       'a reset that follows a poll without a commit',
-      180,
+      177,
       () => slow().set({ reads: 0 }).run(15).set({ start: 10_300, committed: 10_300, reads: 0.2 }),
     ],
     [

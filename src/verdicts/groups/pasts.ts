@@ -1,0 +1,147 @@
+/** What the engine remembers of each committed offset, and its storage in typed arrays. progress.ts updates it. */
+
+/** One group in one partition. Durations are as of the last poll that showed the group. NaN: not known. */
+export class Past {
+  partition = -1
+  offset = Number.NaN
+  lag = Number.NaN
+  leader = -1
+  /** Since the offset was seen to change, or was first seen. */
+  unmovedMs = 0
+  /** The age of the first record after the commit, even if Kafka has deleted it since. 0: there is none. */
+  ageMs = Number.NaN
+  /** How long records usually wait for a commit. Known from the first commit on. */
+  usualWaitMs = Number.NaN
+  /** The usual time between commits, which is longer than the wait in a quiet partition. Known from the second on. */
+  intervalMs = Number.NaN
+  /** Records per ms. */
+  pace = Number.NaN
+  /** The records after the commit that Kafka has deleted. The consumer may have read them first. */
+  deleted = 0
+  /** Since the last change of leader or coordinator that found the consumer at work. */
+  sinceFailoverMs = Number.NaN
+  /** False if `ageMs` is only an upper bound. */
+  isDated = false
+  /** The last commit ended a pause that was later than usual. */
+  wasLate = false
+  /** The lag may consist of records that the consumer has processed, and that it will not commit. */
+  mayTrail = false
+  /** The facts show that the deleted records were not read. */
+  isLost = false
+  /** The group had no consumers when they were deleted. */
+  isLossCertain = false
+
+  /** For how long the offset has stayed the same although there were records to read. */
+  get waitedMs(): number {
+    return this.ageMs < this.unmovedMs ? this.ageMs : this.unmovedMs
+  }
+
+  /** The age of the oldest record that the last commit left unread. */
+  get backlogMs(): number {
+    return this.ageMs - this.waitedMs
+  }
+
+  get hasMoved(): boolean {
+    return !Number.isNaN(this.usualWaitMs)
+  }
+
+  /** One late commit may have ended a hang, so it does not establish a rhythm. */
+  get hasRhythm(): boolean {
+    return !Number.isNaN(this.intervalMs) && !this.wasLate
+  }
+
+  /** The partition's own interval, or else `ofGroup`, the longest one among the group's partitions. */
+  expectedIntervalMs(ofGroup: number): number {
+    return this.hasRhythm || Number.isNaN(ofGroup) ? this.intervalMs : Math.max(ofGroup, this.usualWaitMs || 0)
+  }
+}
+
+/** The state file has the cells in this order, so new ones go at the end. */
+const cell = {
+  partition: 0,
+  lag: 1,
+  leader: 2,
+  unmovedMs: 3,
+  ageMs: 4,
+  usualWaitMs: 5,
+  intervalMs: 6,
+  pace: 7,
+  deleted: 8,
+  sinceFailoverMs: 9,
+  flags: 10,
+} as const
+const flag = { isDated: 1, wasLate: 2, mayTrail: 4, isLost: 8, isLossCertain: 16 } as const
+export const cellsPerRow = Object.keys(cell).length
+
+/** There may be half a million rows, so a `Past` is only a cursor that one row after the other is read into. */
+export interface Pasts {
+  readonly offsets: Float64Array
+  readonly cells: Float32Array
+}
+
+/** The rows of one group in one topic, by ascending partition. */
+export interface PastRows {
+  readonly pasts: Pasts
+  readonly firstRow: number
+  readonly endRow: number
+}
+
+export function pastsFor(offsets: Float64Array): Pasts {
+  return { offsets, cells: new Float32Array(offsets.length * cellsPerRow) }
+}
+
+export const noPasts = pastsFor(new Float64Array())
+
+/** A copy, so that a group that is no longer reported does not keep the arrays of a whole poll alive. */
+export function detached({ pasts, firstRow, endRow }: PastRows): PastRows {
+  if (endRow - firstRow === pasts.offsets.length) return { pasts, firstRow, endRow }
+  const offsets = pasts.offsets.slice(firstRow, endRow)
+  const cells = pasts.cells.slice(firstRow * cellsPerRow, endRow * cellsPerRow)
+  return { pasts: { offsets, cells }, firstRow: 0, endRow: offsets.length }
+}
+
+export const partitionAt = ({ cells }: Pasts, row: number): number => cells[row * cellsPerRow + cell.partition] ?? -1
+
+/** A row that does not exist reads as a partition without a past. */
+export function readPast({ offsets, cells }: Pasts, row: number, past = new Past()): Past {
+  const at = row * cellsPerRow
+  const flags = cells[at + cell.flags] ?? 0
+  past.partition = cells[at + cell.partition] ?? -1
+  past.offset = offsets[row] ?? Number.NaN
+  past.lag = cells[at + cell.lag] ?? Number.NaN
+  past.leader = cells[at + cell.leader] ?? -1
+  past.unmovedMs = cells[at + cell.unmovedMs] ?? 0
+  past.ageMs = cells[at + cell.ageMs] ?? Number.NaN
+  past.usualWaitMs = cells[at + cell.usualWaitMs] ?? Number.NaN
+  past.intervalMs = cells[at + cell.intervalMs] ?? Number.NaN
+  past.pace = cells[at + cell.pace] ?? Number.NaN
+  past.deleted = cells[at + cell.deleted] ?? 0
+  past.sinceFailoverMs = cells[at + cell.sinceFailoverMs] ?? Number.NaN
+  past.isDated = (flags & flag.isDated) !== 0
+  past.wasLate = (flags & flag.wasLate) !== 0
+  past.mayTrail = (flags & flag.mayTrail) !== 0
+  past.isLost = (flags & flag.isLost) !== 0
+  past.isLossCertain = (flags & flag.isLossCertain) !== 0
+  return past
+}
+
+/** The offset is not written, because `offsets` is the poll's own column. */
+export function writePast({ cells }: Pasts, row: number, past: Past): void {
+  const at = row * cellsPerRow
+  cells[at + cell.partition] = past.partition
+  cells[at + cell.lag] = past.lag
+  cells[at + cell.leader] = past.leader
+  cells[at + cell.unmovedMs] = past.unmovedMs
+  cells[at + cell.ageMs] = past.ageMs
+  cells[at + cell.usualWaitMs] = past.usualWaitMs
+  cells[at + cell.intervalMs] = past.intervalMs
+  cells[at + cell.pace] = past.pace
+  cells[at + cell.deleted] = past.deleted
+  cells[at + cell.sinceFailoverMs] = past.sinceFailoverMs
+  cells[at + cell.flags] =
+    (past.isDated ? flag.isDated : 0) |
+    (past.wasLate ? flag.wasLate : 0) |
+    (past.mayTrail ? flag.mayTrail : 0) |
+    (past.isLost ? flag.isLost : 0) |
+    (past.isLossCertain ? flag.isLossCertain : 0)
+}

@@ -1,0 +1,203 @@
+/**
+ * Adds one poll to the past of each committed offset. The time since the last poll that showed the group may be of any
+ * length: an offset that is the same after a gap has not moved in it, and one that differs has moved at an unknown time.
+ */
+import { isPurgedBy, type Commits, type Group } from '../../model/groups.ts'
+import { noPasts, partitionAt, Past, pastsFor, readPast, writePast, type PastRows, type Pasts } from './pasts.ts'
+import { isUnread, jumpOf, skipOf, type Jump, type LossFacts, type Skip } from './skips.ts'
+import { isLaterThan, maxBatchMs, pausedMs, pollMs } from './times.ts'
+
+/** What is kept of a group's progress in one topic. */
+export interface TopicProgress extends PastRows {
+  /** A commit has reached the end of a log, so the consumers commit the next offset, as Kafka expects. */
+  readonly commitsExactly: boolean
+  /** These wait for a newer log start offset, which comes from another source. */
+  readonly jumps: readonly Jump[]
+}
+
+/** What one poll has shown of a group in one topic. */
+export interface Movement extends TopicProgress {
+  readonly hasAdvanced: boolean
+  /** A partition that used to keep up has ended a late pause. */
+  readonly hasRecovered: boolean
+  /** The longest usual time between commits among the partitions. 0 if none is known. */
+  readonly intervalMs: number
+  readonly skips: readonly Skip[]
+}
+
+export interface ProgressFacts extends LossFacts {
+  readonly group: Group
+  readonly topic: string
+  readonly hasNewCoordinator: boolean
+}
+
+type Draft<T> = { -readonly [Key in keyof T]: T[Key] }
+
+export const noProgress: TopicProgress = { pasts: noPasts, firstRow: 0, endRow: 0, commitsExactly: false, jumps: [] }
+const noSkips: readonly Skip[] = []
+/** What remains of a usual pause after a shorter one. An extra commit, as before a rebalance, must not erase a rhythm. */
+const decay = 0.8
+
+export class Progress {
+  /** The poll's columns, in which the ages and losses that the past refutes are corrected. */
+  readonly commits: Draft<Commits>
+  readonly pasts: Pasts
+  isCorrected = false
+  readonly #polled: Commits
+  readonly #past = new Past()
+
+  constructor(polled: Commits) {
+    this.#polled = polled
+    this.commits = { ...polled }
+    this.pasts = pastsFor(polled.committed)
+  }
+
+  /** Follows the poll's rows of one group in one topic. */
+  follow(before: TopicProgress, firstRow: number, endRow: number, facts: ProgressFacts): Movement {
+    const { pasts } = this
+    const { partitions, partitionOf } = this.#polled.layout
+    const movement: Draft<Movement> = {
+      pasts,
+      firstRow,
+      endRow,
+      commitsExactly: before.commitsExactly,
+      jumps: noProgress.jumps,
+      hasAdvanced: false,
+      hasRecovered: false,
+      intervalMs: 0,
+      skips: noSkips,
+    }
+    for (let row = firstRow, earlier = before.firstRow; row < endRow; row++) {
+      const partition = partitions.partition[partitionOf[row] ?? -1] ?? -1
+      while (earlier < before.endRow && partitionAt(before.pasts, earlier) < partition) earlier++
+      const isKnown = earlier < before.endRow && partitionAt(before.pasts, earlier) === partition
+      const past = readPast(isKnown ? before.pasts : noPasts, earlier, this.#past)
+      past.partition = partition
+      for (const jump of before.jumps) if (jump.partition === partition) this.#settle(jump, row, movement, facts)
+      this.#followRow(past, row, movement, facts)
+      writePast(pasts, row, past)
+      if (past.hasRhythm) movement.intervalMs = Math.max(movement.intervalMs, past.intervalMs)
+    }
+    return movement
+  }
+
+  #followRow(past: Past, row: number, movement: Draft<Movement>, facts: ProgressFacts): void {
+    const { committed, lag: lags, answeredBy } = this.#polled
+    const lag = lags[row] ?? Number.NaN
+    const step = (committed[row] ?? Number.NaN) - past.offset
+    const leader = Math.fround(answeredBy[row] ?? -1)
+    const isFailover = facts.hasNewCoordinator || (past.leader >= 0 && leader !== past.leader)
+    past.sinceFailoverMs = isFailover && past.waitedMs < pausedMs ? 0 : past.sinceFailoverMs + facts.elapsedMs
+    if (step > 0) this.#advance(past, row, step, movement, facts)
+    past.unmovedMs = step === 0 ? past.unmovedMs + facts.elapsedMs : 0
+    if (step !== 0 || !Number.isNaN(lag)) {
+      const maxTrail = facts.group.maxTrail ?? (movement.commitsExactly ? 0 : 1)
+      past.mayTrail = (step !== 0 || past.mayTrail) && lag !== 0 && !(lag > maxTrail)
+    }
+    this.#countDeleted(past, row, step, facts)
+    this.#date(past, row, step, facts)
+    this.#judgeDeleted(past, row, step, facts)
+    past.leader = leader
+    if (step !== 0 || !Number.isNaN(lag)) past.lag = lag
+  }
+
+  #advance(past: Past, row: number, step: number, movement: Draft<Movement>, facts: ProgressFacts): void {
+    const jump = jumpOf(past, step, facts)
+    const hasSkipped = jump !== undefined && this.#settle(jump, row, movement, facts)
+    // As the consumer's pace, a skip would hide the next one.
+    if (!hasSkipped) learnPace(past, step, facts.elapsedMs)
+    learnRhythm(past, facts)
+    movement.hasAdvanced = true
+    movement.hasRecovered ||= past.wasLate && past.backlogMs < pausedMs
+    movement.commitsExactly ||= this.#polled.lag[row] === 0
+  }
+
+  /** Returns whether the jump was a skip. */
+  #settle(jump: Jump, row: number, movement: Draft<Movement>, { group, topic, nowMs }: ProgressFacts): boolean {
+    if (isPurgedBy(group.id, topic)) return false
+    const logStart = this.#polled.start[row] ?? Number.NaN
+    const skip = skipOf(jump, topic, logStart)
+    const mayBeOutdated = nowMs - jump.at < (Number.isNaN(logStart) ? maxBatchMs : pollMs / 2)
+    if (skip !== undefined) movement.skips = [...movement.skips, skip]
+    else if (mayBeOutdated) movement.jumps = [...movement.jumps, jump]
+    return skip !== undefined
+  }
+
+  /**
+   * Transaction markers and aborted records that the poller has not seen look like deleted records. So a single offset
+   * does not count, nor does an empty log at whose end a consumer may have been waiting all along.
+   */
+  #countDeleted(past: Past, row: number, step: number, { group, topic }: ProgressFacts): void {
+    const { lost, lag, start, end } = this.#polled
+    const records = lost[row] ?? 0
+    if (Number.isNaN(records) && step === 0) return
+    if (!(records > 1) || past.mayTrail || isPurgedBy(group.id, topic)) {
+      past.deleted = 0
+      return
+    }
+    const hadRecords = Number.isNaN(step)
+      ? group.members === 0
+      : step !== 0 || past.deleted > 0 || past.ageMs > 0 || Math.fround(lag[row] ?? 0) > past.lag
+    past.deleted = hadRecords || (start[row] ?? 0) < (end[row] ?? 0) ? records : 0
+  }
+
+  /**
+   * Unless the group rewinds, its oldest unread record ages no faster than time passes. That refutes the old timestamps
+   * of a producer, which are all that a new poller has.
+   */
+  #date(past: Past, row: number, step: number, { nowMs, elapsedMs }: ProgressFacts): void {
+    const lag = this.#polled.lag[row] ?? Number.NaN
+    const reportedMs = lag <= 0 || past.mayTrail ? 0 : Math.max(0, nowMs - (this.#polled.writtenAt[row] ?? Number.NaN))
+    const boundMs = step >= 0 ? past.ageMs + elapsedMs : Number.NaN
+    const isSameRecord = step === 0 && past.isDated && past.ageMs > 0
+    // The earlier age may have been an estimate.
+    const isRefuted = reportedMs > 1.2 * boundMs + pollMs
+    const isUnknown = Number.isNaN(reportedMs)
+    if (isRefuted || (isUnknown && isSameRecord && lag > 0)) this.#correct('writtenAt', row, nowMs - boundMs)
+    past.isDated = !isUnknown || isSameRecord
+    past.ageMs =
+      isRefuted || isUnknown || (past.deleted > 0 && step === 0 && boundMs > reportedMs) ? boundMs : reportedMs
+  }
+
+  #judgeDeleted(past: Past, row: number, step: number, facts: ProgressFacts): void {
+    const isDeleted = past.deleted > 0
+    const wasLost = past.isLost && step === 0
+    past.isLossCertain = isDeleted && (wasLost ? past.isLossCertain : facts.haveMembersLeft)
+    past.isLost = isDeleted && (wasLost || isUnread(past, facts))
+    if (isDeleted && !past.isLost && past.hasMoved) this.#correct('lost', row, Number.NaN)
+  }
+
+  /** Few polls need a correction, so a column is copied only at its first one. */
+  #correct(column: 'writtenAt' | 'lost', row: number, value: number): void {
+    if (this.commits[column] === this.#polled[column]) this.commits[column] = this.#polled[column].slice()
+    this.commits[column][row] = value
+    this.isCorrected = true
+  }
+}
+
+/** An average over about one calm poll, because faster polls see whole commits or none. */
+function learnPace(past: Past, step: number, elapsedMs: number): void {
+  const sinceLastMs = past.unmovedMs + elapsedMs
+  if (!(sinceLastMs > 0)) return
+  const weight = Number.isNaN(past.intervalMs) ? 1 : Math.min(1, sinceLastMs / pollMs)
+  past.pace = (1 - weight) * (past.pace || 0) + (weight * step) / sinceLastMs
+}
+
+function learnRhythm(past: Past, { elapsedMs, excusedMs }: ProgressFacts): void {
+  // A gap can hide any number of commits, and shows nothing about their rhythm.
+  const isGap = elapsedMs > 1.5 * pollMs || excusedMs > 0
+  const waitMs = past.waitedMs + Math.min(elapsedMs, pollMs)
+  if (!past.hasMoved) {
+    // The pause began before the first poll. The age of its first record shows when.
+    past.usualWaitMs = waitMs + (past.backlogMs || 0)
+    return
+  }
+  const kept = isGap ? 1 : decay
+  const sinceLastMs = past.unmovedMs + elapsedMs
+  past.wasLate = isLaterThan(past.intervalMs, past.waitedMs)
+  if (!past.wasLate) past.usualWaitMs = Math.max(waitMs, kept * past.usualWaitMs)
+  // A time without records does not lengthen the interval.
+  const intervalMs = Math.min(past.intervalMs, Math.max(sinceLastMs, kept * past.intervalMs))
+  const firstMs = Math.max(sinceLastMs, past.backlogMs < pausedMs ? past.usualWaitMs : 0)
+  past.intervalMs = Math.max(waitMs, Number.isNaN(intervalMs) ? firstMs : intervalMs)
+}

@@ -1,0 +1,95 @@
+/**
+ * Decides whether deleted records were unread, and counts those that a group has skipped. A commit is not a position:
+ * a consumer has read at least what it committed, so a deletion beyond the commit proves no loss by itself. A consumer
+ * that finds its position deleted jumps to the start or the end of the log, and its next commit erases every trace.
+ */
+import type { Past } from './pasts.ts'
+import { isLaterThan, pausedMs, pollMs, settledMs } from './times.ts'
+
+/** Records that a group has passed without reading them. */
+export interface Skip {
+  readonly topic: string
+  readonly partition: number
+  readonly records: number
+  /** The consumer was running, so it may have fetched some of the records before their deletion. */
+  readonly isInferred: boolean
+}
+
+/** A commit that has advanced further than the consumer can have read. It is a skip if the log start has passed `from`. */
+export interface Jump {
+  readonly partition: number
+  readonly from: number
+  /** The records beyond those that the consumer reads at its pace. */
+  readonly excess: number
+  /** As after auto.offset.reset=latest, which also skips records that still exist. */
+  readonly isToEnd: boolean
+  readonly isInferred: boolean
+  /** `mono` ms. */
+  readonly at: number
+}
+
+/** What a group's partitions in one topic have in common. */
+export interface LossFacts {
+  readonly nowMs: number
+  /** Since the last poll that showed the group. */
+  readonly elapsedMs: number
+  /** The most recent time, in which Kafka may have refused the group's commits. */
+  readonly excusedMs: number
+  readonly groupIntervalMs: number
+  readonly haveMembersLeft: boolean
+  readonly maxLagMs: number
+  /** undefined if it is not known, or if the log's size can delete records sooner. */
+  readonly retentionMs: number | undefined
+}
+
+/** Whether the consumer has not read the records that are deleted beyond its commit. */
+export function isUnread(past: Past, facts: LossFacts): boolean {
+  if (facts.haveMembersLeft || hasStopped(past, past.waitedMs, facts)) return true
+  return hasBacklog(past, facts) && past.deleted > 2 * past.pace * (past.unmovedMs + past.intervalMs)
+}
+
+function hasStopped(past: Past, waitedMs: number, { groupIntervalMs, excusedMs, maxLagMs }: LossFacts): boolean {
+  // The user's limit is longer than any pause that the group may take.
+  const usualMs = past.ageMs > maxLagMs && !past.hasRhythm ? 0 : past.expectedIntervalMs(groupIntervalMs)
+  return isLaterThan(Math.min(usualMs, maxLagMs), waitedMs - excusedMs)
+}
+
+/** A consumer whose last commit left no old records behind keeps up, however rarely it commits. */
+function hasBacklog({ backlogMs, intervalMs }: Past, { retentionMs = Infinity }: LossFacts): boolean {
+  return backlogMs >= (intervalMs < pausedMs ? Math.min(pausedMs, retentionMs / 2) : Math.max(pausedMs, intervalMs / 2))
+}
+
+/** `past` is from before the commit, which has advanced by `step` records. */
+export function jumpOf(past: Past, step: number, facts: LossFacts): Jump | undefined {
+  const { elapsedMs, retentionMs = 0, nowMs } = facts
+  const wasOvertaken = past.deleted > 0
+  // In a long gap, the consumer may have read the records before their deletion.
+  const isLongGap = elapsedMs > settledMs
+  // A consumer may itself delete what it has read. Retention spares such young records.
+  if (!wasOvertaken && (isLongGap || past.ageMs + elapsedMs + pollMs < retentionMs)) return undefined
+  if (past.isLossCertain || hasStopped(past, past.waitedMs + Math.min(elapsedMs, pollMs), facts)) {
+    if (wasOvertaken) return step >= past.deleted ? jumpFrom(past, past.deleted, false, nowMs) : undefined
+    return retentionMs > 0 ? jumpFrom(past, step, false, nowMs) : undefined
+  }
+  if (past.isLost && (isLongGap || !hasBacklog(past, facts)))
+    return step >= past.deleted ? jumpFrom(past, past.deleted, false, nowMs) : undefined
+  if (isLongGap || !hasBacklog(past, facts)) return undefined
+  // A consumer reads on from its buffer after the deletion. The number of commits between two polls varies.
+  const expected = past.pace * (past.unmovedMs + elapsedMs)
+  const excess = Math.round(step - expected)
+  const isJump = excess > Math.max(1, expected * (wasOvertaken ? 0.5 : 1))
+  return isJump ? jumpFrom(past, excess, step >= past.lag, nowMs) : undefined
+}
+
+function jumpFrom({ partition, offset, isLossCertain }: Past, excess: number, isToEnd: boolean, at: number): Jump {
+  return { partition, from: offset, excess, isToEnd, isInferred: !isLossCertain, at }
+}
+
+/** undefined unless the log start has passed the jump's origin. A single offset is usually a transaction marker. */
+export function skipOf(jump: Jump, topic: string, logStart: number): Skip | undefined {
+  const { partition, from, excess, isToEnd, isInferred } = jump
+  const deleted = logStart - from
+  return deleted > 1
+    ? { topic, partition, records: isToEnd ? excess : Math.min(deleted, excess), isInferred }
+    : undefined
+}

@@ -1,0 +1,59 @@
+/** Recognizes the groups of an application that generates a new id at each start, and which of them are replaced. */
+import { brieflyMs } from './times.ts'
+import { hasNoConsumers, type GroupUse } from './use.ts'
+
+const generatedPart = new RegExp(
+  [
+    // A UUID, also without its dashes.
+    '[0-9a-f]{8}(?:[-_]?[0-9a-f]{4}){3}[-_]?[0-9a-f]{12}',
+    // The end of the name of a Deployment's pod.
+    '-[bcdf4-9]{8,10}-[bcdfghj-np-tv-xz24-9]{5}(?![a-z0-9])',
+    // A timestamp, a random number or a container's id.
+    '-?(?<![a-z0-9])(?=[a-f]{0,31}[0-9])[0-9a-f]{8,64}(?![a-z0-9])',
+    '[0-9]{10,20}',
+  ].join('|'),
+  'gi',
+)
+
+/** The id without its generated parts. undefined if it has none. */
+export function stemOf(id: string): string | undefined {
+  const stem = id.replace(generatedPart, '*')
+  return stem === id ? undefined : stem
+}
+
+/** Names the successor of each group that has one. It has the same stem, and has committed in one of the same topics. */
+export function linkSuccessors(byId: Map<string, GroupUse>, nowMs: number): void {
+  const newest = new Map<string, { readonly id: string; readonly use: GroupUse }>()
+  const stopped: (readonly [string, GroupUse])[] = []
+  byId.forEach((use, id) => {
+    if (use.stem === undefined || use.successor !== undefined) return
+    if (hasNoConsumers(use, nowMs)) stopped.push([id, use])
+    if (use.usedAt === undefined) return
+    for (const key of keysOf(use)) {
+      if (use.observedSince > (newest.get(key)?.use.observedSince ?? -Infinity)) newest.set(key, { id, use })
+    }
+  })
+  for (const [id, use] of stopped) {
+    const next = keysOf(use)
+      .map((key) => newest.get(key))
+      .find((candidate) => candidate !== undefined && replaces(candidate.use, use))
+    if (next === undefined) continue
+    byId.set(id, { ...use, successor: next.id })
+    // A release that crashes after a minute is still an application in regular use.
+    const successor = byId.get(next.id) ?? next.use
+    if (use.usedAt !== undefined && (use.createdAt ?? -Infinity) < (successor.createdAt ?? -Infinity))
+      byId.set(next.id, { ...successor, createdAt: use.createdAt })
+  }
+}
+
+function keysOf({ stem = '', topics }: GroupUse): readonly string[] {
+  return topics.filter(({ partitions }) => partitions > 0).map(({ topic }) => `${topic} ${stem}`)
+}
+
+/** A group that has run beside the other one for long, or for most of that one's life, is another instance. */
+function replaces(next: GroupUse, { usedAt, createdAt = -Infinity, observedSince }: GroupUse): boolean {
+  if (usedAt === undefined) return true
+  const overlapMs = usedAt - next.observedSince
+  const hasOutlived = (next.usedAt ?? -Infinity) > usedAt
+  return hasOutlived && next.observedSince > observedSince && overlapMs <= Math.min(brieflyMs, (usedAt - createdAt) / 2)
+}
