@@ -125,7 +125,7 @@ describe.each<[AlertName, OffsetSpec, minutes: number, string]>([
   describeWithPromtool('promtool', () => {
     it('the rules give the same labels and text, and those of 1.1.0 do not fire on the decision', () => {
       const { firing, series, store } = new Exporter(name).pass(minutes + 1, fault)
-      const [{ text = '', advice = '' } = {}] = firing.map((alert) => alertTextOf(alert, store.state))
+      const [{ text, advice } = { text: '', advice: '' }] = firing.map((alert) => alertTextOf(alert, store.state))
       expect(text).toContain(words)
       const alert = {
         exp_labels: { ...labels, job: 'k', severity: 'warning', component: 'kafka' },
