@@ -1,17 +1,7 @@
 /** Draws a story of consumers from a seed: a plot, and an application, traffic and limit to play it with. */
 import { Prng } from '../../prng.ts'
 import { pollSeconds } from './story.ts'
-import type {
-  Act,
-  ApplicationSetup,
-  Cluster,
-  ClusterSetup,
-  Disturbance,
-  Limit,
-  Story,
-  TimedAct,
-  Traffic,
-} from './story.ts'
+import type { Act, ApplicationSetup, Cluster, ClusterSetup, Limit, Story, TimedAct, Traffic } from './story.ts'
 
 /** A number is a pause in seconds. */
 type Script = readonly (number | Act | Exclude<Act, { seconds: number }>['do'])[]
@@ -28,6 +18,7 @@ interface Plot {
   readonly types?: readonly ApplicationSetup['type'][]
   readonly naming?: ApplicationSetup['naming']
   readonly hasTwoTopics?: true
+  readonly limitsRecords?: true
   readonly script: (stage: Stage) => Script
 }
 
@@ -81,10 +72,15 @@ const plots = {
     script: (s) => [...deployment(s.random), s.untilAlert, 'crash', s.untilAlert, ...ending(s, ['start'])],
   },
   purge_of_unread: {
-    script: (s) => [s.random.pick(['crash', 'hang'] as const), 2 * s.cycle + 60, 'purge', 60, 'start', s.untilAlert],
+    script: (s) => [s.random.pick(['crash', 'hang'] as const), 3 * s.cycle + 60, 'purge', 60, 'start', s.untilAlert],
   },
   overtaken: {
-    script: (s) => [retention(s.random), s.random.pick(['crash', 'hang'] as const), 500, ...ending(s, ['start'])],
+    script: (s) => [
+      retention(s.random),
+      s.random.pick(['crash', 'hang'] as const),
+      400 + 2 * s.cycle,
+      ...ending(s, ['start']),
+    ],
   },
   expiry: {
     types: committing,
@@ -106,12 +102,29 @@ const plots = {
     hasTwoTopics: true,
     script: (s) => ['poison', s.untilAlert, 'drop_topic', 60, 'repair', s.untilAlert],
   },
+  too_many_records: {
+    types: subscribing,
+    limitsRecords: true,
+    script: (s) => ['poison', 5 * s.cycle + 150, 'drop_topic', 60, 'repair', 300],
+  },
 } satisfies Record<string, Plot>
 
 type PlotName = keyof typeof plots
 
 const usualPlots = (Object.keys(plots) as PlotName[]).filter((name) => name !== 'expiry')
 const plotsWithExpiry: readonly PlotName[] = ['expiry', 'expiry', 'expiry', 'crash', 'dropped_topic', 'generated_ids']
+
+/** With the number of polls that each one costs. */
+const disturbances = [
+  ['restart', 0],
+  ['failover', 2],
+  ['missed_poll', 1],
+  ['restart', 2],
+  ['reload', 0],
+  ['failover', 4],
+  ['restart', 8],
+  ['failover', 1],
+] as const
 
 const storiesPerCluster = 25
 
@@ -121,11 +134,12 @@ export function drawCluster(seed: number): Cluster {
   const random = new Prng(index)
   // In rotation, so that a few clusters cover every kind.
   const expires = index % 7 === 2
-  const kind = (['missed_poll', 'reload', 'failover'] as const)[index % 4] ?? 'restart'
+  const [kind, polls] = disturbances.at(index % disturbances.length) ?? disturbances[0]
   const setup = {
     offsetsRetentionMinutes: expires ? expiryMinutes : 7 * 24 * 60,
     offsetsAge: random.below(5),
-    disturbance: drawDisturbance(random, kind),
+    // Just after a poll, so that the gap is a whole number of polls.
+    disturbance: { kind, at: pollSeconds * random.integer(30, 60) + 1, seconds: pollSeconds * polls },
   }
   let names = expires ? plotsWithExpiry : usualPlots
   const stories = Array.from({ length: storiesPerCluster }, (_, i) => {
@@ -154,15 +168,19 @@ function drawStory(random: Prng, seed: number, name: PlotName, cluster: ClusterS
     else acts.push(typeof step === 'string' ? { at, do: step } : { at, ...step })
   }
   const hasTwoTopics = plot.hasTwoTopics ?? random.chance(0.3)
+  const partitions = [random.integer(1, 4), ...(hasTwoTopics ? [random.integer(1, 2)] : [])]
+  // Above what the three partitions receive between two commits.
+  const maxRecords = 3 * traffic.records * Math.ceil(cycle / traffic.every)
   return {
     ...cluster,
     seed,
     name: `shop${seed % storiesPerCluster}`,
     plot: name,
     application,
-    partitions: [random.integer(1, 4), ...(hasTwoTopics ? [random.integer(1, 2)] : [])],
     traffic,
-    limit,
+    ...(plot.limitsRecords
+      ? { partitions: [2, 1], limit: { ...limit, maxLag: 7_200, maxRecords } }
+      : { partitions, limit }),
     acts,
     seconds: at,
   }
@@ -190,11 +208,4 @@ function drawLimit(random: Prng, { naming, commitEvery }: ApplicationSetup): Lim
     maxLag: commitEvery + maxDeploymentSeconds + random.pick([30, 60, 180]),
     wait: random.pick([0, 0, 60, 120]),
   }
-}
-
-function drawDisturbance(random: Prng, kind: Disturbance['kind']): Disturbance {
-  const polls = { missed_poll: [1], failover: [1, 2, 4], reload: [0], restart: [0, 1, 2, 8] }
-  // Just after a poll, so that the gap is a whole number of polls.
-  const at = pollSeconds * random.integer(30, 60) + 1
-  return { kind, at, seconds: pollSeconds * random.pick(polls[kind]) }
 }

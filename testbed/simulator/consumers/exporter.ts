@@ -127,6 +127,7 @@ function settingsOf(stories: readonly Story[]) {
     ...(limit.selects === 'name' ? { groups: [name] } : { topics: [`${name}.*`] }),
     entry: i + 1,
     maxLagMs: 1_000 * limit.maxLag,
+    maxRecords: limit.maxRecords,
     waitMs: 1_000 * limit.wait,
   }))
   const groupLimits: GroupLimits = { ...defaultLimits, entries }

@@ -58,19 +58,25 @@ function* alertsOnLag(moment: Moment): Iterable<string> {
   // From outside, a partition without an offset may hold records from before the group's time. Its next ones count.
   const untilSeen = story.traffic.every + 2 * pollSeconds + moment.gapSeconds
   const unseen = story.acts.some((act) => act.do === 'new_partition') ? untilSeen : 0
+  const { maxLag, maxRecords = Infinity } = story.limit
   // A record's age is known to within a poll.
-  const since = heldSince(past, ({ unreadAge }) => unreadAge > story.limit.maxLag + pollSeconds + unseen)
-  yield* mustFire(lagAlert, since, moment)
+  const isOver = ({ unreadAge, unreadRecords }: Truth): boolean =>
+    unreadAge > maxLag + pollSeconds + unseen || unreadRecords > maxRecords
+  yield* mustFire(lagAlert, heldSince(past, isOver), moment)
+  if (moment.truth.isExpired && !moment.isBlind && moment.answer.diagnosis !== 'offsets_expired')
+    yield `broken: is ${moment.answer.diagnosis} after its offsets have expired`
 }
 
 function* alertsOnLoss(moment: Moment): Iterable<string> {
   const { story, past, truth, answer } = moment
-  // From outside, deleted records may have been read, until the commit for them is later than any usual one.
-  const overdueAfter = 2 * (story.application.commitEvery + story.traffic.every + pollSeconds)
+  // From outside, deleted records may have been read, and a commit may fail. Three missing commits leave no doubt.
+  const overdueAfter = 3 * story.application.commitEvery + 2 * (story.traffic.every + pollSeconds)
   const shows = (poll: Poll | undefined): boolean => poll?.isBlind === false && poll.truth.lostAge > overdueAfter
   // The log's start is polled apart from the commits, so it can take two polls to see both.
   const since = past.find((poll, i) => shows(poll) && shows(past[i - 1]))?.second ?? Infinity
-  yield* mustFire(lossAlert, since, moment)
+  // Lost records do not come back, so no fact in a story ends their alert.
+  const firedAt = past.find((poll) => poll.truth.lost > 0 && fires(lossAlert, poll))?.second ?? Infinity
+  yield* mustFire(lossAlert, Math.min(since, firedAt), moment)
   // From outside, a broken consumer has lost whatever was deleted ahead of its commit.
   const mayHaveLost = truth.lost > 0 || past.some((poll) => poll.truth.deletedAhead > 0)
   if (!mayHaveLost && (fires(lossAlert, moment) || answer.skipped > 0)) yield 'broken: a loss is reported without one'
@@ -90,7 +96,8 @@ function* seesRecovery(moment: Moment): Iterable<string> {
   const seen = moment.past.filter((poll) => !poll.isBlind)
   const hasHeld = (holds: (truth: Truth) => boolean): boolean => second - heldSince(seen, holds) >= 2 * pollSeconds
   // From outside, only a commit shows that records were read.
-  const isWithinLimit = ({ uncommittedAge }: Truth): boolean => uncommittedAge < story.limit.maxLag - pollSeconds
+  const isWithinLimit = ({ uncommittedAge, uncommittedRecords }: Truth): boolean =>
+    uncommittedAge < story.limit.maxLag - pollSeconds && uncommittedRecords <= (story.limit.maxRecords ?? Infinity)
   if (answer.alerts.some(({ name, holds }) => name === lagAlert && holds !== false) && hasHeld(isWithinLimit))
     yield `broken: ${lagAlert} fires within the limit`
   const keepsUp = ({ condition, uncommittedAge }: Truth): boolean =>

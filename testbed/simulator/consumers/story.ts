@@ -24,6 +24,7 @@ export interface Limit {
   /** How the entry of `group.limits` selects the group. */
   readonly selects: 'topics' | 'name'
   readonly maxLag: number
+  readonly maxRecords?: number
   readonly wait: number
 }
 

@@ -11,6 +11,10 @@ export interface Truth {
   readonly isHealthy: boolean
   readonly unreadAge: number
   readonly uncommittedAge: number
+  readonly unreadRecords: number
+  readonly uncommittedRecords: number
+  /** Kafka has removed the group, although no operator has deleted it. */
+  readonly isExpired: boolean
   /** All records so far that were deleted before the application had read them. */
   readonly lost: number
   /** The records that are deleted ahead of the commits now, read or not. */
@@ -77,6 +81,9 @@ export class World {
       isHealthy: this.#isHealthy,
       unreadAge: ageOf(owed, (log) => Math.max(log.start, read(log))),
       uncommittedAge: ageOf(owed, (log) => Math.max(log.start, committed(log))),
+      unreadRecords: owed.reduce((sum, log) => sum + log.end - read(log), 0),
+      uncommittedRecords: owed.reduce((sum, log) => sum + log.end - committed(log), 0),
+      isExpired: this.#condition === 'crashed' && !this.#group.exists,
       lost: this.#skipped + deletedAfter(read),
       deletedAhead: deletedAfter(committed),
       lostAge: ageOf(overtaken, read),
