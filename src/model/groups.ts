@@ -157,6 +157,8 @@ export interface Groups {
    * list of their groups since the exporter started.
    */
   readonly unlistedPartitions?: readonly number[]
+  /** `__consumer_offsets` is hidden, and a broker has not listed its groups, so any group may exist. */
+  readonly isListPartial?: boolean
   /** The number of listed groups whose offsets the ACLs do not let the exporter read. */
   readonly deniedCount: number
   /** The number of committed offsets that were left out because they exceed the limit. */

@@ -69,7 +69,7 @@ export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): Diag
       )
     case 'not_ready':
       return said(
-        'Kafka assigns no tasks to this streams group, because a topic of its topology is missing or has the wrong number of partitions.',
+        'Kafka assigns no tasks to this streams group. Usually a source topic or an internal topic is missing or has the wrong number of partitions.',
         "The application's log names the topic. Check that it exists, and that the application may create its internal topics.",
       )
     case 'missing':
@@ -235,7 +235,7 @@ const unknownTexts: Readonly<Record<UnknownReason, (partitions: number, verdict:
   trailing: (partitions, { group }) =>
     group?.type === 'share'
       ? `Records are waiting in ${count(partitions, 'partition')}, or the group has acknowledged them and its start offset trails. Kafka 4.2 and newer report which.`
-      : `The lag stays at one record in ${count(partitions, 'partition')}. Either the consumer commits the last offset instead of the next, or it has not processed that record. The next record shows which.`,
+      : `The lag stays at one record in ${count(partitions, 'partition')}. Either the consumer commits the last offset instead of the next, or it is stuck on that record. The next record shows which.`,
   timestamps: () =>
     'The unread records have old timestamps. Either the group is behind, or the producer sets old timestamps. The next commits show which.',
   gap: () => 'Its coordinator has just come back, and the consumers have not committed since.',

@@ -126,6 +126,7 @@ export class Coordinator {
     }
     const answer = await this.#pool.request(this.broker.address, call, this.#remainingMs(), 'optional')
     // A server without ListGroups shows no groups, and nothing is wrong with it.
+    this.hasListedAll ||= answer === notOffered
     if (!answer.ok) return answer === notOffered
     const { errorCode, groups } = answer.value
     // While the broker loads an offsets partition, it may omit that partition's groups, or all groups.

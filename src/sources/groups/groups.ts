@@ -52,6 +52,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
   #layout: GroupLayout | undefined
   /** Every group that a broker has listed so far. A group is removed when its coordinator reports it as deleted. */
   readonly #knownGroups = new Set<string>()
+  #lastUnlisted: ReadonlySet<string> = new Set()
 
   async observe({ view }: Poll): Promise<Groups | undefined> {
     const { counters } = this.setup
@@ -85,8 +86,10 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     const oldest = await this.#oldest.find(commits, ends.latest, partitions, offsets, brokers)
     this.#layout = commits.layout
     const listed = new Set(groups.map(({ group }) => group.id))
-    for (const id of [...coordinators.flatMap(({ deleted }) => deleted), ...(expected.get(undefined) ?? [])])
-      this.#knownGroups.delete(id)
+    const complete = coordinators.filter(({ hasListedAll }, i) => hasListedAll && responded[i] === true)
+    const isListPartial = !topicsByName(partitions.layout).has(offsetsTopic) && complete.length < view.knownBrokers.size
+    for (const id of coordinators.flatMap(({ deleted }) => deleted)) this.#knownGroups.delete(id)
+    this.#forgetUnlisted(isListPartial ? [] : (expected.get(undefined) ?? []).filter((id) => !listed.has(id)))
     for (const id of listed) this.#knownGroups.add(id)
     const loadingCoordinators = new Map(
       coordinators.flatMap(({ loading, broker }) => [...loading.keys()].map((id) => [id, broker.id])),
@@ -108,6 +111,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
       askedAt,
       loadingCoordinators,
       unlistedPartitions: this.#unlisted(partitions),
+      isListPartial,
       deniedCount: brokers.reduce((sum, { id }) => sum + (this.#coordinators.get(id)?.deniedCount ?? 0), 0),
       omitted,
     }
@@ -121,6 +125,12 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
   /** After a reload, only the earlier source can name the groups whose coordinator is down. */
   #inheritGroups(earlier: Groups | undefined): void {
     for (const id of earlier?.knownIds ?? []) if (this.setup.wantsGroup(id)) this.#knownGroups.add(id)
+  }
+
+  /** For groups whose coordinator is not known. While such a group moves, one poll can find it on no broker. */
+  #forgetUnlisted(ids: readonly string[]): void {
+    for (const id of ids) if (this.#coordinators.size === 1 || this.#lastUnlisted.has(id)) this.#knownGroups.delete(id)
+    this.#lastUnlisted = new Set(ids)
   }
 
   #wantedTopics(layout: Layout): WantedTopics {

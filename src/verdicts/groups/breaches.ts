@@ -6,6 +6,7 @@ import type { Situation } from '../situation.ts'
 import { isAbsent } from './commits.ts'
 import type { Diagnosis } from './diagnosis.ts'
 import { judgeGroups, verdictOnGroup } from './states.ts'
+import { keepSkippedMs } from './times.ts'
 import { isInUse } from './use.ts'
 import { worstTopicFirst, type GroupVerdict, type TopicVerdict } from './verdict.ts'
 import { isRebalancing } from '../../model/groups.ts'
@@ -110,8 +111,13 @@ export function isWithinLimits(situation: Situation, id: string, applies?: (limi
 
 export function isLossOver(situation: Situation, id: string): boolean {
   return holdsFor(situation, id, (verdict) => {
-    const { isReported, totals, losses } = verdict
-    return verdict.isRetired || (isReported && totals.unknown === 0 && losses.every(({ limit }) => limit.isIgnored))
+    const { isReported, totals, losses, use } = verdict
+    // A new exporter cannot tell yet whether the deleted records were read.
+    const isKnown =
+      isReported &&
+      totals.unknown === 0 &&
+      (totals.deleted === totals.lost || use.lostAt !== undefined || use.seenAt - use.observedSince >= keepSkippedMs)
+    return verdict.isRetired || (isKnown && losses.every(({ limit }) => limit.isIgnored))
   })
 }
 

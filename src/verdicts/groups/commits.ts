@@ -54,8 +54,8 @@ export function assignedPartitions(commits: Commits, row: number, situation: Sit
 }
 
 /** Whether every coordinator has listed its groups, and none has this one. */
-export function isAbsent({ knownIds, unlistedPartitions = [] }: Groups, id: string): boolean {
-  return unlistedPartitions.length === 0 && !setOf(knownIds).has(id)
+export function isAbsent({ knownIds, unlistedPartitions = [], isListPartial = false }: Groups, id: string): boolean {
+  return unlistedPartitions.length === 0 && !isListPartial && !setOf(knownIds).has(id)
 }
 
 /** The list of ids keeps its identity from poll to poll while the groups stay the same. */

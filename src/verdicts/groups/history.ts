@@ -110,7 +110,7 @@ function afterPoll(
     if (expired !== undefined && expiredGroups++ < maxExpiredGroups) byId.set(id, expired)
   })
   linkSuccessors(byId, nowMs)
-  const hasListed = before.hasListed || !groups.unlistedPartitions?.length
+  const hasListed = before.hasListed || (!groups.unlistedPartitions?.length && groups.isListPartial !== true)
   return { byId, hasListed, commits: progress.isCorrected ? progress.commits : groups.commits }
 }
 

@@ -525,3 +525,15 @@ it('groups that their coordinator failed to load are reported as unloaded, and d
   expect(await poll({ group: 'b', topics: [] })).toEqual([[], []])
   expect(await poll(notCoordinator)).toEqual([[], []])
 })
+
+it('with __consumer_offsets hidden, a group is deleted only once every broker has listed its groups twice', async () => {
+  const fake = { listed: [{ id: 'b' }], commits: [committed('b', 40)], listError: 0 }
+  const setup = new Setup([await coordinator(fake), await coordinator({ listed: [], commits: [] })])
+  const poll = () => setup.poll({ topology: seen(topologyOf({ t: [{ leader: 2 }] })) })
+  await poll()
+  Object.assign(fake, { listed: [], listError: 15 })
+  await poll()
+  expect(await poll()).toMatchObject({ groups: [], knownIds: ['b'], isListPartial: true })
+  fake.listError = 0
+  expect([(await poll())?.knownIds, (await poll())?.knownIds]).toEqual([['b'], []])
+})

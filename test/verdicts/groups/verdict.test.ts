@@ -36,6 +36,20 @@ const expired = () =>
     .run(7 * day, day)
     .with({ exists: false })
     .run(15)
+const vanishesAfterHang = (type: 'classic' | 'consumer') =>
+  running()
+    .with({ group: { type } })
+    .set({ reads: 0 })
+    .run(6 * day, day)
+    .with({ group: { type, members: 0 } })
+    .run(day, day)
+    .with({ exists: false })
+    .run(15)
+const rebalancing = () =>
+  running()
+    .with({ group: { state: 'Reconciling' } })
+    .set({ reads: 0 })
+    .run(75)
 const grow = (story: Story) => story.with({ partitions: [...story.partitions, partition('orders', NaN)] }).run(120)
 
 const stories: readonly (readonly [string, string, () => Story])[] = [
@@ -279,6 +293,98 @@ const stories: readonly (readonly [string, string, () => Story])[] = [
     () => grow(new Story(minute).with(noMembers).run(60)),
   ],
   [
+    'a topic that alerts for a partition without commits loses its members',
+    'unread_partitions, alerts',
+    () =>
+      dropAudit(
+        new Story(minute)
+          .with({
+            partitions: [partition('audit'), partition('audit', NaN), partition()],
+            ...assigned('audit', 'orders'),
+          })
+          .run(300),
+      ),
+  ],
+  [
+    'a topic with little lag is dropped while its sibling is over the limit',
+    'keeping_up, silent',
+    () =>
+      dropAudit(twoTopics({ maxRecords: 500 }).set({ committed: 10_055, reads: 1 }, 0).set({ reads: 0 }, 1).run(900))
+        .set({ reads: Infinity }, 1)
+        .run(3 * day, hour),
+  ],
+  [
+    'a console share consumer',
+    'no_consumers, silent',
+    () => new Story(minute).with({ id: 'console-share-consumer' }).run(120).stop().run(120),
+  ],
+  [
+    'the offsets of a KIP-848 group expire a week after its last commit',
+    'offsets_expired, alerts',
+    () => vanishesAfterHang('consumer'),
+  ],
+  ['a classic group that vanishes then was deleted', 'deleted, silent', () => vanishesAfterHang('classic')],
+  [
+    'the workers of Kafka Connect',
+    'no_consumers, silent',
+    () =>
+      new Story()
+        .with({ group: { protocolType: 'connect' } })
+        .set({ committed: NaN })
+        .run(60),
+  ],
+  [
+    'a sink connector fails',
+    'consumers_gone, alerts',
+    () => new Story(minute).with({ id: 'connect-s3' }).run(60).stop().run(90),
+  ],
+  [
+    'a streams group lacks a source topic',
+    'not_ready, alerts',
+    () =>
+      running(minute)
+        .with({ group: { type: 'streams', state: 'NotReady' } })
+        .set({ reads: 0 })
+        .run(90),
+  ],
+  [
+    'a partition sticks at a failover',
+    'stuck, silent',
+    () =>
+      running()
+        .with({ group: { coordinator: 2 } })
+        .set({ reads: 0 }, 1)
+        .run(90),
+  ],
+  [
+    'slow consumers beside an idle member',
+    'too_slow, silent',
+    () =>
+      new Story()
+        .with({
+          partitions: [partition(), partition(), partition()],
+          group: { members: 2, membersJson: membersJsonOf([member(0), { ...member(1), assignment: new Map() }]) },
+        })
+        .set({ reads: 0.2 })
+        .run(180),
+  ],
+  [
+    'slow consumers are repaired',
+    'behind, silent',
+    () => running().set({ reads: 0.2 }).run(300).set({ reads: 2 }).run(15),
+  ],
+  [
+    'a stuck partition is repaired',
+    'behind, silent',
+    () => running().set({ reads: 0 }, 1).run(300).set({ reads: 1.2 }, 1).run(15),
+  ],
+  [
+    'an endless rebalance is Stable for a moment',
+    'rebalancing, silent',
+    () => rebalancing().with({ group: {} }).run(30),
+  ],
+  ['a rebalance has ended long ago', 'not_committing, silent', () => rebalancing().with({ group: {} }).run(90)],
+  [
     'a group has always read some partitions',
     'unread_partitions, silent',
     () => grow(new Story(minute).with(noMembers)),
@@ -288,6 +394,12 @@ const stories: readonly (readonly [string, string, () => Story])[] = [
 describe('the verdict on a group', () => {
   it.each(stories)('%s: %s', (_, outcome, play) => {
     expect(play().outcome).toBe(outcome)
+  })
+
+  it.each(stories)('%s: the same after a missed poll, and after a restart', (_, __, play) => {
+    const { outcome } = play().run(45)
+    expect(play().with({ hidden: true }).run(15).with({ hidden: false }).run(30).outcome).toBe(outcome)
+    expect(play().restart(true).run(45).outcome).toBe(outcome)
   })
 
   it('an hourly job that commits at the end of each run never alerts', () => {
