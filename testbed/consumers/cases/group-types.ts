@@ -67,7 +67,7 @@ export const GROUP_TYPES: readonly Case[] = [
     ],
     steps: [[130, { do: 'delete topic', topic: 'other' }]],
     phases: [[130, 'not_ready']],
-    says: { not_ready: /source topic/ },
+    says: { not_ready: /topic .*missing/ },
     alert,
   },
 ]
