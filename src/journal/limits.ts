@@ -8,13 +8,16 @@ import { entry, type Entry } from './kinds.ts'
 const polledAt = ({ sources }: State): number | undefined => sources.get('groups')?.lastSuccess?.mono
 
 export class LimitsJournal {
+  #ready: GroupLimits | undefined
   #checked: GroupLimits | undefined
 
   entries(before: State, after: State): readonly Entry[] {
-    // Waits for a poll, because a reload may have changed the filters too.
     if (configuredLimits(after) === this.#checked || polledAt(after) === polledAt(before)) return []
     const unmatched = unmatchedLimits(after)
-    if (unmatched === undefined) return []
+    // Only the second poll is sure to have begun with all brokers, and with the filters of a reload.
+    const wasReady = this.#ready === configuredLimits(after)
+    this.#ready = unmatched && configuredLimits(after)
+    if (unmatched === undefined || !wasReady) return []
     this.#checked = configuredLimits(after)
     return unmatched.map((limit) => entry('limit_unmatched', { entry: limit.entry, detail: unmatchedLimitText(limit) }))
   }

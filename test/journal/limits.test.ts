@@ -29,14 +29,14 @@ it.each([
   ['{topic: orders}, {group: ship*}, {wait: 0s}', /^2: earlier entries apply/],
 ])('logs %s once after the start, and once after a reload', (entries, text) => {
   const { poll, reload } = watch(entries)
-  expect([poll(), poll()]).toEqual([[expect.stringMatching(text)], []])
+  expect([poll(), poll(), poll()]).toEqual([[], [expect.stringMatching(text)], []])
   reload()
-  expect(poll()).toHaveLength(1)
+  expect([poll().length, poll().length]).toEqual([0, 1])
 })
 
 it('waits until all groups are known', () => {
   const { poll } = watch('{group: bill*}')
   expect(poll({ unlistedPartitions: [3] })).toEqual([])
   expect(poll({ knownIds: ['billing', 'shipping'] })).toEqual([])
-  expect(poll()).toHaveLength(1)
+  expect([poll().length, poll().length]).toEqual([0, 1])
 })

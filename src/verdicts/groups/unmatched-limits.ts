@@ -1,5 +1,6 @@
 /** Finds the entries of `group.limits`, and the names in them, that apply to nothing in the cluster. */
 import { matcherOf, type GroupLimit, type GroupLimits } from '../../model/group-limits.ts'
+import { offsetsTopic } from '../../model/groups.ts'
 import type { Situation } from '../situation.ts'
 import { groupGaps, judgeGroups } from './states.ts'
 import type { GroupVerdict } from './verdict.ts'
@@ -17,12 +18,19 @@ export const configuredLimits = ({ view }: Situation): GroupLimits | undefined =
 export function unmatchedLimits(situation: Situation): readonly UnmatchedLimit[] | undefined {
   const entries = configuredLimits(situation)?.entries ?? []
   if (entries.length === 0) return []
+  if (mayLackCoordinator(situation)) return undefined
   const gaps = groupGaps(situation)
   const verdicts = judgeGroups(situation) ?? []
   if (gaps?.unlistedPartitions !== 0 || verdicts.some(({ group, isReported }) => !group && !isReported))
     return undefined
   const existing = verdicts.filter(({ group }) => group !== undefined)
   return entries.flatMap((limit) => unmatchedIn(limit, existing, gaps.omittedOffsets === 0))
+}
+
+/** If ACLs hide `__consumer_offsets`, any broker may be a coordinator. */
+function mayLackCoordinator({ view, judgement }: Situation): boolean {
+  if ([...judgement.brokers.values()].every(({ state }) => state === 'up')) return false
+  return view.topology?.value.partitions.layout.topics.some(({ name }) => name === offsetsTopic) !== true
 }
 
 function unmatchedIn(
