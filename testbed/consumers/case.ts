@@ -116,7 +116,9 @@ const HANGS_OR_WORKS = /^(?=.*(hang|stuck|stopped))(?=.*(checkpoint|batch))/
 /** A pause in the commits can be a consumer that hangs, or one that works and commits later. */
 export const PAUSE_TEXTS = { behind: HANGS_OR_WORKS, not_committing: HANGS_OR_WORKS }
 /** A lag of one can be a record that fails, or a commit that is one too low. */
-export const OFF_BY_ONE_TEXTS = { unknown: /^(?=.*(hang|stuck|fail))(?=.*commits the last offset instead of the next)/ }
+export const OFF_BY_ONE_TEXTS = {
+  unknown: /^(?=.*(stuck|has not processed))(?=.*commits the last offset instead of the next)/,
+}
 
 /** Streams would create its repartition topic on any broker, also on the one that is killed. */
 export const STREAMS_TOPICS: readonly Act[] = [
