@@ -5,11 +5,11 @@ import { memoize } from '../../model/memoize.ts'
 import type { Situation } from '../situation.ts'
 import { isAbsent } from './commits.ts'
 import type { Diagnosis } from './diagnosis.ts'
-import { judgeGroups, verdictOnGroup } from './states.ts'
+import { suspectGroups, verdictOnGroup } from './states.ts'
 import { keepSkippedMs } from './times.ts'
 import { isInUse } from './use.ts'
 import { worstTopicFirst, type GroupVerdict, type TopicVerdict } from './verdict.ts'
-import { isRebalancing } from '../../model/groups.ts'
+import { isUnsettled } from '../../model/groups.ts'
 
 export interface Breach {
   readonly id: string
@@ -24,20 +24,20 @@ export interface Breach {
 
 /** One for each group and entry. */
 export function lagBreaches(situation: Situation): readonly Breach[] {
-  return breachesIn(judgeGroups(situation) ?? [], situation.view.groups?.at.mono ?? 0).lag
+  return breachesIn(suspectGroups(situation), situation.view.groups?.at.mono ?? 0).lag
 }
 
 export function lossBreaches(situation: Situation): readonly Breach[] {
-  return breachesIn(judgeGroups(situation) ?? [], situation.view.groups?.at.mono ?? 0).loss
+  return breachesIn(suspectGroups(situation), situation.view.groups?.at.mono ?? 0).loss
 }
 
 /** The groups that are due an alert, or that have a fault which will not pass by itself. Worst first. */
 export function groupsInTrouble(situation: Situation): readonly GroupVerdict[] | undefined {
   const isInTrouble = (verdict: GroupVerdict): boolean =>
-    isOverLimit(verdict) || ['records_skipped', 'stuck', 'rebalancing'].includes(verdict.diagnosis.kind)
+    isOverLimit(verdict) || ['records_skipped', 'stuck', 'rebalancing', 'not_ready'].includes(verdict.diagnosis.kind)
   return (
     situation.view.groups &&
-    judgeGroups(situation)?.filter((verdict) => verdict.level !== 'idle' && isInTrouble(verdict))
+    suspectGroups(situation).filter((verdict) => verdict.level !== 'idle' && isInTrouble(verdict))
   )
 }
 
@@ -57,9 +57,10 @@ const breachesIn = memoize((verdicts: readonly GroupVerdict[], nowMs: number) =>
         topics,
       }
     }
+    const isOfWholeGroup = ofGroup.kind === 'stalled' || ofGroup.kind === 'not_ready'
     const over = verdict.topics.filter((topic) => topic.isOverLimit).sort(worstTopicFirst)
     for (const [limit, topics] of groupBy(over, (topic) => topic.limit))
-      lag.push(breach(limit, (ofGroup.kind === 'stalled' ? undefined : topics[0]?.diagnosis) ?? ofGroup, topics))
+      lag.push(breach(limit, (isOfWholeGroup ? undefined : topics[0]?.diagnosis) ?? ofGroup, topics))
     if (over.length === 0 && expectedBy !== undefined && verdict.isMissing) lag.push(breach(expectedBy, ofGroup))
     for (const [limit, [largest]] of groupBy(verdict.losses, (each) => each.limit))
       if (largest !== undefined && !limit.isIgnored) loss.push(breach(limit, largest))
@@ -93,14 +94,14 @@ export function exceeds(
   const { isReported, isMissing, expectedBy } = verdict
   if (!isReported) return undefined
   if (isMissing && expectedBy !== undefined && applies(expectedBy)) return true
-  if (verdict.topics.length === 0 && verdict.group !== undefined && isRebalancing(verdict.group)) return undefined
+  if (verdict.topics.length === 0 && verdict.group !== undefined && isUnsettled(verdict.group)) return undefined
   const topics = verdict.topics.filter(({ limit, isAbandoned }) => !isAbandoned && !limit.isIgnored && applies(limit))
   if (topics.some((topic) => topic.isOverLimit)) return true
   // A consumer that returns after its offsets have expired has caught up only once it commits.
   const isUnknown = ({ totals, use, isAgeInDoubt }: TopicVerdict): boolean =>
     isAgeInDoubt ||
     totals.unknown + totals.undated > 0 ||
-    (totals.known === 0 && totals.uncommitted > 0 && use?.wasComplete === true)
+    (totals.known === 0 && totals.uncommitted > 0 && use.wasComplete)
   return topics.some(isUnknown) ? undefined : false
 }
 

@@ -2,7 +2,7 @@
 import { memoize } from '../../model/memoize.ts'
 import type { Situation } from '../situation.ts'
 import { settledMs } from './times.ts'
-import { judgeGroups } from './states.ts'
+import { suspectGroups } from './states.ts'
 import type { GroupVerdict, TopicVerdict } from './verdict.ts'
 
 export interface LaggingGroup {
@@ -13,7 +13,7 @@ export interface LaggingGroup {
 
 /** Largest lag first. Groups without consumers and abandoned topics come last. undefined without current data. */
 export function groupsBehind(situation: Situation): readonly LaggingGroup[] | undefined {
-  return situation.view.groups && behindIn(judgeGroups(situation) ?? [])
+  return situation.view.groups && behindIn(suspectGroups(situation))
 }
 
 const behindIn = memoize((verdicts: readonly GroupVerdict[]): readonly LaggingGroup[] => {

@@ -8,7 +8,8 @@ import type { Situation } from '../situation.ts'
 import { mayBeginAlert } from './breaches.ts'
 import { retentionUsed } from './commits.ts'
 import type { PollFacts } from './diagnosis.ts'
-import { judgeGroups, pollFactsOf } from './states.ts'
+import { suspectGroups, pollFactsOf } from './states.ts'
+import { maxBatchMs } from './times.ts'
 import type { GroupVerdict, TopicVerdict } from './verdict.ts'
 
 export type HazardKind = 'near_retention' | 'beyond_end' | 'never_committed'
@@ -35,10 +36,8 @@ type Check = (topic: TopicVerdict, verdict: GroupVerdict, poll: PollFacts, situa
 const maxRetentionUsed = 0.8
 /** In a smaller log, one batch can be most of the records. */
 const minRetainedRecords = 1_000
-/** An hourly consumer has committed by then. */
-const firstCommitWithinMs = 3_600_000
-/** The default of max.poll.interval.ms. A commit that comes this long after a record cannot be for an earlier batch. */
-const maxBatchMs = 300_000
+/** The default limit allows for two commits of an hourly consumer. */
+const firstCommitWithinMs = defaultMaxLagMs / 2
 
 const nearRetention: Check = ({ totals, ageMs, diagnosis }, { use }, poll, situation) => {
   const isKnown = totals.unknown + totals.undated === 0 && diagnosis?.kind !== 'offsets_expired'
@@ -79,7 +78,7 @@ const neverCommitted: Check = ({ topic, totals, use, limit }, verdict, { nowMs }
   if (totals.known + totals.unknown === 0 || verdict.group?.type === 'share') return 'ruled_out'
   // Records that were there at first sight may predate the group. But an earlier exporter process may have seen them arrive.
   const isNewProcess = nowMs - history.startedAt < firstCommitWithinMs
-  if (!use?.uncommitted.length) return isNewProcess && totals.uncommitted > 0 ? 'unknown' : 'ruled_out'
+  if (use.uncommitted.length === 0) return isNewProcess && totals.uncommitted > 0 ? 'unknown' : 'ruled_out'
   const assigned = verdict.group?.assignment?.get(topic)
   const waiting = use.uncommitted.filter(
     ({ partition, since }) => (since !== undefined || isNewProcess) && assigned?.includes(partition) !== false,
@@ -87,7 +86,7 @@ const neverCommitted: Check = ({ topic, totals, use, limit }, verdict, { nowMs }
   if (waiting.length === 0) return 'ruled_out'
   if (assigned === undefined) return 'unknown'
   const { advancedAt = -Infinity, resumedAt = -Infinity } = verdict.use
-  // A longer limit says that the group commits more rarely. The default limit allows for two commits, too.
+  // A longer limit says that the group commits more rarely.
   const allowedMs = Math.max(firstCommitWithinMs, limit.maxLagMs / 2)
   const overdue = waiting.filter(
     ({ since = Infinity }) => nowMs - Math.max(since, resumedAt) >= allowedMs && advancedAt - since >= maxBatchMs,
@@ -123,7 +122,7 @@ function findHazards(situation: Situation, kind: HazardKind): ReadonlyMap<string
   const found = new Map<string, Hazard[]>()
   const poll = pollFactsOf(situation)
   if (poll === undefined) return found
-  for (const verdict of judgeGroups(situation) ?? []) {
+  for (const verdict of suspectGroups(situation)) {
     if (verdict.isRetired) continue
     for (const topic of verdict.topics) {
       const outcome = counts(topic) ? checks[kind](topic, verdict, poll, situation) : 'ruled_out'

@@ -1,7 +1,7 @@
 /** Judges all consumer groups. The page, the JSON, the series, `status` and the alerts read these verdicts. */
 import { groupBy } from '../../model/group-by.ts'
 import { defaultLimits, type GroupLimit, type GroupLimits } from '../../model/group-limits.ts'
-import type { Group, Groups } from '../../model/groups.ts'
+import type { Groups } from '../../model/groups.ts'
 import { memoize } from '../../model/memoize.ts'
 import { mapRows } from '../../model/topology.ts'
 import type { Observed } from '../../model/view.ts'
@@ -9,10 +9,10 @@ import { isUnwritable, type PartitionHealth } from '../partitions/health.ts'
 import type { Situation } from '../situation.ts'
 import { downBrokers, isAbsent, setOf, validCommits } from './commits.ts'
 import { groupLevels, type PollFacts } from './diagnosis.ts'
-import { expectedGroups, limitsOfAll, limitsOfGroup } from './limits.ts'
+import { expectedGroups, limitsOfAll, limitsOfGroup, type LimitOf } from './limits.ts'
 import type { StalledGroup } from './stalled-groups.ts'
 import { neverUsed, type GroupUses } from './use.ts'
-import { judgeGroup, type GroupVerdict } from './verdict.ts'
+import { isSuspect, judgeGroup, type GroupVerdict } from './verdict.ts'
 
 interface Poll extends PollFacts {
   readonly groups: Groups
@@ -52,62 +52,112 @@ const pollOf = memoize(
 
 /** Every known group, worst first. undefined without current data on groups, unless some are known to be stalled. */
 export function judgeGroups(situation: Situation): readonly GroupVerdict[] | undefined {
+  return verdictsOf(situation)?.all
+}
+
+/** The groups that may be behind or missing, or may miss records. Worst first. Alerts and the overview need no others. */
+export function suspectGroups(situation: Situation): readonly GroupVerdict[] {
+  return verdictsOf(situation)?.suspects ?? []
+}
+
+export function verdictOnGroup(situation: Situation, id: string): GroupVerdict | undefined {
+  return verdictsOf(situation)?.on(id)
+}
+
+function verdictsOf(situation: Situation): Verdicts | undefined {
   const { view, history, judgement } = situation
   const poll = pollFactsOf(situation)
   const stalled = judgement.stalledGroups ?? []
-  const limits = view.groupLimits ?? defaultLimits
-  if (poll !== undefined) return judgePoll(poll, history.groupUses, limits, stalled)
-  return stalled.length === 0 ? undefined : judgeStalled(stalled, history.groupUses, limits)
+  if (poll === undefined && stalled.length === 0) return undefined
+  return verdictsFor(history.groupUses, poll, view.groupLimits ?? defaultLimits, stalled)
 }
 
-const judgePoll = memoize((poll: Poll, uses: GroupUses, limits: GroupLimits, stalled: readonly StalledGroup[]) =>
-  judgeAll(poll, uses, limits, stalled),
-)
-const judgeStalled = memoize((stalled: readonly StalledGroup[], uses: GroupUses, limits: GroupLimits) =>
-  judgeAll(undefined, uses, limits, stalled),
+const verdictsFor = memoize(
+  (uses: GroupUses, poll: Poll | undefined, limits: GroupLimits, stalled: readonly StalledGroup[]) =>
+    new Verdicts(uses, poll, limits, stalled),
 )
 
-function judgeAll(
-  poll: Poll | undefined,
-  uses: GroupUses,
-  limits: GroupLimits,
-  stalled: readonly StalledGroup[],
-): readonly GroupVerdict[] {
-  const stalls = new Map(stalled.map((stall) => [stall.id, stall]))
-  const expected = expectedGroups(limits)
-  // The memory lacks the poll if a state file was loaded or discarded since.
-  const current = poll !== undefined && poll.commits === uses.commits ? poll : undefined
-  const verdictOn = (id: string, limitOf = limitsOfGroup(limits, id), group?: Group) => {
+/** The list of ids keeps its identity from poll to poll while the groups stay the same. */
+const indexesOf = memoize((ids: readonly string[]) => new Map(ids.map((id, index) => [id, index])))
+
+/** The verdicts of one poll. A group is judged when an output first asks for it. */
+class Verdicts {
+  readonly #uses: GroupUses
+  readonly #poll: Poll | undefined
+  readonly #limits: GroupLimits
+  readonly #stalls: ReadonlyMap<string, StalledGroup>
+  readonly #expected: ReadonlyMap<string, GroupLimit>
+  readonly #indexes: ReadonlyMap<string, number>
+  readonly #limitsOf: readonly LimitOf[]
+  readonly #judged = new Map<string, GroupVerdict>()
+  #all: readonly GroupVerdict[] | undefined
+  #suspects: readonly GroupVerdict[] | undefined
+
+  constructor(uses: GroupUses, poll: Poll | undefined, limits: GroupLimits, stalled: readonly StalledGroup[]) {
+    const ids = poll?.commits.layout.ids ?? []
+    this.#uses = uses
+    this.#poll = poll
+    this.#limits = limits
+    this.#stalls = new Map(stalled.map((stall) => [stall.id, stall]))
+    this.#expected = expectedGroups(limits)
+    this.#indexes = indexesOf(ids)
+    this.#limitsOf = limitsOfAll(ids, limits)
+  }
+
+  get all(): readonly GroupVerdict[] {
+    return (this.#all ??= this.#judgeAll(this.#idLists().flatMap((ids) => [...ids.keys()])))
+  }
+
+  get suspects(): readonly GroupVerdict[] {
+    return (this.#suspects ??= this.#judgeAll(this.#suspectIds()))
+  }
+
+  on(id: string): GroupVerdict | undefined {
+    return this.#judged.get(id) ?? (this.#idLists().some((ids) => ids.has(id)) ? this.#judge(id) : undefined)
+  }
+
+  #idLists(): readonly Pick<ReadonlySet<string>, 'has' | 'keys'>[] {
+    if (this.#poll === undefined) return [this.#stalls]
+    return [setOf(this.#poll.groups.knownIds), this.#uses.byId, this.#stalls, this.#expected]
+  }
+
+  #suspectIds(): readonly string[] {
+    if (this.#poll === undefined) return [...this.#stalls.keys()]
+    const { nowMs } = this.#poll
+    const ids = [...this.#expected.keys()]
+    this.#uses.byId.forEach((use, id) => {
+      if (isSuspect(use, this.#limitOf(id), nowMs)) ids.push(id)
+    })
+    return ids
+  }
+
+  #limitOf(id: string): LimitOf {
+    return this.#limitsOf[this.#indexes.get(id) ?? -1] ?? limitsOfGroup(this.#limits, id)
+  }
+
+  #judgeAll(ids: readonly string[]): readonly GroupVerdict[] {
+    return worstFirst([...new Set(ids)].map((id) => this.#judged.get(id) ?? this.#judge(id)))
+  }
+
+  #judge(id: string): GroupVerdict {
+    const poll = this.#poll
+    // The memory lacks the poll if a state file was loaded or discarded since.
+    const current = poll !== undefined && poll.commits === this.#uses.commits ? poll : undefined
+    const group = current?.groups.groups[this.#indexes.get(id) ?? -1]
     const facts = {
       id,
       group: group !== undefined && current?.down.has(group.coordinator) === false ? group : undefined,
       isAbsent: group === undefined && current !== undefined && isAbsent(current.groups, id),
-      use: uses.byId.get(id) ?? neverUsed,
-      stall: stalls.get(id),
-      expectedBy: expected.get(id),
-      limitOf,
+      use: this.#uses.byId.get(id) ?? neverUsed,
+      stall: this.#stalls.get(id),
+      expectedBy: this.#expected.get(id),
+      limitOf: this.#limitOf(id),
     }
-    return judgeGroup(facts, poll, poll?.nowMs ?? 0)
+    const verdict = judgeGroup(facts, poll, poll?.nowMs ?? 0)
+    this.#judged.set(id, verdict)
+    return verdict
   }
-  if (poll === undefined) return worstFirst(stalled.map(({ id }) => verdictOn(id)))
-  const { ids } = poll.commits.layout
-  const limitsOf = limitsOfAll(ids, limits)
-  const reported = poll.groups.groups.map((group, i) => verdictOn(group.id, limitsOf[i], group))
-  const listed = setOf(ids)
-  const others = new Set<string>()
-  for (const known of [poll.groups.knownIds, stalls.keys(), expected.keys(), uses.byId.keys()]) {
-    if (known !== ids) for (const id of known) if (!listed.has(id)) others.add(id)
-  }
-  return worstFirst([...reported, ...[...others].map((id) => verdictOn(id))])
 }
-
-export function verdictOnGroup(situation: Situation, id: string): GroupVerdict | undefined {
-  return indexOf(judgeGroups(situation) ?? []).get(id)
-}
-
-const indexOf = memoize(
-  (verdicts: readonly GroupVerdict[]) => new Map(verdicts.map((verdict) => [verdict.id, verdict])),
-)
 
 /** The configured entries, each with the number of existing groups that it applies to. */
 export function entriesInUse(situation: Situation): ReadonlyMap<GroupLimit, number> {

@@ -71,6 +71,17 @@ const keepingUp: Diagnosis = { kind: 'keeping_up' }
 const noConsumers: Diagnosis = { kind: 'no_consumers' }
 const noLosses: readonly Loss[] = []
 
+/** False only if all of the group's partitions have a committed offset within their logs, and a young lag. */
+export function isSuspect({ skipped, rebalances, topics }: GroupUse, limitOf: LimitOf, nowMs: number): boolean {
+  for (const { topic, totals, uncommitted, expiredAt } of topics) {
+    const { maxLagMs, maxRecords = Infinity } = limitOf(topic)
+    if (nowMs - totals.oldestAt >= Math.min(settledMs, maxLagMs) || totals.readable * topics.length > maxRecords)
+      return true
+    if (expiredAt !== undefined || totals.deleted + totals.beyondEnd + uncommitted.length > 0) return true
+  }
+  return skipped.length > 0 || rebalances !== undefined
+}
+
 /** `poll` is undefined without current data on groups. */
 export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs: number): GroupVerdict {
   const { id, group, use, expectedBy, limitOf } = facts
@@ -107,7 +118,11 @@ export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs
     use,
     level: isIgnored ? 'idle' : isCritical ? 'critical' : diagnosisTraits[diagnosis.kind].level,
     diagnosis,
-    also: found.find(({ kind }) => kind !== diagnosis.kind && rankOf[kind] < rankOf.behind),
+    // A group that is not ready only seems to be rebalancing.
+    also:
+      diagnosis.kind === 'not_ready'
+        ? undefined
+        : found.find(({ kind }) => kind !== diagnosis.kind && rankOf[kind] < rankOf.behind),
     totals,
     lag: lagOf(totals, nowMs),
     topics,
