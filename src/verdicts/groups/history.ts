@@ -142,7 +142,10 @@ function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
     limitOf,
   }
   const { topics, hasAdvanced, hasRecovered, intervalMs, skips } = followTopics(before, polled, facts.excusedMs, poll)
-  const isUsed = members > 0 || hasAdvanced
+  // The members' last commit can be as old as the gap in which they left.
+  const hasLeftInGap = before.hadMembers && !before.isIdle && group.members === 0 && nowMs - before.seenAt >= pausedMs
+  const committedAt = hasLeftInGap ? before.seenAt : nowMs
+  const isUsed = members > 0 || (hasAdvanced && !hasLeftInGap)
   const idleMs = nowMs - (before.usedAt ?? nowMs)
   const hasResumed = isUsed && before.isIdle && (before.usedAt === undefined || idleMs >= pausedMs)
   const lost = topics.reduce((sum, { isDropped, totals }) => sum + (isDropped ? 0 : totals.lost), 0)
@@ -156,7 +159,7 @@ function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
     gap,
     createdAt: before.createdAt,
     usedAt: isUsed ? nowMs : before.usedAt,
-    advancedAt: hasAdvanced ? nowMs : before.advancedAt,
+    advancedAt: hasAdvanced ? committedAt : before.advancedAt,
     intervalMs: intervalMs > 0 ? intervalMs : undefined,
     hadMembers: before.hadMembers || members > 0,
     isIdle: !isUsed && (group.members === 0 || before.isIdle),
@@ -248,8 +251,8 @@ function nextRebalances(
   lastSeenAt: number,
   nowMs: number,
 ): Period | undefined {
-  const ongoing = before !== undefined && lastSeenAt - before.lastAt < settledMs ? before : undefined
-  return isUnsettled(group) ? { since: ongoing?.since ?? nowMs, lastAt: nowMs } : ongoing
+  if (isUnsettled(group)) return { since: before?.since ?? nowMs, lastAt: nowMs }
+  return before !== undefined && lastSeenAt - before.lastAt < settledMs ? before : undefined
 }
 
 function withMark(marks: LagMarks | undefined, topics: readonly TopicUse[], nowMs: number): LagMarks | undefined {

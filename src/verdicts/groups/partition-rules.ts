@@ -157,7 +157,7 @@ export class Partition {
     const { hasMoved, backlogMs, usualWaitMs, intervalMs } = this.#past
     if (this.isInUsualPause && intervalMs >= pausedMs) return backlogMs > Math.max(pausedMs, usualWaitMs / 3)
     // If the pause explains most of the lag, the partition may just have got stuck.
-    if (!this.isPaused) return hasMoved && this.#waitedMs < this.ageMs / 3
+    if (!this.isPaused) return hasMoved && this.#past.waitedMs < (this.ageMs - this.#past.unseenMs) / 3
     if (this.isInUsualPause && backlogMs >= settledMs) return true
     // A consumer may work through its backlog one partition at a time.
     const judge = this.#judge

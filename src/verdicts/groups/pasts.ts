@@ -8,6 +8,8 @@ export class Past {
   leader = -1
   /** Since the offset was seen to change, or was first seen. */
   unmovedMs = 0
+  /** The gap in the polls before that change was seen. It proves neither a wait nor a backlog. */
+  unseenMs = 0
   /** The age of the first record after the commit, even if Kafka has deleted it since. 0: there is none. */
   ageMs = Number.NaN
   /** How long records usually wait for a commit. Known from the first commit on. */
@@ -38,7 +40,7 @@ export class Past {
 
   /** The age of the oldest record that the last commit left unread. */
   get backlogMs(): number {
-    return this.ageMs - this.waitedMs
+    return Math.max(0, this.ageMs - this.waitedMs - this.unseenMs)
   }
 
   get hasMoved(): boolean {
@@ -69,6 +71,7 @@ const cell = {
   deleted: 8,
   sinceFailoverMs: 9,
   flags: 10,
+  unseenMs: 11,
 } as const
 const flag = { isDated: 1, wasLate: 2, mayTrail: 4, isLost: 8, isLossCertain: 16 } as const
 export const cellsPerRow = Object.keys(cell).length
@@ -111,6 +114,7 @@ export function readPast({ offsets, cells }: Pasts, row: number, past = new Past
   past.lag = cells[at + cell.lag] ?? Number.NaN
   past.leader = cells[at + cell.leader] ?? -1
   past.unmovedMs = cells[at + cell.unmovedMs] ?? 0
+  past.unseenMs = cells[at + cell.unseenMs] ?? 0
   past.ageMs = cells[at + cell.ageMs] ?? Number.NaN
   past.usualWaitMs = cells[at + cell.usualWaitMs] ?? Number.NaN
   past.intervalMs = cells[at + cell.intervalMs] ?? Number.NaN
@@ -132,6 +136,7 @@ export function writePast({ cells }: Pasts, row: number, past: Past): void {
   cells[at + cell.lag] = past.lag
   cells[at + cell.leader] = past.leader
   cells[at + cell.unmovedMs] = past.unmovedMs
+  cells[at + cell.unseenMs] = past.unseenMs
   cells[at + cell.ageMs] = past.ageMs
   cells[at + cell.usualWaitMs] = past.usualWaitMs
   cells[at + cell.intervalMs] = past.intervalMs

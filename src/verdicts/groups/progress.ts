@@ -4,7 +4,7 @@
  */
 import { isPurgedBy, type Commits, type Group } from '../../model/groups.ts'
 import { noPasts, partitionAt, Past, pastsFor, readPast, writePast, type PastRows, type Pasts } from './pasts.ts'
-import { isUnread, jumpOf, skipOf, type Jump, type LossFacts, type Skip } from './skips.ts'
+import { hasBacklog, isUnread, jumpOf, skipOf, type Jump, type LossFacts, type Skip } from './skips.ts'
 import { isLaterThan, maxBatchMs, pausedMs, pollMs } from './times.ts'
 
 /** What is kept of a group's progress in one topic. */
@@ -89,6 +89,7 @@ export class Progress {
     const isFailover = facts.hasNewCoordinator || (past.leader >= 0 && leader !== past.leader)
     past.sinceFailoverMs = isFailover && past.waitedMs < pausedMs ? 0 : past.sinceFailoverMs + facts.elapsedMs
     if (step > 0) this.#advance(past, row, step, movement, facts)
+    if (step !== 0) past.unseenMs = step > 0 ? Math.max(0, facts.elapsedMs - pollMs) : 0
     past.unmovedMs = step === 0 ? past.unmovedMs + facts.elapsedMs : 0
     if (step !== 0 || !Number.isNaN(lag)) {
       const maxTrail = facts.group.maxTrail ?? (movement.commitsExactly ? 0 : 1)
@@ -104,8 +105,9 @@ export class Progress {
   #advance(past: Past, row: number, step: number, movement: Draft<Movement>, facts: ProgressFacts): void {
     const jump = jumpOf(past, step, facts)
     const hasSkipped = jump !== undefined && this.#settle(jump, row, movement, facts)
+    const mayHaveSkipped = hasBacklog(past, facts) && (this.#polled.start[row] ?? 0) > past.offset
     // As the consumer's pace, a skip would hide the next one.
-    if (!hasSkipped) learnPace(past, step, facts.elapsedMs)
+    if (!hasSkipped && !mayHaveSkipped) learnPace(past, step, facts.elapsedMs)
     learnRhythm(past, facts)
     movement.hasAdvanced = true
     movement.hasRecovered ||= past.wasLate && past.backlogMs < pausedMs
@@ -153,10 +155,11 @@ export class Progress {
     // The earlier age may have been an estimate.
     const isRefuted = reportedMs > 1.2 * boundMs + pollMs
     const isUnknown = Number.isNaN(reportedMs)
-    if (isRefuted || (isUnknown && isSameRecord && lag > 0)) this.#correct('writtenAt', row, nowMs - boundMs)
+    const isDeleted = step === 0 && (past.deleted > 0 || (isSameRecord && (this.#polled.lost[row] ?? 0) > 0))
+    if (isRefuted || (isUnknown && isSameRecord && lag > 0 && !isDeleted))
+      this.#correct('writtenAt', row, nowMs - boundMs)
     past.isDated = !isUnknown || isSameRecord
-    past.ageMs =
-      isRefuted || isUnknown || (past.deleted > 0 && step === 0 && boundMs > reportedMs) ? boundMs : reportedMs
+    past.ageMs = isRefuted || isUnknown || (isDeleted && boundMs > reportedMs) ? boundMs : reportedMs
   }
 
   #judgeDeleted(past: Past, row: number, step: number, facts: ProgressFacts): void {
@@ -185,7 +188,7 @@ function learnPace(past: Past, step: number, elapsedMs: number): void {
 
 function learnRhythm(past: Past, { elapsedMs, excusedMs }: ProgressFacts): void {
   // A gap can hide any number of commits, and shows nothing about their rhythm.
-  const isGap = elapsedMs > 1.5 * pollMs || excusedMs > 0
+  const isGap = elapsedMs + past.unseenMs > 1.5 * pollMs || excusedMs > 0
   const waitMs = past.waitedMs + Math.min(elapsedMs, pollMs)
   if (!past.hasMoved) {
     // The pause began before the first poll. The age of its first record shows when.
@@ -198,6 +201,6 @@ function learnRhythm(past: Past, { elapsedMs, excusedMs }: ProgressFacts): void 
   if (!past.wasLate) past.usualWaitMs = Math.max(waitMs, kept * past.usualWaitMs)
   // A time without records does not lengthen the interval.
   const intervalMs = Math.min(past.intervalMs, Math.max(sinceLastMs, kept * past.intervalMs))
-  const firstMs = Math.max(sinceLastMs, past.backlogMs < pausedMs ? past.usualWaitMs : 0)
+  const firstMs = Math.max(sinceLastMs + past.unseenMs, past.backlogMs < pausedMs ? past.usualWaitMs : 0)
   past.intervalMs = Math.max(waitMs, Number.isNaN(intervalMs) ? firstMs : intervalMs)
 }

@@ -55,7 +55,7 @@ function hasStopped(past: Past, waitedMs: number, { groupIntervalMs, excusedMs, 
 }
 
 /** A consumer whose last commit left no old records behind keeps up, however rarely it commits. */
-function hasBacklog({ backlogMs, intervalMs }: Past, { retentionMs = Infinity }: LossFacts): boolean {
+export function hasBacklog({ backlogMs, intervalMs }: Past, { retentionMs = Infinity }: LossFacts): boolean {
   return backlogMs >= (intervalMs < pausedMs ? Math.min(pausedMs, retentionMs / 2) : Math.max(pausedMs, intervalMs / 2))
 }
 
@@ -73,7 +73,8 @@ export function jumpOf(past: Past, step: number, facts: LossFacts): Jump | undef
   }
   if (past.isLost && (isLongGap || !hasBacklog(past, facts)))
     return step >= past.deleted ? jumpFrom(past, past.deleted, false, nowMs) : undefined
-  if (isLongGap || !hasBacklog(past, facts)) return undefined
+  // A consumer that has just resumed catches up faster than its usual pace.
+  if (isLongGap || !hasBacklog(past, facts) || (past.wasLate && !wasOvertaken)) return undefined
   // A consumer reads on from its buffer after the deletion. The number of commits between two polls varies.
   const expected = past.pace * (past.unmovedMs + elapsedMs)
   const excess = Math.round(step - expected)

@@ -8,6 +8,7 @@ import { pollSeconds, type Story } from './story.ts'
 
 export function* compareTwins(story: Story, calm: readonly Poll[], disturbed: readonly Poll[]): Iterable<Violation> {
   const { at, seconds } = story.disturbance
+  if (hidesOrderOfLoss(story, calm)) return
   // From outside, what happened between the two polls around a gap has no exact time. An answer may shift by that much.
   const shift = seconds === 0 ? 0 : seconds + pollSeconds
   for (const poll of disturbed) {
@@ -23,6 +24,17 @@ export function* compareTwins(story: Story, calm: readonly Poll[], disturbed: re
   }
 }
 
+/**
+ * From outside, a consumer that resumed in a gap may have read what was deleted in the same gap. The disturbed exporter
+ * is then held only against the truth.
+ */
+function hidesOrderOfLoss({ disturbance: { at, seconds } }: Story, calm: readonly Poll[]): boolean {
+  // The log's start may be one poll older than the commits.
+  const before = calm.findLast(({ second }) => second < at - pollSeconds)?.truth
+  const after = calm.find(({ second }) => second >= at + seconds)?.truth
+  return seconds > 0 && after?.condition === 'working' && after.lost > (before?.lost ?? 0)
+}
+
 /** The further diagnoses that are right for an exporter that has seen less. */
 function* withLessEvidence(story: Story, calm: readonly Poll[], { second, truth, isBlind }: Poll): Iterable<string> {
   const { kind, at, seconds } = story.disturbance
@@ -31,20 +43,25 @@ function* withLessEvidence(story: Story, calm: readonly Poll[], { second, truth,
   if (seconds === 0) return
   // A coordinator that is loading really takes no commits.
   if (isBlind && kind === 'failover') yield 'stalled'
-  if (isBlind && !calm.some((poll) => poll.second < at && poll.truth.groupId === truth.groupId)) yield 'absent'
+  const firstSeenAt = calm.find((poll) => poll.truth.groupId === truth.groupId)?.second ?? 0
+  if (isBlind && firstSeenAt >= at) yield 'absent'
   const [expected] = diagnosesIn(calm, second, second)
   // While a new diagnosis is late by the gap, the exporter may say that it knows no cause yet.
   const isNew = diagnosesIn(calm, second - seconds - pollSeconds, second).some((earlier) => earlier !== expected)
-  const hidesAct = story.acts.some((act) => act.at >= at - pollSeconds && act.at < until + pollSeconds)
-  if (hidesAct && isNew && expected !== 'keeping_up') yield* ['behind', 'unknown']
+  const hidesOnset = story.acts.some((act) => act.at >= at - story.limit.maxLag && act.at < until + pollSeconds)
+  if (hidesOnset && isNew && expected !== 'keeping_up') yield* ['behind', 'unknown']
   // From outside, a first long pause shows the rhythm only by its end. If that was in the gap, the next one is a first.
   const ofFirstPause = ['behind', 'not_committing']
-  const hidesFirstPause = diagnosesIn(calm, at - pollSeconds, until).some((earlier) => ofFirstPause.includes(earlier))
   const cycle = story.application.commitEvery + story.traffic.every
+  const inGap = diagnosesIn(calm, at - pollSeconds, until)
+  const hidesFirstPause = at < firstSeenAt + cycle || inGap.some((earlier) => ofFirstPause.includes(earlier))
   if (expected === 'periodic' && hidesFirstPause && second < until + 2 * cycle) yield* ofFirstPause
-  // From outside, the trend of a lag that grows in bursts depends on the polls that sample it. Both answers are true.
-  const ofSlow = ['behind', 'too_slow']
-  if (truth.condition === 'slow' && story.traffic.every > 1 && ofSlow.includes(expected ?? '')) yield* ofSlow
+  const trends = ['behind', 'too_slow', 'catching_up']
+  if (truth.condition !== 'slow' || story.traffic.every === 1 || !trends.includes(expected ?? '')) return
+  // From outside, the trend of a lag that grows in bursts depends on the polls that sample it.
+  yield* trends
+  // A consumer that has begun to take minutes for one record has first pauses, too.
+  if (story.traffic.records === 1) yield* inGap.filter((earlier) => ['stuck', ...ofFirstPause].includes(earlier))
 }
 
 function diagnosesIn(polls: readonly Poll[], from: number, to: number): readonly string[] {
