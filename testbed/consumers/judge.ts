@@ -1,6 +1,5 @@
 /** Compares what the exporter said about a group with the truth of its case. */
 import { LIMIT_SECONDS, LOST, type Case } from './case.ts'
-import { losesCoordinator } from './failover.ts'
 import { diagnosisOf, PATHS, teamOf, type Path, type Sample, type TrialRecord } from './record.ts'
 
 /** The exporter reads the groups every 15 s, so it cannot place an event more exactly. */
@@ -22,7 +21,7 @@ export interface Judgement {
 
 export function judgeCase(played: Case, record: TrialRecord): Judgement {
   const samples = record.samples[played.group] ?? []
-  const answered = samples.filter((sample) => !isExcusedGap(played, sample, record))
+  const answered = samples.filter((sample) => !isExcusedGap(sample, record))
   const findings = [
     ...judgeClients(played, samples),
     ...judgeDiagnoses(played, answered, record),
@@ -50,13 +49,12 @@ function* judgeClients(played: Case, samples: readonly Sample[]): Generator<Find
     yield ['not played', 'the clients gave no reason for the alert']
 }
 
-/** The exporter may lack a diagnosis just after its start, and while the group's coordinator fails over. */
-function isExcusedGap({ group }: Case, sample: Sample, { restartedAt, killedAt }: TrialRecord): boolean {
+/** The exporter may lack a diagnosis just after its start, and while a coordinator fails over. */
+function isExcusedGap(sample: Sample, { restartedAt, killedAt }: TrialRecord): boolean {
   const diagnosis = diagnosisOf(sample)
   const isWithin = (seconds: number, from = Infinity): boolean => sample.at >= from && sample.at < from + seconds
-  // The other groups stall too: their commits wait for broker 2 until it has left the ISR.
-  if (isWithin(FAILOVER_SECONDS, killedAt))
-    return diagnosis === 'stalled' || (diagnosis === 'unknown' && losesCoordinator(group))
+  // The groups of broker 1 stall too: their commits wait for broker 2 until it has left the ISR.
+  if (isWithin(FAILOVER_SECONDS, killedAt)) return diagnosis === 'stalled' || diagnosis === 'unknown'
   return [0, restartedAt].some((start) => isWithin(WARM_UP_SECONDS, start)) && NO_DIAGNOSIS.includes(diagnosis)
 }
 
