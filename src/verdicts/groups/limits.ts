@@ -38,6 +38,19 @@ export const limitsOfAll = memoize((ids: readonly string[], limits: GroupLimits)
   ids.map((id) => limitsOfGroup(limits, id)),
 )
 
+export interface Bounds {
+  readonly maxLagMs: number
+  readonly maxRecords: number
+}
+
+/** A lag within these bounds is within every entry's limit. */
+export function strictestOf({ entries, byDefault }: GroupLimits): Bounds {
+  return {
+    maxLagMs: Math.min(byDefault.maxLagMs, ...entries.map(({ maxLagMs }) => maxLagMs)),
+    maxRecords: Math.min(...entries.map(({ maxRecords = Infinity }) => maxRecords)),
+  }
+}
+
 /** Group id -> the entry that names it exactly, or else the earlier one that applies in its place. */
 export const expectedGroups = memoize((limits: GroupLimits): ReadonlyMap<string, GroupLimit> => {
   const expected = new Map<string, GroupLimit>()

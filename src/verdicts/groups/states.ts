@@ -9,7 +9,7 @@ import { isUnwritable, type PartitionHealth } from '../partitions/health.ts'
 import type { Situation } from '../situation.ts'
 import { downBrokers, isAbsent, setOf, validCommits } from './commits.ts'
 import { groupLevels, type PollFacts } from './diagnosis.ts'
-import { expectedGroups, limitsOfAll, limitsOfGroup, type LimitOf } from './limits.ts'
+import { expectedGroups, limitsOfAll, limitsOfGroup, strictestOf, type LimitOf } from './limits.ts'
 import type { StalledGroup } from './stalled-groups.ts'
 import { neverUsed, type GroupUses } from './use.ts'
 import { isSuspect, judgeGroup, type GroupVerdict } from './verdict.ts'
@@ -89,12 +89,13 @@ class Verdicts {
   readonly #expected: ReadonlyMap<string, GroupLimit>
   readonly #indexes: ReadonlyMap<string, number>
   readonly #limitsOf: readonly LimitOf[]
-  readonly #judged = new Map<string, GroupVerdict>()
+  readonly #judged: (GroupVerdict | undefined)[]
   #all: readonly GroupVerdict[] | undefined
   #suspects: readonly GroupVerdict[] | undefined
 
   constructor(uses: GroupUses, poll: Poll | undefined, limits: GroupLimits, stalled: readonly StalledGroup[]) {
     const ids = poll?.commits.layout.ids ?? []
+    this.#judged = ids.map(() => undefined)
     this.#uses = uses
     this.#poll = poll
     this.#limits = limits
@@ -105,45 +106,56 @@ class Verdicts {
   }
 
   get all(): readonly GroupVerdict[] {
-    return (this.#all ??= this.#judgeAll(this.#idLists().flatMap((ids) => [...ids.keys()])))
+    if (this.#all !== undefined) return this.#all
+    const listed = this.#poll?.commits.layout.ids ?? []
+    const others = new Set<string>()
+    for (const ids of this.#idLists()) for (const id of ids.keys()) if (!this.#indexes.has(id)) others.add(id)
+    const verdicts = listed.map((id, index) => this.#verdictAt(id, index))
+    for (const id of others) verdicts.push(this.#judge(id, -1))
+    return (this.#all = worstFirst(verdicts))
   }
 
   get suspects(): readonly GroupVerdict[] {
-    return (this.#suspects ??= this.#judgeAll(this.#suspectIds()))
+    return (this.#suspects ??= worstFirst([...this.#suspectIds()].map((id) => this.#verdictAt(id))))
   }
 
   on(id: string): GroupVerdict | undefined {
-    return this.#judged.get(id) ?? (this.#idLists().some((ids) => ids.has(id)) ? this.#judge(id) : undefined)
+    return this.#indexes.has(id) || this.#idLists().some((ids) => ids.has(id)) ? this.#verdictAt(id) : undefined
   }
 
+  /** These can name groups that the poll lacks. */
   #idLists(): readonly Pick<ReadonlySet<string>, 'has' | 'keys'>[] {
     if (this.#poll === undefined) return [this.#stalls]
-    return [setOf(this.#poll.groups.knownIds), this.#uses.byId, this.#stalls, this.#expected]
+    const { knownIds, commits } = this.#poll.groups
+    return [
+      ...(knownIds === commits.layout.ids ? [] : [setOf(knownIds)]),
+      this.#uses.byId,
+      this.#stalls,
+      this.#expected,
+    ]
   }
 
-  #suspectIds(): readonly string[] {
-    if (this.#poll === undefined) return [...this.#stalls.keys()]
+  #suspectIds(): Iterable<string> {
+    if (this.#poll === undefined) return this.#stalls.keys()
     const { nowMs } = this.#poll
-    const ids = [...this.#expected.keys()]
+    const strictest = strictestOf(this.#limits)
+    const ids = new Set(this.#expected.keys())
     this.#uses.byId.forEach((use, id) => {
-      if (isSuspect(use, this.#limitOf(id), nowMs)) ids.push(id)
+      if (isSuspect(use, strictest, nowMs)) ids.add(id)
     })
     return ids
   }
 
-  #limitOf(id: string): LimitOf {
-    return this.#limitsOf[this.#indexes.get(id) ?? -1] ?? limitsOfGroup(this.#limits, id)
+  #verdictAt(id: string, index = this.#indexes.get(id) ?? -1): GroupVerdict {
+    return index < 0 ? this.#judge(id, index) : (this.#judged[index] ??= this.#judge(id, index))
   }
 
-  #judgeAll(ids: readonly string[]): readonly GroupVerdict[] {
-    return worstFirst([...new Set(ids)].map((id) => this.#judged.get(id) ?? this.#judge(id)))
-  }
-
-  #judge(id: string): GroupVerdict {
+  /** `index` is the group's place in the poll, or -1. */
+  #judge(id: string, index: number): GroupVerdict {
     const poll = this.#poll
     // The memory lacks the poll if a state file was loaded or discarded since.
     const current = poll !== undefined && poll.commits === this.#uses.commits ? poll : undefined
-    const group = current?.groups.groups[this.#indexes.get(id) ?? -1]
+    const group = current?.groups.groups[index]
     const facts = {
       id,
       group: group !== undefined && current?.down.has(group.coordinator) === false ? group : undefined,
@@ -151,11 +163,9 @@ class Verdicts {
       use: this.#uses.byId.get(id) ?? neverUsed,
       stall: this.#stalls.get(id),
       expectedBy: this.#expected.get(id),
-      limitOf: this.#limitOf(id),
+      limitOf: this.#limitsOf[index] ?? limitsOfGroup(this.#limits, id),
     }
-    const verdict = judgeGroup(facts, poll, poll?.nowMs ?? 0)
-    this.#judged.set(id, verdict)
-    return verdict
+    return judgeGroup(facts, poll, poll?.nowMs ?? 0)
   }
 }
 

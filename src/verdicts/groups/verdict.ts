@@ -14,7 +14,7 @@ import {
   type UnknownReason,
 } from './diagnosis.ts'
 import { lagOf, sumOf, totalsOf, type Lag, type LagTotals } from './lag-totals.ts'
-import type { LimitOf } from './limits.ts'
+import type { Bounds, LimitOf } from './limits.ts'
 import { measureTopics, type TopicMeasure } from './over-limit.ts'
 import { Partition, PartitionJudge } from './partition-rules.ts'
 import type { StalledGroup } from './stalled-groups.ts'
@@ -72,9 +72,12 @@ const noConsumers: Diagnosis = { kind: 'no_consumers' }
 const noLosses: readonly Loss[] = []
 
 /** False only if all of the group's partitions have a committed offset within their logs, and a young lag. */
-export function isSuspect({ skipped, rebalances, topics }: GroupUse, limitOf: LimitOf, nowMs: number): boolean {
-  for (const { topic, totals, uncommitted, expiredAt } of topics) {
-    const { maxLagMs, maxRecords = Infinity } = limitOf(topic)
+export function isSuspect(
+  { skipped, rebalances, topics }: GroupUse,
+  { maxLagMs, maxRecords }: Bounds,
+  nowMs: number,
+): boolean {
+  for (const { totals, uncommitted, expiredAt } of topics) {
     if (nowMs - totals.oldestAt >= Math.min(settledMs, maxLagMs) || totals.readable * topics.length > maxRecords)
       return true
     if (expiredAt !== undefined || totals.deleted + totals.beyondEnd + uncommitted.length > 0) return true
