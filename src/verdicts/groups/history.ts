@@ -141,7 +141,7 @@ function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
     isExpected: expectedGroups(poll.limits).has(group.id),
     limitOf,
   }
-  const { topics, hasAdvanced, hasRecovered, intervalMs, skips } = followTopics(before, polled, facts.excusedMs, poll)
+  const { topics, hasAdvanced, breaksTrend, intervalMs, skips } = followTopics(before, polled, facts.excusedMs, poll)
   // The members' last commit can be as old as the gap in which they left.
   const hasLeftInGap = before.hadMembers && !before.isIdle && group.members === 0 && nowMs - before.seenAt >= pausedMs
   const committedAt = hasLeftInGap ? before.seenAt : nowMs
@@ -150,7 +150,7 @@ function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
   const hasResumed = isUsed && before.isIdle && (before.usedAt === undefined || idleMs >= pausedMs)
   const lost = topics.reduce((sum, { isDropped, totals }) => sum + (isDropped ? 0 : totals.lost), 0)
   // A skip would pass for a fast consumer, and a stall for a slow one.
-  const marks = skips.length > 0 || hasRecovered ? undefined : before.marks
+  const marks = skips.length > 0 || breaksTrend ? undefined : before.marks
   return {
     type: group.type,
     coordinator: group.coordinator,
@@ -182,7 +182,7 @@ function nextGap({ gap, seenAt }: GroupUse, isStalled: boolean, nowMs: number): 
   return excusedMsOf(gap, nowMs) > 0 ? gap : undefined
 }
 
-type GroupMovement = Pick<GroupUse, 'topics'> & Pick<Movement, 'hasAdvanced' | 'hasRecovered' | 'intervalMs' | 'skips'>
+type GroupMovement = Pick<GroupUse, 'topics'> & Pick<Movement, 'hasAdvanced' | 'breaksTrend' | 'intervalMs' | 'skips'>
 
 function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll: Poll): GroupMovement {
   const { group, limitOf } = polled
@@ -194,7 +194,7 @@ function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll:
   const found = {
     topics: [] as TopicUse[],
     hasAdvanced: false,
-    hasRecovered: false,
+    breaksTrend: false,
     intervalMs: 0,
     skips: [] as Skip[],
   }
@@ -223,7 +223,7 @@ function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll:
     found.topics.push(use)
     // The sum also shows a first commit, and progress in partitions for which the state file had no room.
     found.hasAdvanced ||= movement.hasAdvanced || use.committed > (earlier?.committed ?? Infinity)
-    found.hasRecovered ||= movement.hasRecovered
+    found.breaksTrend ||= movement.breaksTrend
     if (!use.isDropped) found.intervalMs = Math.max(found.intervalMs, movement.intervalMs)
     for (const skip of movement.skips) found.skips.push(skip)
   }

@@ -51,9 +51,11 @@ function hasKeptPace({ oldest, newest }: LagMarks, mark: LagMark): boolean {
 }
 
 /** The lag had grown, and now falls because the consumers are much faster. */
-function isRepaired({ oldest, newest }: LagMarks, mark: LagMark): boolean {
+function isRepaired({ oldest, newest, pauseMs }: LagMarks, mark: LagMark): boolean {
   const hasTurned = newest.lag > oldest.lag && mark.lag < newest.lag
-  return hasTurned && paceOf(newest, mark) > 2 * paceOf(oldest, newest)
+  // The last commit may have been seen late, as after a failover, which would make the next one look fast.
+  const at = Math.max(mark.at, newest.at + pauseMs)
+  return hasTurned && paceOf(newest, { ...mark, at }) > 2 * paceOf(oldest, newest)
 }
 
 /** undefined until the group has committed for long enough. */

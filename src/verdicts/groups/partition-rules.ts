@@ -28,7 +28,7 @@ const rules: readonly Rule[] = [
   ['too_slow', (p, group) => group.trend?.direction === 'growing' && p.isInBacklog],
   ['catching_up', (p, group) => group.trend?.direction === 'shrinking' && p.isInBacklog],
   ['behind', (p) => p.isInBacklog],
-  ['periodic', (p) => p.isInUsualPause && !p.isOverLimit],
+  ['periodic', (p) => p.isInUsualPause && !p.isItselfOverLimit],
   ['unknown', (p) => p.isNew && !p.isOverLimit],
   ['behind', (p) => !p.isPaused],
 
@@ -39,7 +39,7 @@ const rules: readonly Rule[] = [
   ['stuck', (p) => p.isLate && p.isLeftBehind],
   ['behind', (_, group) => group.idleMs < pausedMs],
   ['rebalancing', (_, group) => group.rebalancingMs >= pausedMs / 2],
-  ['stuck', (p) => p.isLate && p.isOnlyOneWithLag],
+  ['stuck', (p) => p.isLate && p.isBlocked && p.isOnlyOneWithLag],
   ['not_committing', () => true],
 ]
 
@@ -89,6 +89,11 @@ export class Partition {
 
   get isOverLimit(): boolean {
     return this.#topic.isOverLimit
+  }
+
+  /** Otherwise, only other partitions put the topic over its limit. */
+  get isItselfOverLimit(): boolean {
+    return this.isOverLimit && (this.ageMs > this.#topic.limit.maxLagMs || this.#hasTooManyRecords)
   }
 
   /** Records after the commit are deleted, and only the next commit shows whether they were read. */

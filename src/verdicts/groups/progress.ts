@@ -18,8 +18,8 @@ export interface TopicProgress extends PastRows {
 /** What one poll has shown of a group in one topic. */
 export interface Movement extends TopicProgress {
   readonly hasAdvanced: boolean
-  /** A partition that used to keep up has ended a late pause. */
-  readonly hasRecovered: boolean
+  /** A partition has rewound, or used to keep up and has ended a late pause. The lag's trend begins anew. */
+  readonly breaksTrend: boolean
   /** The longest usual time between commits among the partitions. 0 if none is known. */
   readonly intervalMs: number
   readonly skips: readonly Skip[]
@@ -63,7 +63,7 @@ export class Progress {
       commitsExactly: before.commitsExactly,
       jumps: noProgress.jumps,
       hasAdvanced: false,
-      hasRecovered: false,
+      breaksTrend: false,
       intervalMs: 0,
       skips: noSkips,
     }
@@ -88,16 +88,19 @@ export class Progress {
     const leader = Math.fround(answeredBy[row] ?? -1)
     const isFailover = facts.hasNewCoordinator || (past.leader >= 0 && leader !== past.leader)
     past.sinceFailoverMs = isFailover && past.waitedMs < pausedMs ? 0 : past.sinceFailoverMs + facts.elapsedMs
+    if (step < 0) movement.breaksTrend = true
     if (step > 0) this.#advance(past, row, step, movement, facts)
-    if (step !== 0) past.unseenMs = step > 0 ? Math.max(0, facts.elapsedMs - pollMs) : 0
+    if (step !== 0) past.unseenMs = step > 0 && facts.elapsedMs > 1.5 * pollMs ? facts.elapsedMs : 0
     past.unmovedMs = step === 0 ? past.unmovedMs + facts.elapsedMs : 0
     if (step !== 0 || !Number.isNaN(lag)) {
       const maxTrail = facts.group.maxTrail ?? (movement.commitsExactly ? 0 : 1)
       past.mayTrail = (step !== 0 || past.mayTrail) && lag !== 0 && !(lag > maxTrail)
     }
+    // A consumer that wakes up first commits the batch that it had fetched. The rest is still lost.
+    past.isLost &&= step >= 0 && step < past.deleted
     this.#countDeleted(past, row, step, facts)
     this.#date(past, row, step, facts)
-    this.#judgeDeleted(past, row, step, facts)
+    this.#judgeDeleted(past, row, facts)
     past.leader = leader
     if (step !== 0 || !Number.isNaN(lag)) past.lag = lag
   }
@@ -105,12 +108,15 @@ export class Progress {
   #advance(past: Past, row: number, step: number, movement: Draft<Movement>, facts: ProgressFacts): void {
     const jump = jumpOf(past, step, facts)
     const hasSkipped = jump !== undefined && this.#settle(jump, row, movement, facts)
-    const mayHaveSkipped = hasBacklog(past, facts) && (this.#polled.start[row] ?? 0) > past.offset
+    // The log start offset may be older than the commit.
+    const hasJumpedAtRetention = jump !== undefined && past.ageMs >= (facts.retentionMs ?? Infinity)
+    const isPassed = hasJumpedAtRetention || (this.#polled.start[row] ?? 0) > past.offset
+    const mayHaveSkipped = hasBacklog(past, facts) && isPassed
     // As the consumer's pace, a skip would hide the next one.
     if (!hasSkipped && !mayHaveSkipped) learnPace(past, step, facts.elapsedMs)
     learnRhythm(past, facts)
     movement.hasAdvanced = true
-    movement.hasRecovered ||= past.wasLate && past.backlogMs < pausedMs
+    movement.breaksTrend ||= past.wasLate && past.backlogMs < pausedMs
     movement.commitsExactly ||= this.#polled.lag[row] === 0
   }
 
@@ -162,9 +168,9 @@ export class Progress {
     past.ageMs = isRefuted || isUnknown || (isDeleted && boundMs > reportedMs) ? boundMs : reportedMs
   }
 
-  #judgeDeleted(past: Past, row: number, step: number, facts: ProgressFacts): void {
+  #judgeDeleted(past: Past, row: number, facts: ProgressFacts): void {
     const isDeleted = past.deleted > 0
-    const wasLost = past.isLost && step === 0
+    const wasLost = past.isLost
     past.isLossCertain = isDeleted && (wasLost ? past.isLossCertain : facts.haveMembersLeft)
     past.isLost = isDeleted && (wasLost || isUnread(past, facts))
     if (isDeleted && !past.isLost && past.hasMoved) this.#correct('lost', row, Number.NaN)
@@ -188,7 +194,7 @@ function learnPace(past: Past, step: number, elapsedMs: number): void {
 
 function learnRhythm(past: Past, { elapsedMs, excusedMs }: ProgressFacts): void {
   // A gap can hide any number of commits, and shows nothing about their rhythm.
-  const isGap = elapsedMs + past.unseenMs > 1.5 * pollMs || excusedMs > 0
+  const isGap = elapsedMs > 1.5 * pollMs || past.unseenMs > 0 || excusedMs > 0
   const waitMs = past.waitedMs + Math.min(elapsedMs, pollMs)
   if (!past.hasMoved) {
     // The pause began before the first poll. The age of its first record shows when.
@@ -198,7 +204,8 @@ function learnRhythm(past: Past, { elapsedMs, excusedMs }: ProgressFacts): void 
   const kept = isGap ? 1 : decay
   const sinceLastMs = past.unmovedMs + elapsedMs
   past.wasLate = isLaterThan(past.intervalMs, past.waitedMs)
-  if (!past.wasLate) past.usualWaitMs = Math.max(waitMs, kept * past.usualWaitMs)
+  const unseenWaitMs = Math.min(past.unseenMs, past.ageMs - past.waitedMs || 0)
+  if (!past.wasLate) past.usualWaitMs = Math.max(waitMs + unseenWaitMs, kept * past.usualWaitMs)
   // A time without records does not lengthen the interval.
   const intervalMs = Math.min(past.intervalMs, Math.max(sinceLastMs, kept * past.intervalMs))
   const firstMs = Math.max(sinceLastMs + past.unseenMs, past.backlogMs < pausedMs ? past.usualWaitMs : 0)

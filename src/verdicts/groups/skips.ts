@@ -56,6 +56,8 @@ function hasStopped(past: Past, waitedMs: number, { groupIntervalMs, excusedMs, 
 
 /** A consumer whose last commit left no old records behind keeps up, however rarely it commits. */
 export function hasBacklog({ backlogMs, intervalMs }: Past, { retentionMs = Infinity }: LossFacts): boolean {
+  // Ages are no more exact than the polls, however short the retention is.
+  if (backlogMs < pollMs) return false
   return backlogMs >= (intervalMs < pausedMs ? Math.min(pausedMs, retentionMs / 2) : Math.max(pausedMs, intervalMs / 2))
 }
 
@@ -78,7 +80,8 @@ export function jumpOf(past: Past, step: number, facts: LossFacts): Jump | undef
   // A consumer reads on from its buffer after the deletion. The number of commits between two polls varies.
   const expected = past.pace * (past.unmovedMs + elapsedMs)
   const excess = Math.round(step - expected)
-  const isJump = excess > Math.max(1, expected * (wasOvertaken ? 0.5 : 1))
+  const wasAtLogStart = wasOvertaken || (retentionMs > 0 && past.ageMs >= retentionMs)
+  const isJump = excess > Math.max(1, expected * (wasAtLogStart ? 0.5 : 1))
   return isJump ? jumpFrom(past, excess, step >= past.lag, nowMs) : undefined
 }
 

@@ -455,6 +455,11 @@ describe('skipped records', () => {
       180,
       () => slow().set({ committed: 10_300 }).run(15).set({ start: 10_300 }),
     ],
+    [
+      'resets that grow little by little',
+      4,
+      () => slow().set({ start: 10_122, committed: 10_122 }).run(15).set({ start: 10_129, committed: 10_129 }),
+    ],
   ])('are estimated after %s', (_, records, play) => {
     const story = play().run(60)
     expect(story.loss).toMatchObject({ records, isInferred: true })

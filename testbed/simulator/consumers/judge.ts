@@ -71,7 +71,11 @@ function* alertsOnLoss(moment: Moment): Iterable<string> {
   const { story, past, truth, answer } = moment
   // From outside, deleted records may have been read, and a commit may fail. Three missing commits leave no doubt.
   const overdueAfter = 3 * story.application.commitEvery + 2 * (story.traffic.every + pollSeconds)
-  const shows = (poll: Poll | undefined): boolean => poll?.isBlind === false && poll.truth.lostAge > overdueAfter
+  // From outside, a last commit that fell into a gap may be as late as the gap's end.
+  const unseen = ({ second, truth }: Poll): number =>
+    second - truth.lostAge >= story.disturbance.at - pollSeconds ? moment.gapSeconds : 0
+  const shows = (poll: Poll | undefined): boolean =>
+    poll?.isBlind === false && poll.truth.lostAge > overdueAfter + unseen(poll)
   // The log's start is polled apart from the commits, so it can take two polls to see both.
   const since = past.find((poll, i) => shows(poll) && shows(past[i - 1]))?.second ?? Infinity
   // Lost records do not come back, so no fact in a story ends their alert.

@@ -50,12 +50,18 @@ function* withLessEvidence(story: Story, calm: readonly Poll[], { second, truth,
   const isNew = diagnosesIn(calm, second - seconds - pollSeconds, second).some((earlier) => earlier !== expected)
   const hidesOnset = story.acts.some((act) => act.at >= at - story.limit.maxLag && act.at < until + pollSeconds)
   if (hidesOnset && isNew && expected !== 'keeping_up') yield* ['behind', 'unknown']
+  // From outside, an endless rebalance is a hang until several polls have seen its rounds.
+  const hidesRounds = hidesOnset && truth.condition === 'rebalance_loop'
+  if (hidesRounds && isNew) yield 'not_committing'
+  if (hidesRounds && expected === 'unknown') yield 'keeping_up'
   // From outside, a first long pause shows the rhythm only by its end. If that was in the gap, the next one is a first.
   const ofFirstPause = ['behind', 'not_committing']
   const cycle = story.application.commitEvery + story.traffic.every
   const inGap = diagnosesIn(calm, at - pollSeconds, until)
   const hidesFirstPause = at < firstSeenAt + cycle || inGap.some((earlier) => ofFirstPause.includes(earlier))
   if (expected === 'periodic' && hidesFirstPause && second < until + 2 * cycle) yield* ofFirstPause
+  // A gap can also hide the short pauses that make a usual one look long. The disturbed exporter is then right.
+  if (truth.condition === 'working' && ofFirstPause.includes(expected ?? '')) yield 'periodic'
   const trends = ['behind', 'too_slow', 'catching_up']
   if (truth.condition !== 'slow' || story.traffic.every === 1 || !trends.includes(expected ?? '')) return
   // From outside, the trend of a lag that grows in bursts depends on the polls that sample it.
