@@ -6,9 +6,8 @@ import type { Situation } from '../situation.ts'
 import { isAbsent } from './commits.ts'
 import type { Diagnosis } from './diagnosis.ts'
 import { suspectGroups, verdictOnGroup } from './states.ts'
-import { keepSkippedMs } from './times.ts'
 import { isInUse } from './use.ts'
-import { worstTopicFirst, type GroupVerdict, type TopicVerdict } from './verdict.ts'
+import { withoutAbandoned, worstTopicFirst, type GroupVerdict, type TopicVerdict } from './verdict.ts'
 import { isUnsettled } from '../../model/groups.ts'
 
 export interface Breach {
@@ -112,12 +111,11 @@ export function isWithinLimits(situation: Situation, id: string, applies?: (limi
 
 export function isLossOver(situation: Situation, id: string): boolean {
   return holdsFor(situation, id, (verdict) => {
-    const { isReported, totals, losses, use } = verdict
-    // A new exporter cannot tell yet whether the deleted records were read.
-    const isKnown =
-      isReported &&
-      totals.unknown === 0 &&
-      (totals.deleted === totals.lost || use.lostAt !== undefined || use.seenAt - use.observedSince >= keepSkippedMs)
+    const { isReported, totals, losses, topics } = verdict
+    // A new exporter cannot tell whether the deleted records were read until it has seen the group commit.
+    const isDecided = ({ totals, use }: TopicVerdict): boolean =>
+      totals.deleted === totals.lost || use.movedAfter !== undefined
+    const isKnown = isReported && totals.unknown === 0 && withoutAbandoned(topics).every(isDecided)
     return verdict.isRetired || (isKnown && losses.every(({ limit }) => limit.isIgnored))
   })
 }

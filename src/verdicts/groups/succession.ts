@@ -8,9 +8,10 @@ const generatedPart = new RegExp(
     '[0-9a-f]{8}(?:[-_]?[0-9a-f]{4}){3}[-_]?[0-9a-f]{12}',
     // The end of the name of a Deployment's pod.
     '-[bcdf4-9]{8,10}-[bcdfghj-np-tv-xz24-9]{5}(?![a-z0-9])',
-    // A timestamp, a random number or a container's id.
-    '-?(?<![a-z0-9])(?=[a-f]{0,31}[0-9])[0-9a-f]{8,64}(?![a-z0-9])',
-    '[0-9]{10,20}',
+    // A container's id, or a random number in hex.
+    '(?<![a-z0-9])(?=[a-f]{0,31}[0-9])(?=[0-9]{0,31}[a-f])[0-9a-f]{8,64}(?![a-z0-9])',
+    // A Unix time, or a longer number. Other numbers are often the ids of tenants or accounts.
+    '(?<![0-9])(?:(?:1[5-9]|2[01])[0-9]{8}|[0-9]{13,20})(?![0-9])',
   ].join('|'),
   'gi',
 )
@@ -52,8 +53,8 @@ function keysOf({ stem = '', topics }: GroupUse): readonly string[] {
 
 /** A group that has run beside the other one for long, or for most of that one's life, is another instance. */
 function replaces(next: GroupUse, { usedAt, createdAt = -Infinity, observedSince }: GroupUse): boolean {
-  if (usedAt === undefined) return true
+  const isNewer = next.observedSince > observedSince || (next.createdAt ?? -Infinity) > createdAt
+  if (!isNewer || usedAt === undefined) return isNewer
   const overlapMs = usedAt - next.observedSince
-  const hasOutlived = (next.usedAt ?? -Infinity) > usedAt
-  return hasOutlived && next.observedSince > observedSince && overlapMs <= Math.min(brieflyMs, (usedAt - createdAt) / 2)
+  return (next.usedAt ?? -Infinity) > usedAt && overlapMs <= Math.min(brieflyMs, (usedAt - createdAt) / 2)
 }
