@@ -82,8 +82,7 @@ describe('the header at offset 100 of 1,100, in a log that is local from 150', (
       ...change,
     }
     const reads = new RemoteReads(leader({ [-4]: 150 }))
-    const locate = (at: number) =>
-      reads.locate([{ row: 0, from }], cluster.partitions, answeringBrokers(view), at, 1_000)
+    const locate = (at: number) => reads.locate([0], cluster.partitions, answeringBrokers(view), at, 1_000)
     await locate(0)
     expect(reads.reuse('g', { row: 0, from: 100 }, end, new Map(), 0)).toBeUndefined()
     await locate(now)

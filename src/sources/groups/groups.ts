@@ -250,7 +250,7 @@ async function commitsOf(
     // The leader is new and does not know its high watermark yet, so use the last known value. If the committed offset
     // is higher, use that instead, to avoid a negative lag.
     if (leader >= 0 && Number.isNaN(end)) end = Math.max(lastEnds[row] ?? Number.NaN, next)
-    const reported = reportedLag[i] ?? Number.NaN
+    const reported = i < reportedLag.length ? (reportedLag[i] ?? Number.NaN) : Number.NaN
     columns.end[i] = end
     columns.start[i] = earliest[row] ?? Number.NaN
     columns.answeredBy[i] = leader

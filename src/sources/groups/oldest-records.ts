@@ -76,9 +76,11 @@ interface HeaderQuery {
 
 interface PartitionInfo {
   readonly times: RecordTimes
-  /** Offset -> what is known about it. */
-  readonly positions: Map<number, PositionInfo>
+  /** Offset -> what is known about it. Absent in most partitions, because their groups keep up. */
+  positions: Map<number, PositionInfo> | undefined
 }
+
+const noPositions: ReadonlyMap<number, PositionInfo> = new Map()
 
 type Columns = Pick<Commits, 'writtenAt' | 'lost'> & { readonly atOpenTransaction: Set<number> }
 type CommittedOffsets = Omit<Commits, 'writtenAt' | 'lost'>
@@ -131,8 +133,8 @@ export class OldestRecords {
     await forEachRowInSlices(counters, ends.length, (row) => {
       const end = ends[row] ?? Number.NaN
       if (Number.isNaN(end)) return
-      const { times, positions } = this.#partitionAt(row)
-      if (!times.observe(end, mono)) positions.clear()
+      const partition = this.#partitionAt(row)
+      if (!partition.times.observe(end, mono)) partition.positions = undefined
     })
     const last = this.#last?.layout === commits.layout ? this.#last : undefined
     this.#last = { layout: commits.layout, committed: commits.committed }
@@ -148,24 +150,33 @@ export class OldestRecords {
     /** Leader -> its queries, deduplicated because many groups may be at the same position. */
     const queriesByLeader = new Map<number, Map<string, HeaderQuery>>()
     const pendingRows: number[] = []
-    const wanted: (HeaderQuery & { readonly i: number })[] = []
+    // After a start, every committed offset may want a header, so only their rows are listed.
+    const wanted: number[] = []
     await forEachRowInSlices(counters, rows, (n) => {
       const i = (first + n) % rows
       const query = this.#fillRow(columns, commits, i, mono)
       if (query === undefined || !this.#isWorthFetching(query, last?.committed[i] === commits.committed[i], mono))
         return
-      wanted.push({ ...query, i })
+      wanted.push(i)
     })
     const until = clock().mono + pace.deadlineMs / 4
     for (const [id, end] of this.#throttled) if (end <= mono) this.#throttled.delete(id)
     const unthrottled = brokers.filter(({ id }) => !this.#throttled.has(id))
-    await this.#remoteReads.locate(wanted, partitions, unthrottled, mono, pace.deadlineMs / 8)
+    const wantedRows = new Set(wanted.map((i) => commits.layout.partitionOf[i] ?? -1))
+    await this.#remoteReads.locate([...wantedRows], partitions, unthrottled, mono, pace.deadlineMs / 8)
     await forEachRowInSlices(counters, wanted.length, (n) => {
-      const query = wanted[n]
+      const i = wanted[n] ?? 0
+      const query = this.#fillRow(columns, commits, i, mono)
       if (query === undefined) return
-      const { i, row } = query
+      const { row } = query
       const group = commits.layout.ids[commits.layout.groupOf[i] ?? -1] ?? ''
-      const reused = this.#remoteReads.reuse(group, query, commits.end[i] ?? 0, this.#partitionAt(row).positions, mono)
+      const reused = this.#remoteReads.reuse(
+        group,
+        query,
+        commits.end[i] ?? 0,
+        this.#partitionAt(row).positions ?? noPositions,
+        mono,
+      )
       if (reused !== undefined) {
         if (!Number.isNaN(reused)) columns.writtenAt[i] = reused
         return
@@ -184,7 +195,7 @@ export class OldestRecords {
     )
     for (const partition of this.#partitions) {
       for (const [position, { usedAt }] of partition?.positions ?? [])
-        if (usedAt < mono - positionTtlMs) partition?.positions.delete(position)
+        if (usedAt < mono - positionTtlMs) partition?.positions?.delete(position)
     }
     return columns
   }
@@ -203,7 +214,7 @@ export class OldestRecords {
   }
 
   #partitionAt(row: number): PartitionInfo {
-    return (this.#partitions[row] ??= { times: timesOf(this.#ends, row), positions: new Map() })
+    return (this.#partitions[row] ??= { times: timesOf(this.#ends, row), positions: undefined })
   }
 
   /**
@@ -291,7 +302,7 @@ export class OldestRecords {
    */
   #needsOwnRequest({ row, from, isOpen }: HeaderQuery): boolean {
     if (this.#remoteReads.isRemote({ row, from })) return true
-    const positions = this.#partitionAt(row).positions.get(from)
+    const positions = this.#partitionAt(row).positions?.get(from)
     return isOpen === true || (positions !== undefined && positions.writtenAt === undefined)
   }
 
@@ -349,7 +360,9 @@ export class OldestRecords {
     now: Instant,
   ): readonly HeaderQuery[] {
     const { row, from, isOpen = false } = query
-    const { times, positions } = this.#partitionAt(row)
+    const partition = this.#partitionAt(row)
+    const { times } = partition
+    const positions = (partition.positions ??= new Map<number, PositionInfo>())
     const before = positions.get(from)
     const attempts = (before?.attempts ?? 0) + 1
     const save = (what: Partial<PositionInfo>): void => {
@@ -372,7 +385,7 @@ export class OldestRecords {
 
 /** Looks up a position, and marks it as used so that it is not evicted. */
 function usePosition({ positions }: PartitionInfo, offset: number, mono: number): PositionInfo | undefined {
-  const info = positions.get(offset)
+  const info = positions?.get(offset)
   if (info !== undefined) info.usedAt = mono
   return info
 }

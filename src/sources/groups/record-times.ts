@@ -42,7 +42,10 @@ export class RecordTimes {
       larger.set(this.#marks)
       this.#marks = larger
     }
-    this.#marks.set([offset, at, at], this.#count * markSize)
+    const first = this.#count * markSize
+    this.#marks[first] = offset
+    this.#marks[first + 1] = at
+    this.#marks[first + 2] = at
     this.#count++
     return isIntact
   }

@@ -30,16 +30,15 @@ export class RemoteReads {
     this.#pool = pool
   }
 
-  /** Finds out which of this poll's positions are only in remote storage. It needs no ACL for topic configs. */
+  /** Finds out which offsets of these partitions are only in remote storage. It needs no ACL for topic configs. */
   async locate(
-    wanted: readonly GroupPosition[],
+    rows: readonly number[],
     partitions: Partitions,
     brokers: readonly AnsweringBroker[],
     now: number,
     deadlineMs: number,
   ): Promise<void> {
     for (const [key, { at }] of this.#reads) if (now - at >= reuseMs) this.#reads.delete(key)
-    const rows = wanted.map(({ row }) => row)
     this.#localStarts = await tierOffsets(this.#pool, brokers, partitions, rows, earliestLocal, deadlineMs)
     this.#layout = partitions.layout
   }
