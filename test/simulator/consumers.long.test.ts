@@ -5,4 +5,13 @@ describe('the exporter in stories of consumers', () => {
   it.each([1, 26, 51, 76])('is right in 25 stories from seed %i, also when it is disturbed', async (seed) => {
     expect(await searchConsumers(seed, 25)).toEqual({ findings: [], failingStories: 0 })
   })
+
+  it.each([
+    ['a deployment with a new group id falls into a restart', 728],
+    ['periodic partitions stand beside an unread one', 1_324],
+    ['a restart hides a part of the first pause', 1_547],
+    ['a partition gets stuck during a restart', 1_734],
+  ])('is right when %s', async (_, seed) => {
+    expect((await searchConsumers(seed, 1)).findings).toEqual([])
+  })
 })

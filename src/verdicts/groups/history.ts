@@ -214,6 +214,7 @@ function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll:
       excusedMs,
       groupIntervalMs: before.intervalMs ?? Number.NaN,
       hasNewCoordinator: (before.coordinator ?? group.coordinator) !== group.coordinator,
+      hasFirstMembers: !before.hadMembers && before.isIdle && (group.members ?? 0) > 0,
       haveMembersLeft: before.hadMembers && before.isIdle && group.members === 0,
       maxLagMs: limitOf(name).maxLagMs,
       retentionMs: poll.configs?.topics.get(name)?.retentionMs,

@@ -2,10 +2,11 @@
  * Adds one poll to the past of each committed offset. The time since the last poll that showed the group may be of any
  * length: an offset that is the same after a gap has not moved in it, and one that differs has moved at an unknown time.
  */
+import { groupBy } from '../../model/group-by.ts'
 import { isPurgedBy, type Commits, type Group } from '../../model/groups.ts'
 import { noPasts, partitionAt, Past, pastsFor, readPast, writePast, type PastRows, type Pasts } from './pasts.ts'
 import { hasBacklog, isUnread, jumpOf, skipOf, type Jump, type LossFacts, type Skip } from './skips.ts'
-import { isLaterThan, maxBatchMs, pausedMs, pollMs } from './times.ts'
+import { isLaterThan, maxBatchMs, pausedMs, pollMs, settledMs } from './times.ts'
 
 /** What is kept of a group's progress in one topic. */
 export interface TopicProgress extends PastRows {
@@ -29,12 +30,14 @@ export interface ProgressFacts extends LossFacts {
   readonly group: Group
   readonly topic: string
   readonly hasNewCoordinator: boolean
+  /** Members have joined a group that was only seen empty. So it had no consumers that use assign(). */
+  readonly hasFirstMembers: boolean
 }
 
 type Draft<T> = { -readonly [Key in keyof T]: T[Key] }
+type MovementDraft = Draft<Movement> & { readonly jumps: Jump[]; readonly skips: Skip[] }
 
 export const noProgress: TopicProgress = { pasts: noPasts, firstRow: 0, endRow: 0, commitsExactly: false, jumps: [] }
-const noSkips: readonly Skip[] = []
 /** What remains of a usual pause after a shorter one. An extra commit, as before a rebalance, must not erase a rhythm. */
 const decay = 0.8
 
@@ -56,24 +59,25 @@ export class Progress {
   follow(before: TopicProgress, firstRow: number, endRow: number, facts: ProgressFacts): Movement {
     const { pasts } = this
     const { partitions, partitionOf } = this.#polled.layout
-    const movement: Draft<Movement> = {
+    const movement: MovementDraft = {
       pasts,
       firstRow,
       endRow,
       commitsExactly: before.commitsExactly,
-      jumps: noProgress.jumps,
+      jumps: [],
       hasAdvanced: false,
       breaksTrend: false,
       intervalMs: 0,
-      skips: noSkips,
+      skips: [],
     }
+    const pending = before.jumps.length === 0 ? undefined : groupBy(before.jumps, (jump) => jump.partition)
     for (let row = firstRow, earlier = before.firstRow; row < endRow; row++) {
       const partition = partitions.partition[partitionOf[row] ?? -1] ?? -1
       while (earlier < before.endRow && partitionAt(before.pasts, earlier) < partition) earlier++
       const isKnown = earlier < before.endRow && partitionAt(before.pasts, earlier) === partition
       const past = readPast(isKnown ? before.pasts : noPasts, earlier, this.#past)
       past.partition = partition
-      for (const jump of before.jumps) if (jump.partition === partition) this.#settle(jump, row, movement, facts)
+      for (const jump of pending?.get(partition) ?? noProgress.jumps) this.#settle(jump, row, movement, facts)
       this.#followRow(past, row, movement, facts)
       writePast(pasts, row, past)
       if (past.hasRhythm) movement.intervalMs = Math.max(movement.intervalMs, past.intervalMs)
@@ -81,21 +85,19 @@ export class Progress {
     return movement
   }
 
-  #followRow(past: Past, row: number, movement: Draft<Movement>, facts: ProgressFacts): void {
+  #followRow(past: Past, row: number, movement: MovementDraft, facts: ProgressFacts): void {
     const { committed, lag: lags, answeredBy } = this.#polled
     const lag = lags[row] ?? Number.NaN
     const step = (committed[row] ?? Number.NaN) - past.offset
     const leader = Math.fround(answeredBy[row] ?? -1)
     const isFailover = facts.hasNewCoordinator || (past.leader >= 0 && leader !== past.leader)
     past.sinceFailoverMs = isFailover && past.waitedMs < pausedMs ? 0 : past.sinceFailoverMs + facts.elapsedMs
+    if (facts.hasFirstMembers && past.deleted > 0) past.isLost = past.isLossCertain = true
     if (step < 0) movement.breaksTrend = true
     if (step > 0) this.#advance(past, row, step, movement, facts)
     if (step !== 0) past.unseenMs = step > 0 && facts.elapsedMs > 1.5 * pollMs ? facts.elapsedMs : 0
     past.unmovedMs = step === 0 ? past.unmovedMs + facts.elapsedMs : 0
-    if (step !== 0 || !Number.isNaN(lag)) {
-      const maxTrail = facts.group.maxTrail ?? (movement.commitsExactly ? 0 : 1)
-      past.mayTrail = (step !== 0 || past.mayTrail) && lag !== 0 && !(lag > maxTrail)
-    }
+    if (step !== 0 || !Number.isNaN(lag)) followTrail(past, step, lag, movement, facts)
     // A consumer that wakes up first commits the batch that it had fetched. The rest is still lost.
     past.isLost &&= step >= 0 && step < past.deleted
     this.#countDeleted(past, row, step, facts)
@@ -105,7 +107,7 @@ export class Progress {
     if (step !== 0 || !Number.isNaN(lag)) past.lag = lag
   }
 
-  #advance(past: Past, row: number, step: number, movement: Draft<Movement>, facts: ProgressFacts): void {
+  #advance(past: Past, row: number, step: number, movement: MovementDraft, facts: ProgressFacts): void {
     const jump = jumpOf(past, step, facts)
     const hasSkipped = jump !== undefined && this.#settle(jump, row, movement, facts)
     // The log start offset may be older than the commit.
@@ -121,13 +123,13 @@ export class Progress {
   }
 
   /** Returns whether the jump was a skip. */
-  #settle(jump: Jump, row: number, movement: Draft<Movement>, { group, topic, nowMs }: ProgressFacts): boolean {
+  #settle(jump: Jump, row: number, movement: MovementDraft, { group, topic, nowMs }: ProgressFacts): boolean {
     if (isPurgedBy(group.id, topic)) return false
     const logStart = this.#polled.start[row] ?? Number.NaN
     const skip = skipOf(jump, topic, logStart)
     const mayBeOutdated = nowMs - jump.at < (Number.isNaN(logStart) ? maxBatchMs : pollMs / 2)
-    if (skip !== undefined) movement.skips = [...movement.skips, skip]
-    else if (mayBeOutdated) movement.jumps = [...movement.jumps, jump]
+    if (skip !== undefined) movement.skips.push(skip)
+    else if (mayBeOutdated) movement.jumps.push(jump)
     return skip !== undefined
   }
 
@@ -155,8 +157,11 @@ export class Progress {
    */
   #date(past: Past, row: number, step: number, { nowMs, elapsedMs }: ProgressFacts): void {
     const lag = this.#polled.lag[row] ?? Number.NaN
-    const reportedMs = lag <= 0 || past.mayTrail ? 0 : Math.max(0, nowMs - (this.#polled.writtenAt[row] ?? Number.NaN))
     const boundMs = step >= 0 ? past.ageMs + elapsedMs : Number.NaN
+    // Of a lag that may trail, only the records that have arrived since the last move have an age.
+    const grownMs = step === 0 && (past.ageMs > 0 || lag > past.lag) ? boundMs : 0
+    const polledMs = lag <= 0 ? 0 : Math.max(0, nowMs - (this.#polled.writtenAt[row] ?? Number.NaN))
+    const reportedMs = past.mayTrail ? grownMs : polledMs
     const isSameRecord = step === 0 && past.isDated && past.ageMs > 0
     // The earlier age may have been an estimate.
     const isRefuted = reportedMs > 1.2 * boundMs + pollMs
@@ -184,6 +189,16 @@ export class Progress {
   }
 }
 
+/** Decides whether the lag may consist of processed records. `past` still has the lag and the age of the last poll. */
+function followTrail(past: Past, step: number, lag: number, movement: Movement, { group }: ProgressFacts): void {
+  const maxTrail = group.maxTrail ?? (movement.commitsExactly ? 0 : 1)
+  // A small step does not finish a backlog.
+  const isStillBehind = !past.mayTrail && past.ageMs >= settledMs && step > 0 && lag > step
+  const growsUnread = past.mayTrail && step === 0 && group.members === 0 && lag > past.lag
+  if (growsUnread) past.ageMs = 0
+  past.mayTrail = (step !== 0 || past.mayTrail) && lag !== 0 && !(lag > maxTrail) && !isStillBehind && !growsUnread
+}
+
 /** An average over about one calm poll, because faster polls see whole commits or none. */
 function learnPace(past: Past, step: number, elapsedMs: number): void {
   const sinceLastMs = past.unmovedMs + elapsedMs
@@ -203,11 +218,16 @@ function learnRhythm(past: Past, { elapsedMs, excusedMs }: ProgressFacts): void 
   }
   const kept = isGap ? 1 : decay
   const sinceLastMs = past.unmovedMs + elapsedMs
+  // Hours without records say nothing about the time between commits.
+  const shownMs = Math.min(sinceLastMs + past.unseenMs, waitMs + maxBatchMs)
+  // A prompt commit shows that the late one before it has ended a hang.
+  if (past.wasLate && !isLaterThan(past.usualWaitMs, past.waitedMs))
+    past.intervalMs = Math.min(past.intervalMs, Math.max(shownMs, past.usualWaitMs))
   past.wasLate = isLaterThan(past.intervalMs, past.waitedMs)
   const unseenWaitMs = Math.min(past.unseenMs, past.ageMs - past.waitedMs || 0)
   if (!past.wasLate) past.usualWaitMs = Math.max(waitMs + unseenWaitMs, kept * past.usualWaitMs)
   // A time without records does not lengthen the interval.
   const intervalMs = Math.min(past.intervalMs, Math.max(sinceLastMs, kept * past.intervalMs))
-  const firstMs = Math.max(sinceLastMs + past.unseenMs, past.backlogMs < pausedMs ? past.usualWaitMs : 0)
+  const firstMs = Math.max(shownMs, past.backlogMs < pausedMs ? past.usualWaitMs : 0)
   past.intervalMs = Math.max(waitMs, Number.isNaN(intervalMs) ? firstMs : intervalMs)
 }

@@ -4,7 +4,7 @@
  * that finds its position deleted jumps to the start or the end of the log, and its next commit erases every trace.
  */
 import type { Past } from './pasts.ts'
-import { isLaterThan, pausedMs, pollMs, settledMs } from './times.ts'
+import { brieflyMs, isLaterThan, pausedMs, pollMs, settledMs } from './times.ts'
 
 /** Records that a group has passed without reading them. */
 export interface Skip {
@@ -49,8 +49,11 @@ export function isUnread(past: Past, facts: LossFacts): boolean {
 }
 
 function hasStopped(past: Past, waitedMs: number, { groupIntervalMs, excusedMs, maxLagMs }: LossFacts): boolean {
-  // The user's limit is longer than any pause that the group may take.
-  const usualMs = past.ageMs > maxLagMs && !past.hasRhythm ? 0 : past.expectedIntervalMs(groupIntervalMs)
+  const expectedMs = past.expectedIntervalMs(groupIntervalMs)
+  // The user's limit is longer than any pause that the group may take. Retention can be shorter than that limit, so a
+  // group that has shown no rhythm gets less time.
+  const isTooOld = Number.isNaN(expectedMs) && past.ageMs > brieflyMs && isLaterThan(past.usualWaitMs || 0, past.ageMs)
+  const usualMs = isTooOld || (past.ageMs > maxLagMs && !past.hasRhythm) ? 0 : expectedMs
   return isLaterThan(Math.min(usualMs, maxLagMs), waitedMs - excusedMs)
 }
 

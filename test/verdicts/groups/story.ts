@@ -82,6 +82,15 @@ export class Story {
     return this
   }
 
+  /** Polls while no records arrive. */
+  runQuietly(seconds: number): this {
+    for (let passed = 0; passed < seconds; passed += 15) {
+      this.#exporter.store.pass(15_000)
+      this.#poll()
+    }
+    return this
+  }
+
   #poll(): void {
     const { id, partitions } = this
     const { store } = this.#exporter

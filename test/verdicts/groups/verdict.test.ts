@@ -423,6 +423,51 @@ describe('the verdict on a group', () => {
   })
 })
 
+describe('a pause that is no rhythm', () => {
+  const hung = (story: Story): Story => story.set({ reads: 0 }).run(1_800)
+  const repaired = (): Story => hung(new Story().run(300)).resume().run(30)
+
+  it.each([
+    ['began before the exporter', () => hung(new Story())],
+    ['spans a restart without a state file', () => hung(new Story().run(300)).restart(false).run(60)],
+    ['is that of a group that was only seen empty', () => new Story().stop().run(300)],
+    ['follows an earlier hang', () => hung(repaired())],
+    ['follows two commits with a quiet hour between them', () => hung(new Story().run(30).runQuietly(hour).run(15))],
+  ])('does not hide deleted records if it %s', (_, play) => {
+    const story = play()
+    story.set({ start: (story.partitions[0]?.committed ?? 0) + 100 }).run(60)
+    expect(story.resume().run(30).loss).toMatchObject({ records: 200 })
+  })
+
+  it('does not hide a second stuck partition', () => {
+    expect(repaired().set({ reads: 0 }, 0).run(90).outcome).toBe('stuck, silent')
+  })
+})
+
+describe('a share group that reports no lag of its own', () => {
+  const group = { type: 'share', maxTrail: 2_000 } as const
+  const share = (): Story => new Story({ maxLagMs: 300_000 }).with({ group })
+  const trailing = (): Story => share().set({ committed: 9_995, reads: 1 }).run(120).set({ reads: 0 })
+  const alerting = (): Story => share().run(120).set({ reads: 0 }).run(1_500)
+
+  it.each([
+    ['its lag outgrows any trail', /alerts/, () => trailing().run(2_010)],
+    [
+      'records arrive without members',
+      /consumers_gone, alerts/,
+      () =>
+        trailing()
+          .with({ group: { ...group, members: 0, state: 'Empty' } })
+          .run(330),
+    ],
+    ['it acknowledges one record of a backlog', /alerts/, () => alerting().set({ committed: 10_121 }).run(15)],
+    ['it finishes a backlog', /silent/, () => alerting().set({ committed: 11_615 }).runQuietly(600)],
+    ['a burst follows a quiet hour', /silent/, () => trailing().runQuietly(hour).set({ end: 20_000 }).run(15)],
+  ])('when %s: %s', (_, outcome, play) => {
+    expect(play().outcome).toMatch(outcome)
+  })
+})
+
 describe('skipped records', () => {
   /** The consumer is at 10,120 of 10,360. */
   const slow = (topic = 'orders') =>
