@@ -19,18 +19,20 @@ export function groupAlertsOf(state: State, { alerts, known }: Decisions): Group
     const is = decided.get(alertKeyOf(alert)) ?? (isFiring(alert) ? 'firing' : 'inactive')
     return id === undefined || is === 'inactive'
       ? []
-      : { id, alert: alert.name, state: is, severity: severityOf(alert) }
+      : { id, alert: alert.name, state: is, severity: severityOf(alert), isResolving: alert.holds === false }
   })
   if (open.length === 0) return undefined
   const rank = (each: (typeof open)[number]): number =>
-    2 * Number(each.state === 'pending') + Number(each.severity !== 'critical')
+    4 * Number(each.isResolving) + 2 * Number(each.state === 'pending') + Number(each.severity !== 'critical')
   open.sort((a, b) => rank(a) - rank(b) || (a.id < b.id ? -1 : 1))
   const groups = [...groupBy(open, ({ id }) => id).values()].flatMap(([worst]) => worst ?? [])
   const firing = groups.filter((group) => group.state === 'firing').length
-  const worst = groups.slice(0, maxGroups).map((group) => ({
+  const worst = groups.slice(0, maxGroups).map(({ isResolving, ...group }) => ({
     ...group,
     id: truncate(group.id),
-    label: diagnosisLabels[verdictOnGroup(state, group.id)?.diagnosis.kind ?? 'unknown'],
+    label: isResolving
+      ? 'about to resolve'
+      : diagnosisLabels[verdictOnGroup(state, group.id)?.diagnosis.kind ?? 'unknown'],
   }))
   return { firing, pending: groups.length - firing, worst }
 }

@@ -50,7 +50,7 @@ const said = (evidence: string, step = ''): DiagnosisText => ({ evidence, step }
 const timeText = (ms = 0): string => durationText(Math.round(ms / 1_000))
 const topicText = (topic: string): string => truncate(topic, 60)
 const mayBeWorking = 'A job that commits at checkpoints or in large batches may be working.'
-const forCluster = 'Follow the steps for the cluster, and leave the consumers alone.'
+const forCluster = 'Follow the steps for the cluster first. Until then, restarting the consumers does not help.'
 
 export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): DiagnosisText {
   if ('offset' in diagnosis) return partitionText(diagnosis, verdict)
@@ -152,6 +152,8 @@ function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): Diagnosis
     }
     case 'behind':
       if (isUnmoved) return said(unmoved, `${check()} ${mayBeWorking}`)
+      if (diagnosis.isInBacklog && trend === undefined)
+        return said(`${oldest} The group is committing there. The next minute shows whether it catches up.`)
       return trend?.direction === 'steady'
         ? said(`${oldest} The lag is not falling.`, speedText(verdict))
         : said(oldest, 'Check whether the consumers are running, or are stuck on a record.')

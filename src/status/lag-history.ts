@@ -98,9 +98,11 @@ export function trendOf(samples: readonly number[]): Trend | undefined {
   const noise = Math.max(oldest.max - oldest.min, newest.max - newest.min)
   const [first = 0, last = 0] = [known[0], known.at(-1)]
   const perMinute = ((last - first) * 60_000) / ((known.length - 1) * sampleIntervalMs)
-  if (newest.min - oldest.max > noise) return { direction: 'growing', perMinute }
-  if (oldest.min - newest.max > noise) return { direction: 'shrinking', perMinute }
   const { min, max } = extremesOf(known)
+  // After a repair, the lag is still higher than five minutes ago.
+  const isAtPeak = max - last <= steadyShare * max
+  if (newest.min - oldest.max > noise && isAtPeak) return { direction: 'growing', perMinute }
+  if (oldest.min - newest.max > noise) return { direction: 'shrinking', perMinute }
   return { direction: max - min <= steadyShare * max ? 'steady' : 'varying', perMinute }
 }
 

@@ -96,7 +96,7 @@ describe('the state of a group', () => {
 
   it('gets no advice to add consumers before its oldest partition has been seen to advance', () => {
     const observedSince = healthy().now.mono - 20_000
-    expect(statusOf({ offsets: [{ lag: 0 }, { ...old, unmovedMs: 20_000 }], observedSince })?.text).toContain(
+    expect(statusOf({ offsets: [{ lag: 0 }, { ...old, unmovedMs: 20_000 }], observedSince, ...never })?.text).toContain(
       'stuck on a record',
     )
   })
@@ -216,6 +216,7 @@ describe('the history of lag', () => {
     ['a steady rise', [0, 10, 20, 30, 40, 50], 'growing'],
     ['a steady fall', [50, 40, 30, 20, 10, 0], 'shrinking'],
     ['the sawtooth of periodic commits', [10, 90, 50, 20, 95, 100], 'varying'],
+    ['a rise that a repair has just ended', [0, 0, 0, 90, 180, 270, 300, 200], 'varying'],
     ['a fall that has just reversed', [900, 800, 500, 200, 100, 850], 'varying'],
     ['no change', [7, 7, 7, 7, 7, 7], 'steady'],
     ['too few samples', [50, 40, 30], undefined],

@@ -78,7 +78,7 @@ describe('consumer groups', () => {
   it('show no peak of 0 for a lag that was never known', () => {
     const html = groups(withGroups(healthy(), [{ id: 'g', offsets: [{ lag: Number.NaN }] }]), { group: 'g' })
     expect(html).toContain('>No samples</p>')
-    expect(html).not.toContain('Peak')
+    expect(html).not.toContain('Highest sample')
   })
 })
 

@@ -63,6 +63,7 @@ export interface OfPartition {
   readonly unmovedMs: number
   /** The evidence is strong enough to consider skipping the record. */
   readonly isBlocked: boolean
+  readonly isInBacklog: boolean
   readonly beganAtFailover: boolean
 }
 

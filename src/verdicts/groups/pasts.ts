@@ -105,8 +105,12 @@ export function detached({ pasts, firstRow, endRow }: PastRows): PastRows {
 
 export const partitionAt = ({ cells }: Pasts, row: number): number => cells[row * cellsPerRow + cell.partition] ?? -1
 
+const blank = new Past()
+
 /** A row that does not exist reads as a partition without a past. */
 export function readPast({ offsets, cells }: Pasts, row: number, past = new Past()): Past {
+  // A single read out of bounds would make V8 allocate for every number that it reads here.
+  if (row < 0 || row >= offsets.length) return Object.assign(past, blank)
   const at = row * cellsPerRow
   const flags = cells[at + cell.flags] ?? 0
   past.partition = cells[at + cell.partition] ?? -1

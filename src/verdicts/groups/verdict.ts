@@ -224,7 +224,7 @@ function worstPartition(verdict: TopicVerdict, judge: PartitionJudge): Diagnosis
   }
   const { writtenAt } = judge.poll.commits
   const oldest = rows.reduce((row, next) => ((writtenAt[next] ?? 0) < (writtenAt[row] ?? 0) ? next : row))
-  const { past, isBlocked, beganAtFailover } = partition.at(oldest)
+  const { past, isBlocked, isInBacklog, beganAtFailover } = partition.at(oldest)
   return {
     kind,
     topic,
@@ -233,6 +233,7 @@ function worstPartition(verdict: TopicVerdict, judge: PartitionJudge): Diagnosis
     offset: past.offset,
     unmovedMs: past.waitedMs,
     isBlocked,
+    isInBacklog,
     beganAtFailover,
   }
 }

@@ -47,7 +47,7 @@ const peakOf = (samples: readonly number[]): number => Math.max(0, ...samples.fi
 type Format = (value: number) => string
 
 function peakText(samples: readonly number[], format: Format): string {
-  return samples.every(Number.isNaN) ? 'No samples' : `Peak: ${format(peakOf(samples))}`
+  return samples.every(Number.isNaN) ? 'No samples' : `Highest sample: ${format(peakOf(samples))}`
 }
 
 /** A limit of two hours would flatten the line of a healthy group. */

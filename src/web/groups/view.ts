@@ -69,7 +69,7 @@ const levelNames: Readonly<Record<GroupLevel, string>> = {
   warning: 'behind',
   unknown: 'in an unknown state',
   ok: 'keeping up',
-  idle: 'unused or ignored',
+  idle: 'idle or ignored',
 }
 
 function groupList(groups: readonly GroupVerdict[], query: URLSearchParams, history: History, root: string): Html {
