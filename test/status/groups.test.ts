@@ -95,7 +95,7 @@ describe('the state of a group', () => {
   })
 
   it('gets no advice to add consumers before its oldest partition has been seen to advance', () => {
-    const observedSince = healthy().now.mono - 20_000
+    const observedSince = healthy().now.mono - 45_000
     expect(statusOf({ offsets: [{ lag: 0 }, { ...old, unmovedMs: 20_000 }], observedSince, ...never })?.text).toContain(
       'stuck on a record',
     )
