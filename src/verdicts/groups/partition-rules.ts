@@ -27,9 +27,9 @@ const rules: readonly Rule[] = [
   // Its consumer is at work.
   ['too_slow', (p, group) => group.trend?.direction === 'growing' && p.isInBacklog],
   ['catching_up', (p, group) => group.trend?.direction === 'shrinking' && p.isInBacklog],
+  ['unknown', (p) => p.isNew && !p.isOverLimit],
   ['behind', (p) => p.isInBacklog],
   ['periodic', (p) => p.isInUsualPause && !p.isItselfOverLimit],
-  ['unknown', (p) => p.isNew && !p.isOverLimit],
   ['behind', (p) => !p.isPaused],
 
   // Its offset does not advance. Until the commit is late, the consumer may be between two checkpoints.
