@@ -96,21 +96,28 @@ export class World {
       case 'hang':
       case 'slow':
       case 'rebalance_loop':
-        return this.#break(act.do)
+        this.#break(act.do)
+        return
       case 'poison':
-        return this.#break(act.do, this.logs[0])
+        this.#break(act.do, this.logs[0])
+        return
       case 'new_partition':
         this.logs.push(new Log(topicOf(this.story, 0), this.story.partitions[0] ?? 0))
-        return this.#break(act.do, this.logs.at(-1))
+        this.#break(act.do, this.logs.at(-1))
+        return
       case 'crash':
         this.#group.leave(this.now)
-        return this.#break('crashed')
+        this.#break('crashed')
+        return
       case 'stop':
-        return this.#stop()
+        this.#stop()
+        return
       case 'start':
-        return this.#start()
+        this.#start()
+        return
       case 'repair':
-        return this.#repair()
+        this.#repair()
+        return
       case 'drop_topic':
       case 'lose_topic':
         this.#unassignedTopic = topicOf(this.story, act.do === 'drop_topic' ? 1 : 0)
@@ -120,12 +127,15 @@ export class World {
         return
       case 'reset_to_earliest':
         this.#isHealthy = false
-        return this.#resetOffsets('start')
+        this.#resetOffsets('start')
+        return
       case 'reset_to_latest':
-        return this.#resetOffsets('end')
+        this.#resetOffsets('end')
+        return
       case 'delete_group':
         this.#condition = 'retired'
-        return this.#group.commits.clear()
+        this.#group.commits.clear()
+        return
       case 'set_retention':
         this.retentionSeconds = act.seconds
         return
