@@ -6,7 +6,7 @@ import { dirname, join, relative, resolve, sep } from 'node:path'
 const root = join(import.meta.dirname, '..')
 const source = join(root, 'src')
 
-const judged = ['verdicts/', 'incidents/', 'advice/']
+const judged = ['verdicts/', 'alert-lifecycle/', 'incidents/', 'advice/']
 const answers = ['may-stop/', 'risks/']
 const protocols = ['net/', 'kafka/', 'zookeeper/', 'logs/']
 
@@ -27,7 +27,8 @@ const mayImport = {
   // Only this file maps the configuration to sources. The sources themselves do not depend on config/.
   'sources/create.ts': ['sources/', ...protocols, 'config/'],
   'verdicts/': [],
-  'incidents/': ['verdicts/'],
+  'alert-lifecycle/': ['verdicts/'],
+  'incidents/': ['verdicts/', 'alert-lifecycle/'],
   'advice/': ['verdicts/'],
   // The state file reuses the log follower's atomic file replacement, and net/'s deadlines for a slow disk.
   'state/': [...judged, 'sources/', 'logs/follow/', 'net/'],

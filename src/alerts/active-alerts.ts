@@ -4,8 +4,8 @@
  * stay active for a day.
  */
 import * as z from 'zod'
-import { labelsKey, type Labels } from '../incidents/alert-conditions.ts'
-import type { InheritedAlert } from '../incidents/alerts.ts'
+import { labelsKey, type Labels } from '../alert-lifecycle/conditions.ts'
+import type { InheritedAlert } from '../alert-lifecycle/alerts.ts'
 import { alertNames, alertRules, isAboutGroup } from '../verdicts/faults/alerts.ts'
 import { clusterLabels } from '../model/alerts.ts'
 import type { Instant } from '../model/instant.ts'

@@ -1,8 +1,8 @@
 /** What one alert says about its own subject: the problem, and any advice that the cluster's next steps do not give. */
 import { nextSteps, problemsOf, type Problem } from '../advice/next-steps.ts'
 import { idsOf, isRecovery } from '../advice/recovery.ts'
-import type { Labels } from '../incidents/alert-conditions.ts'
-import { labelWords, type Alert } from '../incidents/alerts.ts'
+import type { Labels } from '../alert-lifecycle/conditions.ts'
+import { labelWords, type Alert } from '../alert-lifecycle/alerts.ts'
 import { capitalize } from '../model/text.ts'
 import type { State } from '../state/store.ts'
 import type { TypedFinding, Wording } from '../status/finding.ts'

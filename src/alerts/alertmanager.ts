@@ -3,7 +3,7 @@
  * notifications among themselves.
  */
 import { Secret } from '../config/secret.ts'
-import { labelsKey } from '../incidents/alert-conditions.ts'
+import { labelsKey } from '../alert-lifecycle/conditions.ts'
 import type { Instant } from '../model/instant.ts'
 import type { ActiveAlerts } from './active-alerts.ts'
 import type { Notifier } from './receiver.ts'

@@ -1,7 +1,7 @@
 /** The links to the exporter's own pages, and the incident to which an alert may link. */
 import { hostname } from 'node:os'
 import type { Config } from '../config/config.ts'
-import type { Alert } from '../incidents/alerts.ts'
+import type { Alert } from '../alert-lifecycle/alerts.ts'
 import { clusterPath } from '../model/fleet.ts'
 import type { IncidentLog } from '../state/incident-log.ts'
 import { alertRules } from '../verdicts/faults/alerts.ts'

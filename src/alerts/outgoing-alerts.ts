@@ -4,8 +4,8 @@
  */
 import { briefAdviceOf, cautionsBeside } from '../advice/full-advice.ts'
 import { downBrokers } from '../advice/recovery.ts'
-import type { Labels } from '../incidents/alert-conditions.ts'
-import type { Alert } from '../incidents/alerts.ts'
+import type { Labels } from '../alert-lifecycle/conditions.ts'
+import type { Alert } from '../alert-lifecycle/alerts.ts'
 import { alertRules, severityOf, type AlertRule, type AlertSubject } from '../verdicts/faults/alerts.ts'
 import { memoize } from '../model/memoize.ts'
 import type { Stop } from '../model/turns.ts'

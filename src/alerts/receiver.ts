@@ -1,5 +1,5 @@
 /** Delivers alerts to one receiver, and decides when to retry a failed delivery. */
-import { labelsKey } from '../incidents/alert-conditions.ts'
+import { labelsKey } from '../alert-lifecycle/conditions.ts'
 import type { Instant } from '../model/instant.ts'
 import type { Endpoint, Reply } from './endpoint.ts'
 import type { StatusSummary, OutgoingAlert } from './outgoing-alerts.ts'

@@ -4,9 +4,16 @@
  * waiting again.
  */
 import type { Config } from '../config/config.ts'
-import { labelsKey, type Labels } from '../incidents/alert-conditions.ts'
-import { isBelow, isFiring, nextAlerts, withInherited, type Alert, type InheritedAlert } from '../incidents/alerts.ts'
-import { shiftAlerts } from '../incidents/alert-times.ts'
+import { labelsKey, type Labels } from '../alert-lifecycle/conditions.ts'
+import {
+  isBelow,
+  isFiring,
+  nextAlerts,
+  withInherited,
+  type Alert,
+  type InheritedAlert,
+} from '../alert-lifecycle/alerts.ts'
+import { shiftAlerts } from '../alert-lifecycle/time-shift.ts'
 import { isSameRouting, routingIn, routingOf } from '../model/routing.ts'
 import { ClockFollower, time } from '../model/time-shift.ts'
 import { mergeStops } from '../model/turns.ts'

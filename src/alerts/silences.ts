@@ -4,8 +4,8 @@
  * itself if this exporter dies.
  */
 import * as z from 'zod'
-import { labelsKey, type Labels } from '../incidents/alert-conditions.ts'
-import { resolveAfterMs } from '../incidents/alerts.ts'
+import { labelsKey, type Labels } from '../alert-lifecycle/conditions.ts'
+import { resolveAfterMs } from '../alert-lifecycle/alerts.ts'
 import { clusterLabels } from '../model/alerts.ts'
 import type { Instant } from '../model/instant.ts'
 import type { ActiveAlerts } from './active-alerts.ts'

@@ -1,5 +1,5 @@
 /** The two webhook bodies: Slack's format, and Alertmanager's webhook format (version 4) with an additional `text`. */
-import type { Labels } from '../incidents/alert-conditions.ts'
+import type { Labels } from '../alert-lifecycle/conditions.ts'
 import type { AlertContext, OutgoingAlert } from './outgoing-alerts.ts'
 
 interface WebhookAlert {

@@ -1,5 +1,5 @@
 /** Decides when a webhook gets a message. message-text.ts has what the message says. */
-import { labelsKey } from '../incidents/alert-conditions.ts'
+import { labelsKey } from '../alert-lifecycle/conditions.ts'
 import type { Instant } from '../model/instant.ts'
 import { isCritical, isCriticalForCluster, messageText } from './message-text.ts'
 import type { Notifier } from './receiver.ts'

@@ -3,7 +3,7 @@ import type { Event, Incident, IncidentDataLoss, ServerEpisode, Span } from '../
 import { groupBy } from '../model/group-by.ts'
 import { capitalize, durationText, records } from '../model/text.ts'
 import { minOutageMs } from '../verdicts/failovers/server-loss.ts'
-import { resolveAfterMs } from './alerts.ts'
+import { resolveAfterMs } from '../alert-lifecycle/alerts.ts'
 import { causeKinds, isOfCertificate, type Cause } from './cause-kinds.ts'
 import { causesOf, diagnose } from './causes.ts'
 import { maxBridgedGapMs } from './client-impact.ts'

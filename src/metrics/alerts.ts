@@ -2,7 +2,7 @@
 import { isFixedByNextSteps } from '../alerts/alert-text.ts'
 import type { RuleText } from '../alerts/for-rules.ts'
 import { descriptionParts } from '../alerts/outgoing-alerts.ts'
-import { alertStates, noDecisions, type Decision } from '../incidents/alert-decisions.ts'
+import { alertStates, noDecisions, type Decision } from '../alert-lifecycle/decisions.ts'
 import type { GroupLimit } from '../model/group-limits.ts'
 import { routingIdOf, routingIn } from '../model/routing.ts'
 import type { State } from '../state/store.ts'

@@ -1,6 +1,6 @@
 /** The state file's sections with firing alerts, so that a restarted exporter can resolve them. */
 import * as z from 'zod'
-import { isFiring, type Alert, type InheritedAlert } from '../incidents/alerts.ts'
+import { isFiring, type Alert, type InheritedAlert } from '../alert-lifecycle/alerts.ts'
 import { alertNames } from '../verdicts/faults/alerts.ts'
 import type { Section } from './file.ts'
 

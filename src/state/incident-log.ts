@@ -1,8 +1,8 @@
 /** Connects the incident recorder to the store, and gives it the advice and the alerts of each moment. */
 import { nextSteps } from '../advice/next-steps.ts'
 import { briefAdviceOf } from '../advice/full-advice.ts'
-import { shiftAlerts } from '../incidents/alert-times.ts'
-import { alertEventOf, nextAlerts, type Alert } from '../incidents/alerts.ts'
+import { shiftAlerts } from '../alert-lifecycle/time-shift.ts'
+import { alertEventOf, nextAlerts, type Alert } from '../alert-lifecycle/alerts.ts'
 import { IncidentRecorder } from '../incidents/recorder.ts'
 import { ClockFollower } from '../model/time-shift.ts'
 import type { State, Store } from './store.ts'

@@ -1,6 +1,6 @@
 /** Lists the consumer groups that have an alert. They are shown first, but do not change the level of the cluster. */
-import type { Decisions } from '../incidents/alert-decisions.ts'
-import { alertKeyOf, isFiring } from '../incidents/alerts.ts'
+import type { Decisions } from '../alert-lifecycle/decisions.ts'
+import { alertKeyOf, isFiring } from '../alert-lifecycle/alerts.ts'
 import { groupBy } from '../model/group-by.ts'
 import { truncate } from '../model/text.ts'
 import type { State } from '../state/store.ts'

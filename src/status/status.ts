@@ -2,7 +2,7 @@
  * Builds the status: what the page, `/api/v1/status` and `kafka-ha-exporter status` show. All sentences are made on the
  * server, so that the three always agree.
  */
-import type { Decisions } from '../incidents/alert-decisions.ts'
+import type { Decisions } from '../alert-lifecycle/decisions.ts'
 import type { StateFileProblem } from '../model/state-file.ts'
 import type { State } from '../state/store.ts'
 import { followedLogs, type FollowedLogs } from '../verdicts/log-files.ts'

@@ -5,7 +5,7 @@ import { brokerStep, type Action, type Reason } from '../../src/advice/recovery.
 import { reasons } from '../../src/advice/reasons.ts'
 import { adviceOf, sentencesOf } from '../../src/advice/step-text.ts'
 import { alertTextOf } from '../../src/alerts/alert-text.ts'
-import type { Alert } from '../../src/incidents/alerts.ts'
+import type { Alert } from '../../src/alert-lifecycle/alerts.ts'
 import { decideStop } from '../../src/may-stop/answers.ts'
 import { plainKafka, serviceTraits } from '../../src/model/service.ts'
 import { riskReportOf } from '../../src/risks/report.ts'

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { AlertsForRules } from '../../src/alerts/for-rules.ts'
 import { alertTextOf } from '../../src/alerts/alert-text.ts'
-import { isFiring, nextAlerts, withInherited, type Alert } from '../../src/incidents/alerts.ts'
+import { isFiring, nextAlerts, withInherited, type Alert } from '../../src/alert-lifecycle/alerts.ts'
 import { alertFamilies } from '../../src/metrics/alerts.ts'
 import { defaultLimits } from '../../src/model/group-limits.ts'
 import { inhibitionsOf } from '../../src/rules/alertmanager.ts'

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { AlertsForRules } from '../../src/alerts/for-rules.ts'
 import { loadConfig } from '../../src/config/load.ts'
-import { labelWords } from '../../src/incidents/alerts.ts'
+import { labelWords } from '../../src/alert-lifecycle/alerts.ts'
 import { alertFamilies } from '../../src/metrics/alerts.ts'
 import { defaultSettings } from '../../src/rules/settings.ts'
 import { withGroups, type GroupSpec } from '../../testbed/scenes/consumer-groups.ts'

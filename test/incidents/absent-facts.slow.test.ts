@@ -1,6 +1,6 @@
 /** Only a fact ends an alert or an incident. Each case takes a fact away, and then shows the real end. */
 import { expect, it } from 'vitest'
-import { isFiring, nextAlerts, type Alert } from '../../src/incidents/alerts.ts'
+import { isFiring, nextAlerts, type Alert } from '../../src/alert-lifecycle/alerts.ts'
 import type { TargetState } from '../../src/model/liveness.ts'
 import { IncidentLog } from '../../src/state/incident-log.ts'
 import type { AlertName } from '../../src/verdicts/faults/alerts.ts'

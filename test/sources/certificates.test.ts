@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { briefAdviceOf } from '../../src/advice/full-advice.ts'
 import { nextSteps } from '../../src/advice/next-steps.ts'
-import { isFiring, nextAlerts, withInherited, type Alert } from '../../src/incidents/alerts.ts'
+import { isFiring, nextAlerts, withInherited, type Alert } from '../../src/alert-lifecycle/alerts.ts'
 import { judgeStop } from '../../src/may-stop/may-stop.ts'
 import { invalidIn, type Certificate, type Chain } from '../../src/model/certificates.ts'
 import { success, type FailureReason } from '../../src/model/result.ts'

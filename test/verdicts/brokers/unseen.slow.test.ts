@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { nextSteps } from '../../../src/advice/next-steps.ts'
-import { isFiring, nextAlerts, type Alert } from '../../../src/incidents/alerts.ts'
+import { isFiring, nextAlerts, type Alert } from '../../../src/alert-lifecycle/alerts.ts'
 import type { TargetState } from '../../../src/model/liveness.ts'
 import type { FailureReason } from '../../../src/model/result.ts'
 import { headlineOf } from '../../../src/status/findings.ts'

@@ -2,7 +2,13 @@
  * One exporter process in a story of consumers: the real source `groups`, store, alerts and section of the state file.
  * SIMULATOR_SRC redirects this file's imports.
  */
-import { isFiring, nextAlerts, withInherited, type Alert, type InheritedAlert } from '../../../src/incidents/alerts.ts'
+import {
+  isFiring,
+  nextAlerts,
+  withInherited,
+  type Alert,
+  type InheritedAlert,
+} from '../../../src/alert-lifecycle/alerts.ts'
 import type { ConnectionOptions } from '../../../src/kafka/connection.ts'
 import { notOffered, Pool } from '../../../src/kafka/pool.ts'
 import { defaultLimits, type GroupLimits } from '../../../src/model/group-limits.ts'

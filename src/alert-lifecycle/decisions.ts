@@ -15,7 +15,7 @@ import {
 } from '../verdicts/faults/alerts.ts'
 import type { Agreement, Subject, Watched } from '../verdicts/faults/fault.ts'
 import { faultKinds } from '../verdicts/faults/kinds.ts'
-import { conditionsOf, type AlertCondition } from './alert-conditions.ts'
+import { conditionsOf, type AlertCondition } from './conditions.ts'
 import { alertKeyOf, alertsAfter, isFiring, openAlerts, type Alert } from './alerts.ts'
 
 /** In the order of their values in `kafka_ha_alert_state`. */

@@ -3,8 +3,8 @@ import { alertingKinds, isAboutGroup, type AlertSubject } from '../verdicts/faul
 import type { Agreement, Watched } from '../verdicts/faults/fault.ts'
 import { faultsOf } from '../verdicts/faults/faults.ts'
 import { faultKinds } from '../verdicts/faults/kinds.ts'
-import { customWaitOf } from './alert-conditions.ts'
-import type { Decisions } from './alert-decisions.ts'
+import { customWaitOf } from './conditions.ts'
+import type { Decisions } from './decisions.ts'
 import { alertKeyOf } from './alerts.ts'
 
 export interface Deferral extends AlertSubject {

@@ -1,6 +1,6 @@
 /** Direct alerts for stalled writes, degraded brokers and the canary, from given conditions and verdicts. */
 import { describe, expect, it } from 'vitest'
-import { isFiring, nextAlerts, withInherited, type Alert } from '../../src/incidents/alerts.ts'
+import { isFiring, nextAlerts, withInherited, type Alert } from '../../src/alert-lifecycle/alerts.ts'
 import type { State } from '../../src/state/store.ts'
 import type { CanaryVerdict } from '../../src/verdicts/canary/canary.ts'
 import type { ConditionName, ConditionState } from '../../src/verdicts/faults/conditions.ts'

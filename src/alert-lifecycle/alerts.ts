@@ -1,5 +1,5 @@
 /**
- * Decides when an alert fires and when it resolves. alert-decisions.ts passes that on to Prometheus. An alert
+ * Decides when an alert fires and when it resolves. decisions.ts passes that on to Prometheus. An alert
  * resolves only after its condition has been known to be false for a while. While the condition is unknown, the alert
  * keeps firing.
  */
@@ -21,7 +21,7 @@ import {
 } from '../verdicts/faults/alerts.ts'
 import type { Watched } from '../verdicts/faults/fault.ts'
 import { serversInMaintenance } from '../verdicts/turn-phases.ts'
-import { conditionsOf, customWaitOf, labelsKey, type AlertCondition, type OpenAlert } from './alert-conditions.ts'
+import { conditionsOf, customWaitOf, labelsKey, type AlertCondition, type OpenAlert } from './conditions.ts'
 
 export interface Alert extends AlertSubject, Pick<AlertCondition, 'hasGroupFired'> {
   /** Whether the alert's condition holds now. undefined if that is not known. */
