@@ -11,6 +11,7 @@ const outputs = [
   'alerts/',
   'check/',
   'failover-test/',
+  'alert-lifecycle/',
   'incidents/',
   'journal/',
   'may-stop/',
