@@ -17,6 +17,15 @@ export function clusterUrlOf(site: Site): string {
   return `${rootUrlOf(site)}${site.name === undefined ? '' : clusterPath(site.name)}`
 }
 
+/** A longer id gets no link, because a proxy would reject the URL. */
+export const maxLinkedIdLength = 255
+
+/** The page of a consumer group. undefined without a base or a group. */
+export function groupUrlOf(clusterUrl: string | undefined, id: string | undefined): string | undefined {
+  if (clusterUrl === undefined || id === undefined || id.length > maxLinkedIdLength) return undefined
+  return `${clusterUrl}/groups?${new URLSearchParams({ group: id }).toString()}`
+}
+
 /** For Prometheus' rules. Needs an external URL, because a container's host name would give a dead link. */
 export function openIncidentUrl(site: Site, incidents: IncidentLog): string | undefined {
   const id = site.web.externalUrl === undefined ? undefined : openIncidentId(incidents)

@@ -15,6 +15,7 @@ import { findingsOf, headlineOf } from '../status/findings.ts'
 import { serversInMaintenance } from '../verdicts/turn-phases.ts'
 import { affectedText } from './affected.ts'
 import { alertTextOf, isFixedByNextSteps, ownCautionOf, savesLostRecords, sharedTextOf, titleOf } from './alert-text.ts'
+import { groupUrlOf } from './links.ts'
 import { routingIdOf, routingIn } from '../model/routing.ts'
 
 export interface AlertTexts {
@@ -27,6 +28,7 @@ export interface AlertTexts {
     readonly runbook_url: string
     readonly cluster_id?: string
     readonly incident_url?: string
+    readonly group_url?: string
   }
   /** The problem, for a message that itself says which brokers are down. */
   readonly texts: readonly string[]
@@ -221,6 +223,7 @@ function wordsOf(alert: Alert, state: State, { runbookUrl, externalUrl, incident
     ([annotation, part]) => annotation !== 'description' && part !== '',
   )
   const clusterId = state.judgement.clusterId
+  const groupUrl = groupUrlOf(externalUrl, alert.labels['consumergroup'])
   const isSaid = name === 'KafkaRecordsTruncated' && savesLostRecords(state)
   return {
     annotations: {
@@ -230,6 +233,7 @@ function wordsOf(alert: Alert, state: State, { runbookUrl, externalUrl, incident
       runbook_url: `${runbookUrl}#${name.toLowerCase()}`,
       ...(clusterId !== undefined && { cluster_id: clusterId }),
       ...(incident !== undefined && { incident_url: `${externalUrl ?? ''}/incidents/${incident}` }),
+      ...(groupUrl !== undefined && { group_url: groupUrl }),
     },
     texts: shared.map(chatSafe),
     advice: isSaid

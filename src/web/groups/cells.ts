@@ -1,4 +1,5 @@
 /** The cells that the list of consumer groups and the page of one group share. */
+import { maxLinkedIdLength } from '../../alerts/links.ts'
 import type { GroupLimit } from '../../model/group-limits.ts'
 import { markup, type Html, type HtmlValue } from '../../model/html.ts'
 import { durationText, truncate } from '../../model/text.ts'
@@ -6,9 +7,6 @@ import { limitText } from '../../status/group-diagnosis.ts'
 import { labelsOf, type GroupLevel, type Lag } from '../../status/groups.ts'
 import { symbolOf } from '../layout.ts'
 import { numberText, unknownCell, type Column } from '../view-table.ts'
-
-/** A longer id gets no link, because a proxy would reject the URL. */
-const maxLinkedIdLength = 255
 
 export function groupLink(id: string, root: string): HtmlValue {
   const name = id === '' ? '(empty id)' : truncate(id, 120)
