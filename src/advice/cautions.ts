@@ -1,7 +1,7 @@
 /** What the operator must not do while a problem lasts. Every output that shows a problem's steps shows these too. */
-import { count } from '../model/text.ts'
+import { brokers, capitalize, count } from '../model/text.ts'
 import { rejectedCertificates } from '../verdicts/servers/certificates.ts'
-import { isCombinedController } from '../verdicts/servers/controllers.ts'
+import { combinedVoters, isCombinedController } from '../verdicts/servers/controllers.ts'
 import type { Situation } from '../verdicts/situation.ts'
 import { stallingDirs, type Deferral } from './disk-steps.ts'
 import { minIsrCautions } from './election-steps.ts'
@@ -9,6 +9,8 @@ import type { Problem } from './next-steps.ts'
 import { idsOf, type Step } from './recovery.ts'
 import { degradedAdvice, type DegradedAdvice } from './replication-faults.ts'
 import { caution, type Caution } from './sentences.ts'
+import { runningBrokersText } from './shared-cautions.ts'
+import { registryName } from './step-words.ts'
 
 export type Cautions = (situation: Situation, problem: Problem) => readonly Caution[]
 
@@ -30,12 +32,15 @@ function ofDeferral({ disk, deferral }: Pick<Problem, 'disk' | 'deferral'>): rea
 export const ofLeaderless: Cautions = (situation) =>
   (situation.judgement.replication?.underMinIsr ?? 0) > 0 ? minIsrCautions(situation) : []
 
-export const ofTotalOutage: Cautions = ({ judgement }, { steps }) => {
-  if (!judgement.service.hasQuorum) return []
+export const ofTotalOutage: Cautions = (situation, { steps }) => {
+  const { judgement } = situation
+  // A combined node starts its controller itself.
+  if (!judgement.service.hasQuorum || combinedVoters(situation) !== undefined) return []
   const isWaiting = steps.some(({ action, reason }) => action === 'wait' && reason !== 'unclean_election')
   if (judgement.quorums.size > 0 || isWaiting || steps.some(({ reason }) => reason === 'lives')) return []
-  const quorum = judgement.mode === 'kraft' ? 'The controllers' : 'ZooKeeper'
-  return [caution('start', `${quorum} must be running before brokers can start.`)]
+  const quorum = capitalize(registryName(situation))
+  const which = judgement.brokers.size === 1 ? brokers([...judgement.brokers.keys()]) : 'brokers'
+  return [caution('start', `${quorum} must be running before ${which} can start.`)]
 }
 
 export const ofLostQuorum: Cautions = (situation) => {
@@ -44,7 +49,7 @@ export const ofLostQuorum: Cautions = (situation) => {
     ({ kind, member }) => kind === 'controller' && isCombinedController(situation, member),
   )
   return situation.judgement.reachable === true && !needsRestart
-    ? [caution('stop', 'Do not restart running brokers.')]
+    ? [caution('stop', `Do not restart ${runningBrokersText(situation)}.`, 'running_brokers')]
     : []
 }
 

@@ -82,7 +82,13 @@ function renewalCautions(verdicts: Verdicts, isManaged: boolean): readonly Cauti
   const needsNewFiles = (each: CertificateVerdict): boolean =>
     each.isCurrent && each.isRejected && each.state !== 'not_yet_valid' && !isOwn(each) && !isOutdatedCopy(each)
   return !isManaged && verdicts.some(needsNewFiles)
-    ? [caution('stop', 'Restart no server until all have their new files: only open connections still work.')]
+    ? [
+        caution(
+          'stop',
+          'Restart no server until all have their new files: only open connections still work.',
+          'all_servers',
+        ),
+      ]
     : []
 }
 

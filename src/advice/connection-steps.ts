@@ -71,7 +71,7 @@ export const linkWords: Words = (step, situation) => {
 
 export const listenerWords: Words = (step, situation) => {
   const targets = targetsText(step)
-  const cautions = [caution('stop', `Do not restart clients: they could not connect to ${targets} again.`)]
+  const cautions = [caution('stop', `Do not restart clients: they could not connect to ${targets} again.`, 'clients')]
   const { reason } = failureOf(situation, idsOf(step)) ?? {}
   if (reason === 'tls' || reason === 'protocol')
     return { instruction: `Check the listener and the key store of ${targets} for a recent change.`, cautions }

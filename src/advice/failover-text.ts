@@ -1,6 +1,7 @@
 /** The words for steps about brokers that do not answer, and whose partitions have not failed over. */
 import { addressText } from '../model/address.ts'
 import { brokers, capitalize, truncate } from '../model/text.ts'
+import { configuredIsrShrinkMs } from '../verdicts/brokers/failover-timing.ts'
 import { downReasonOf, type Situation } from '../verdicts/situation.ts'
 import { idsOf, type Step } from './recovery.ts'
 import { byNumber, clauseOf, targetsText, type Words } from './step-words.ts'
@@ -31,11 +32,16 @@ export const failoverWords: Words = (step, state) => ({
   cautions: [],
 })
 
+export function isrShrinkText(situation: Situation): string {
+  const ms = configuredIsrShrinkMs(situation)
+  return ms === undefined ? 'within 45 s, by default' : `within ${Math.ceil(ms / 1_000)} s`
+}
+
 export const isrShrinkWords: Words = (step, state) => ({
   instruction: `Wait for ${targetsText(step)} to leave the ISR.`,
   saidBy: 'forecast',
   details: [
-    `Kafka removes ${byNumber(step, 'it', 'them')} from the ISR ${whenText(step.notBefore, 'within 45 s, by default')}.`,
+    `Kafka removes ${targetsText(step)} from the ISR ${whenText(step.notBefore, isrShrinkText(state))}.`,
     ...(step.notBefore === undefined ? [noChangeText(state)] : []),
   ],
   cautions: [],

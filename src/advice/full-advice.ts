@@ -10,9 +10,11 @@ import { obstaclesOf } from './cautions.ts'
 import { cautionsOfProblem, nextSteps, problemsOf } from './next-steps.ts'
 import { wordsOf } from './reasons.ts'
 import { sessionWaitAfterQuorumSeconds, startsBrokers, type Step } from './recovery.ts'
-import { caution, sentence, textOf, textWithoutCommands, unsaid, type Caution, type Sentence } from './sentences.ts'
+import { caution, sentence, textOf, textWithoutCommands, type Caution, type Sentence } from './sentences.ts'
 import { copyFirstText, keepDiskText } from './start-text.ts'
 import { runningText } from './step-text.ts'
+import { withEachCautionOnce } from './shared-cautions.ts'
+import { cautionsOfAlerts } from './alert-cautions.ts'
 
 /** Leaves room for the problem in the 1,024 characters of a PagerDuty summary. */
 const maxNotificationAdvice = 600
@@ -30,13 +32,13 @@ export function cautionsBeside(
   const omittedStarts = steps.filter((step) => startsBrokers(step) && !shown.includes(step))
   const all = [
     ...copyFirstText(omittedStarts, situation),
-    ...keepDiskText(omittedStarts, true),
+    ...keepDiskText(omittedStarts),
     // The next steps lack the wait for a server that also has an action, but the caution of that wait still holds.
     ...ofSteps([...steps, ...problems.flatMap((problem) => problem.steps)]),
     ...obstaclesOf(situation, steps),
     ...problems.flatMap((problem) => cautionsOfProblem(situation, problem)),
   ]
-  return bounded(unsaid(all, ofSteps(shown)))
+  return bounded(withEachCautionOnce(all, ofSteps(shown)))
 }
 
 /** Each of a hundred brokers can have a caution of its own, so the later ones share a sentence. */
@@ -52,15 +54,25 @@ function bounded(cautions: readonly Caution[]): readonly Caution[] {
 
 /** The steps `shown` as running text, with the cautions of all `steps`. */
 export function adviceWithCautions(situation: Situation, shown: readonly Step[], steps = shown): readonly Sentence[] {
-  return [...runningText(shown, situation), ...cautionsBeside(situation, shown, steps)]
+  return withEachCautionOnce([...runningText(shown, situation), ...cautionsBeside(situation, shown, steps)])
 }
 
 interface Brevity {
   readonly maxLength?: number
   readonly steps?: readonly Step[]
   readonly omitsCommands?: boolean
+  /** The cautions besides those of the steps. By default, those of the alerts. */
+  readonly cautions?: readonly Caution[]
   /** Says where the omitted steps are. */
   readonly pointer?: string
+}
+
+/** Without access, the exporter cannot know whether the brokers need anything. */
+export function hasClusterAdvice(situation: Watched): boolean {
+  return (
+    problemsOf(situation).length > 0 &&
+    shownFaults(situation, ['no_access']).every(({ detail }) => detail.isTotalOutage)
+  )
 }
 
 /** Exceeds `maxLength` only if the first step and the cautions do. Empty if there is nothing to do. */
@@ -70,18 +82,18 @@ export function briefAdviceOf(
     maxLength = maxNotificationAdvice,
     steps = nextSteps(situation),
     omitsCommands = false,
+    cautions,
     pointer = 'The status page has the further steps.',
   }: Brevity = {},
 ): string {
-  // Without access, the exporter cannot know whether the brokers need anything.
-  const hasNoAccess = (): boolean => shownFaults(situation, ['no_access']).some(({ detail }) => !detail.isTotalOutage)
-  if (problemsOf(situation).length === 0 || hasNoAccess()) return ''
+  if (!hasClusterAdvice(situation)) return ''
   const first = steps[0] && wordsOf(steps[0], situation)
   const opening = first && 'saidBy' in first && first.saidBy === 'forecast' ? [first.instruction] : []
   for (let kept = Math.min(steps.length, maxBriefSteps); ; kept--) {
     const shown = steps.filter((step, i) => i < kept || isOnlyCaution(step, situation))
     const more = shown.length < steps.length ? [pointer] : []
-    const sentences = [...opening, ...adviceWithCautions(situation, shown, steps), ...more].map(sentence)
+    const advice = [...adviceWithCautions(situation, shown, steps), ...(cautions ?? cautionsOfAlerts(situation))]
+    const sentences = [...opening, ...withEachCautionOnce(advice), ...more].map(sentence)
     const [full, plain] = [textOf(sentences), textWithoutCommands(sentences)]
     if (full.length <= maxLength && !omitsCommands) return full
     if (plain.length <= maxLength || kept <= 1) return plain

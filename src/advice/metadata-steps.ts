@@ -51,6 +51,7 @@ export const znodesLostWords: Words = () => ({
     caution(
       'start',
       'Do not start or restart any broker until ZooKeeper has its data again: the broker would exit, because the cluster id is gone.',
+      'broker_starts',
     ),
     keepIdentity,
   ],
@@ -59,6 +60,7 @@ export const znodesLostWords: Words = () => ({
 export const lostLogCaution = caution(
   'start',
   'Do not start or restart any broker until the controllers have their metadata again, unless you are rebuilding the cluster: a broker may delete the partitions that they do not know.',
+  'broker_starts',
 )
 
 export const metadataLogLostWords: Words = () => ({
@@ -82,11 +84,11 @@ export const metadataMissingWords: Words = ({ kind }) => ({
 })
 
 /** The broker logs the same error whichever side has changed. */
-export const wrongIdsWords: Words = (step) => ({
+export const wrongIdsWords: Words = (step, { judgement }) => ({
   clause: `find and fix the cause of the id mismatch in the log of ${targetsText(step)}`,
   details: [
     'If meta.properties has other ids than before, the disk is the wrong one.',
-    "Otherwise the broker's id, quorum address or chroot is wrong, or the quorum has lost its data.",
+    `Otherwise the broker's ${judgement.mode === 'kraft' ? 'id or quorum address' : 'id, quorum address or chroot'} is wrong, or the quorum has lost its data.`,
   ],
   cautions: [keepIdentity],
 })

@@ -43,8 +43,8 @@ function zookeeperShell(situation: Situation, command: string): string {
   return `zookeeper-shell.sh ${connect !== undefined && isPrintable(connect, 2_000) ? shellWord(connect) : 'ZOOKEEPER_CONNECT'} ${command}`
 }
 
-const noBrokerRestart = caution('stop', 'Do not restart brokers until this is fixed.')
-const noRestart = caution('stop', 'Do not restart any broker or controller.')
+const noBrokerRestart = caution('stop', 'Do not restart brokers until this is fixed.', 'brokers_until_fixed')
+const noRestart = caution('stop', 'Do not restart any broker or controller.', 'all_servers')
 
 /** A broker with the flag follows the controllers' metadata log, and exits if a new log replaces it. */
 function formatLines(situation: Situation, options = ''): readonly string[] {
@@ -79,7 +79,13 @@ const rows: Readonly<Record<MigrationProblemName, Row>> = {
       "Copy ZooKeeper's dataDir and dataLogDir now, because its older snapshots still have the topics.",
       'Then follow the runbook.',
     ],
-    cautions: [caution('stop', 'Do not restart any broker: only the running brokers still know the topics.')],
+    cautions: [
+      caution(
+        'stop',
+        'Do not restart any broker: only the running brokers still know the topics.',
+        'brokers_without_metadata',
+      ),
+    ],
   },
   finalized_early: {
     action: 'restart',

@@ -6,17 +6,34 @@ import { capitalize, count } from '../model/text.ts'
 import { renewalWords } from './certificate-text.ts'
 import { linkWords, listenerWords, rejectionWords } from './connection-steps.ts'
 import { electionWords, forcedElectionWords, holdWords, minIsrCautions, noSafeOrderWords } from './election-steps.ts'
-import { failoverWords, isrShrinkWords, overdueWords, quorumName, sessionAliveWords } from './failover-text.ts'
+import {
+  failoverWords,
+  isrShrinkText,
+  isrShrinkWords,
+  overdueWords,
+  quorumName,
+  sessionAliveWords,
+} from './failover-text.ts'
 import { providerWords } from './managed-steps.ts'
 import { metadataLogLostWords, metadataMissingWords, wrongIdsWords, znodesLostWords } from './metadata-steps.ts'
 import { newVoterWords } from './new-disk-text.ts'
-import { idsOf, sparedBrokers, type Reason } from './recovery.ts'
+import { idsOf, type Reason } from './recovery.ts'
 import { degradedWords, isrRecoveryWords, remoteStorageText, throttleWords } from './replication-text.ts'
 import { caution } from './sentences.ts'
 import { failedElectionText } from './start-text.ts'
-import { byNumber, clauseOf, plainAction, repairedBy, targetsText, type Words } from './step-words.ts'
+import {
+  allBrokersText,
+  byNumber,
+  clauseOf,
+  plainAction,
+  registryName,
+  repairedBy,
+  targetsText,
+  type Words,
+} from './step-words.ts'
 import { migrationReasons, rollbackLines } from './migration-steps.ts'
 import { lostQuorum } from '../verdicts/quorum/proof.ts'
+import { sparedBrokers } from './shared-cautions.ts'
 
 interface Row {
   /** A dashboard knows only the labels of `kafka_ha_next_step`, so this has to fit every action and any targets. */
@@ -84,7 +101,10 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   down: { why: 'Partitions lack a replica while a broker is down.', words: plainAction },
   all_down: {
     why: 'No broker is known to have newer records than the others.',
-    words: (step) => ({ clause: clauseOf(step, 'the brokers, in any order'), cautions: [] }),
+    words: (step) =>
+      step.targets.length === 1
+        ? { ...plainAction(step), why: 'No broker answers.' }
+        : { clause: clauseOf(step, 'the brokers, in any order'), cautions: [] },
   },
   starting: {
     why: 'The start is in progress.',
@@ -103,11 +123,15 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   election: { why: 'A running replica has all records, and should be elected soon.', words: electionWords },
   not_elected: {
     why: 'A running replica has not been elected for a minute.',
-    words: (step) => ({
+    words: (step, { judgement }) => ({
       instruction: `Look in the active controller's log for why it does not elect ${targetsText(step)}.`,
-      details: [
-        'If kafka-topics.sh --describe shows empty Isr, Elr and LastKnownElr, only an unclean election helps: see the runbook.',
-      ],
+      // With ZooKeeper, the last replica never leaves the ISR.
+      details:
+        judgement.coordinator === 'zookeeper'
+          ? []
+          : [
+              'If kafka-topics.sh --describe shows empty Isr, Elr and LastKnownElr, only an unclean election helps: see the runbook.',
+            ],
       cautions: [],
     }),
   },
@@ -127,14 +151,14 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   new_disk: { why: 'A controller with a new directory id is only an observer.', words: newVoterWords },
   catching_up: {
     why: 'Replicas are catching up.',
-    words: (step) =>
+    words: (step, situation) =>
       step.kind === 'controller'
         ? {
             instruction: `Wait for ${targetsText(step)} to catch up with the metadata log.`,
             details: ['If the lag does not shrink, check the disk and the network there.'],
             cautions: [],
           }
-        : isrRecoveryWords(step),
+        : isrRecoveryWords(step, situation),
   },
   out_of_sync: { why: 'Replicas are out of sync.', words: isrRecoveryWords },
   not_catching_up: {
@@ -173,8 +197,8 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   },
   isr_not_expanding: {
     why: 'The leader does not add caught-up followers to the ISR.',
-    words: (step) => ({
-      instruction: `Look for "Cached zkVersion" or AlterPartition errors in the log of ${targetsText(step)}.`,
+    words: (step, { judgement }) => ({
+      instruction: `Look for ${judgement.mode === 'kraft' ? '' : '"Cached zkVersion" or '}AlterPartition errors in the log of ${targetsText(step)}.`,
       details: [
         'A new leader epoch ends them: move the leadership of these partitions, or restart the leader if may-stop allows it.',
       ],
@@ -184,14 +208,23 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   throttled: { why: 'A replication throttle slows down the replicas.', words: throttleWords },
   stalled: {
     why: 'High watermarks do not advance.',
-    words: (step) => ({
+    words: (step, situation) => ({
       instruction: `Find out why writes stall on ${targetsText(step)}.`,
       saidBy: 'details',
-      details: [
-        'Kafka removes a follower that does not fetch from the ISR, by default within 45 s.',
-        `If the stall lasts longer, check the log of ${targetsText(step)}.`,
+      details:
+        situation.judgement.brokers.size === 1
+          ? [`Check the log and the disk of ${targetsText(step)}.`]
+          : [
+              `A follower that does not fetch leaves the ISR ${isrShrinkText(situation)}.`,
+              `If the stall lasts longer, check the log of ${targetsText(step)}.`,
+            ],
+      cautions: [
+        caution(
+          'stop',
+          `Do not restart ${sparedBrokers(step, situation)} until the cause is known.`,
+          'brokers_until_fixed',
+        ),
       ],
-      cautions: [caution('stop', `Do not restart ${sparedBrokers(step)} until the cause is known.`)],
     }),
   },
   canary_failing: {
@@ -216,8 +249,8 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   lives: { why: 'The session is alive, so the process is running.', words: sessionAliveWords },
   host_silent: {
     why: "No broker's host responds, so Kafka may still be serving.",
-    words: () => ({
-      instruction: 'First check whether only the network between the exporter and the brokers is down.',
+    words: (_, situation) => ({
+      instruction: `First check whether only the network between the exporter and ${allBrokersText(situation)} is down.`,
       cautions: [],
     }),
   },
@@ -233,11 +266,11 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   cut_off: {
     why: 'No broker has a session, so nothing fails over.',
     words: (step, situation) => ({
-      instruction: `Check the network between the brokers and ${quorumName(situation)}.`,
+      instruction: `Check the network between ${allBrokersText(situation)} and ${quorumName(situation)}.`,
       details: [
         "If it works, look in the brokers' logs for failed authentication, or for a quorum that has lost its data.",
       ],
-      cautions: [caution('stop', `Do not restart ${sparedBrokers(step, 'any broker')}.`)],
+      cautions: [caution('stop', `Do not restart ${sparedBrokers(step, situation, 'any broker')}.`, 'running_brokers')],
     }),
   },
   znodes_lost: { why: "ZooKeeper has lost the cluster's data.", words: znodesLostWords },
@@ -248,14 +281,18 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   },
   not_electing: {
     why: 'The controller is not electing leaders.',
-    words: (step) =>
+    words: (step, situation) =>
       step.action === 'restart'
         ? { ...plainAction(step), because: 'another controller then takes over' }
         : {
             clause: clauseOf(step),
             because: 'the brokers then elect a new controller',
             cautions: [
-              caution('stop', `Do not restart ${sparedBrokers(step, 'any broker')} until a new controller is elected.`),
+              caution(
+                'stop',
+                `Do not restart ${sparedBrokers(step, situation, 'any broker')} until a new controller is elected.`,
+                'brokers_until_fixed',
+              ),
             ],
           },
   },
@@ -269,7 +306,14 @@ export const reasons: Readonly<Record<Reason, Row>> = {
   },
   not_registered: {
     why: 'A broker registers again only when it restarts.',
-    words: (step) => ({ ...plainAction(step), because: 'a broker registers again only when it restarts' }),
+    words: (step, situation) => ({
+      clause:
+        step.action === 'check_network'
+          ? `make sure that ${targetsText(step)} can reach ${registryName(situation)}`
+          : clauseOf(step),
+      because: 'a broker registers again only when it restarts',
+      cautions: [],
+    }),
   },
   certificate: {
     why: 'Every broker closes the connection during the TLS handshake.',
@@ -291,7 +335,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
       const cautions = minIsrCautions(situation)
       const instruction =
         cautions.length === 0
-          ? 'Lower min.insync.replicas, or add replicas.'
+          ? `Lower min.insync.replicas${situation.judgement.brokers.size === 1 ? '' : ', or add replicas'}.`
           : 'Once every partition has a leader, lower min.insync.replicas.'
       return { instruction, cautions }
     },

@@ -14,7 +14,7 @@ import { unusableAtStart } from '../verdicts/servers/certificates.ts'
 import { combinedVoters, controllerIdAt } from '../verdicts/servers/controllers.ts'
 import { quorumServers } from '../verdicts/servers/quorum-servers.ts'
 import { isPortClosed, downReasonOf, type Situation } from '../verdicts/situation.ts'
-import { slowStartMs, sessionStateOf } from '../verdicts/brokers/session-state.ts'
+import { hasNoSession, slowStartMs, sessionStateOf } from '../verdicts/brokers/session-state.ts'
 import type { Server } from '../verdicts/quorum/metadata-mode.ts'
 import { surveyOf } from '../verdicts/what-if/start-order.ts'
 import type { MigrationProblemName } from '../verdicts/migration/problems.ts'
@@ -176,11 +176,6 @@ export interface Step {
   readonly hangs?: boolean
   /** Another step starts or restarts a broker, so this step's sentence must not seem to forbid that. */
   readonly beside?: 'start' | 'restart'
-}
-
-/** The brokers that a step's "Do not restart" is about. */
-export function sparedBrokers({ beside }: Step, otherwise = 'brokers'): string {
-  return beside === undefined ? otherwise : { start: 'running brokers', restart: 'other brokers' }[beside]
 }
 
 export function isRecovery({ action }: Step): boolean {
@@ -370,7 +365,7 @@ export const sessionWaitAfterQuorumSeconds = 25
  */
 function mayHaveOldSession(situation: Situation, ids: readonly number[]): boolean {
   if (lostQuorum(situation) !== 'zookeeper' || situation.judgement.mode === 'kraft') return false
-  return ids.some((id) => isPortClosed(downReasonOf(situation.judgement, id)))
+  return ids.some((id) => isPortClosed(downReasonOf(situation.judgement, id)) && !hasNoSession(situation, id))
 }
 
 /** A process that accepts connections is running, so it is never started. */

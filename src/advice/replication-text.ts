@@ -8,9 +8,10 @@ import type { DegradedReason } from '../verdicts/brokers/degraded.ts'
 import type { ThrottleKeys } from '../verdicts/partitions/throttles.ts'
 import type { Situation } from '../verdicts/situation.ts'
 import { tool, toolsDuringFault, type KafkaTools } from './commands.ts'
-import { sparedBrokers, type Step } from './recovery.ts'
+import type { Step } from './recovery.ts'
 import { caution, withCommand } from './sentences.ts'
 import { targetsText, type StepWords, type Words } from './step-words.ts'
+import { sparedBrokers } from './shared-cautions.ts'
 
 /** What to examine on a degraded broker, as the object of "check". */
 const suspects: Readonly<Record<DegradedReason, (broker: string) => string>> = {
@@ -40,7 +41,7 @@ export const degradedWords =
       }
     if (step.action === 'check_settings')
       return {
-        instruction: 'Also check that its advertised.listeners has the right inter-broker address.',
+        instruction: `Also check that advertised.listeners of ${broker} has the right inter-broker address.`,
         cautions: [
           caution('change', `If the fix needs a restart, keep the disk of ${broker} (may-stop --accept=only-copy).`),
         ],
@@ -49,8 +50,12 @@ export const degradedWords =
     return { instruction: `Check ${suspects[step.hangs === true ? 'not_writing' : reason](broker)}.`, cautions: [] }
   }
 
-export function isrRecoveryWords(step: Step): StepWords {
-  const noRestart = caution('stop', `Do not restart ${sparedBrokers(step)} until the ISR has recovered.`)
+export function isrRecoveryWords(step: Step, situation: Situation): StepWords {
+  const noRestart = caution(
+    'stop',
+    `Do not restart ${sparedBrokers(step, situation)} until the ISR has recovered.`,
+    'brokers_until_in_sync',
+  )
   return { instruction: noRestart, cautions: [noRestart] }
 }
 

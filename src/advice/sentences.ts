@@ -6,19 +6,42 @@ export interface Sentence {
   readonly withoutCommand?: string
 }
 
+/** What a caution forbids to restart. A text has one caution for each scope, and shared-cautions.ts ranks them. */
+export type Scope =
+  | 'all_servers'
+  | 'broker_starts'
+  | 'brokers_without_metadata'
+  | 'running_brokers'
+  | 'brokers_until_fixed'
+  | 'brokers_until_in_sync'
+  | 'brokers_without_step'
+  | 'last_leaders'
+  /** "Unasked" means without may-stop. */
+  | 'any_stop_unasked'
+  | 'other_stop_unasked'
+  | 'voters'
+  | 'clients'
+  | 'consumers'
+
 /** What the operator must not do. It is shown even where its step is left out, so it has to be clear on its own. */
 export interface Caution extends Sentence {
   /** `stop` includes restarts. `change` is about settings and data. */
   readonly against: 'start' | 'stop' | 'change'
   /** Set if each broker can have such a caution of its own. */
   readonly broker?: number
+  /** Absent if no other caution can replace this one. */
+  readonly scope?: Scope | undefined
+  /** The brokers whose disks this caution says to keep. */
+  readonly disksOf?: readonly number[]
 }
 
 export type Line = string | Sentence
 
 export const sentence = (line: Line): Sentence => (typeof line === 'string' ? { text: line } : line)
 
-export const caution = (against: Caution['against'], text: string): Caution => ({ against, text })
+export const caution = (against: Caution['against'], text: string, scope?: Scope): Caution => ({ against, text, scope })
+
+export const isCaution = (each: Sentence): each is Caution => 'against' in each
 
 /** Marks where a command begins and ends, because more sentences may follow it on the same line. */
 export function code(command: string): string {

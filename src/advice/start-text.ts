@@ -8,6 +8,7 @@ import { outdatedIsrs, type OutdatedIsrs } from '../verdicts/what-if/start-order
 import { idsOf, type Step } from './recovery.ts'
 import { caution, type Caution } from './sentences.ts'
 import { targetsText } from './step-words.ts'
+import { keepDisks } from './shared-cautions.ts'
 
 export function copyFirstText(starts: readonly Step[], state: Situation): readonly Caution[] {
   const holders = [...new Set(starts.flatMap(idsOf))]
@@ -65,19 +66,9 @@ export function stillRunsText(step: Step, { judgement }: Situation): readonly st
   return [`${notPaused}, read the log before any restart: a connection limit looks the same as a hung process or disk.`]
 }
 
-/** `isApart`: a sentence about another broker comes before this one, so a pronoun would mean that broker. */
-export function keepDiskText(starts: readonly Step[], isApart = false): readonly Caution[] {
-  const withRecords = starts.filter(({ needsDisk }) => needsDisk === true)
-  if (withRecords.length === 0) return []
-  const isOne = starts.length === 1 && starts[0]?.needed === 1
-  const ids = withRecords.flatMap(idsOf)
-  const named = `the ${ids.length === 1 ? 'disk' : 'disks'} of ${brokers(ids)}`
-  return [
-    caution(
-      'change',
-      `Keep ${isApart ? named : isOne ? 'its disk' : 'their disks'}: an empty one can lose acknowledged records.`,
-    ),
-  ]
+export function keepDiskText(starts: readonly Step[]): readonly Caution[] {
+  const ids = starts.filter(({ needsDisk }) => needsDisk === true).flatMap(idsOf)
+  return ids.length === 0 ? [] : [keepDisks(ids)]
 }
 
 export function unconfirmedText(starts: readonly Step[]): readonly string[] {

@@ -76,7 +76,7 @@ export function withoutMaintenanceStarts(steps: readonly Step[], maintenance: St
   })
 }
 
-function restartsBroker({ action, kind }: Step): boolean {
+export function restartsBroker({ action, kind }: Step): boolean {
   return ['restart', 'stop', 'kill'].includes(action) && kind === 'broker'
 }
 

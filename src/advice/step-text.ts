@@ -19,6 +19,7 @@ import {
   unconfirmedText,
 } from './start-text.ts'
 import { actionPhrases, byNumber, targetsText, type ClauseWords, type SentenceWords } from './step-words.ts'
+import { withEachCautionOnce } from './shared-cautions.ts'
 
 type Sequence = readonly { readonly step: Step; readonly words: ClauseWords }[]
 /** Sentences that depend on each other, so that a repetition is left out only as a whole. */
@@ -32,22 +33,17 @@ export function runningText(steps: readonly Step[], state: Situation, option = a
   const passages: Passage[] = []
   const holds: Line[] = []
   let sequence: Sequence = []
-  let lastAboutBroker: Step | undefined
   for (const step of steps) {
     const words = wordsOf(step, state)
     if ('clause' in words) sequence = [...sequence, { step, words }]
-    else if (words.saidBy === 'cautions') {
-      holds.push(...words.cautions)
-      continue
-    } else {
+    else if (words.saidBy === 'cautions') holds.push(...words.cautions)
+    else {
       passages.push(...sequencePassages(sequence, state), passageOf(words))
       sequence = []
     }
-    if (step.kind === 'broker') lastAboutBroker = step
   }
   const starts = steps.filter(startsBrokers)
-  const isApart = lastAboutBroker !== undefined && !starts.includes(lastAboutBroker)
-  const closing = [...notesOn(steps, state, isApart), ...holds, ...outdatedIsrText(starts, state, option)]
+  const closing = [...notesOn(steps, state), ...holds, ...outdatedIsrText(starts, state, option)]
   // The copy comes first, because it is useless once the broker has started.
   const all = [
     copyFirstText(starts, state),
@@ -55,7 +51,8 @@ export function runningText(steps: readonly Step[], state: Situation, option = a
     ...sequencePassages(sequence, state),
     ...closing.map((line) => [line]),
   ]
-  return [...new Map(all.map((passage) => [textOf(passage), passage])).values()].flat().map(sentence)
+  const distinct = new Map(all.map((passage) => [textOf(passage), passage]))
+  return withEachCautionOnce([...distinct.values()].flat().map(sentence))
 }
 
 function passageOf({ instruction, saidBy, details = [], cautions }: SentenceWords): Passage {
@@ -77,13 +74,13 @@ function sequencePassages(sequence: Sequence, state: Situation): readonly Passag
 }
 
 /** How to carry out these actions safely, whatever their reasons. */
-function notesOn(steps: readonly Step[], state: Situation, isApart = false): readonly Line[] {
+function notesOn(steps: readonly Step[], state: Situation): readonly Line[] {
   const starts = steps.filter(startsBrokers)
   return [
     ...roomSentences(steps, state),
     ...newDiskText(steps, state),
     ...steps.flatMap((step) => stillRunsText(step, state)),
-    ...keepDiskText(starts, isApart),
+    ...keepDiskText(starts),
     ...newIdText(starts, state),
     ...unconfirmedText(starts),
   ]

@@ -109,3 +109,14 @@ function anyBrokerText(ids: readonly number[]): string {
 export function byNumber({ targets }: Step, singular: string, plural: string): string {
   return targets.length === 1 ? singular : plural
 }
+
+/** Where the brokers register. During a migration, that differs between them. */
+export function registryName({ judgement: { mode, coordinator } }: Situation): string {
+  if (mode === undefined || mode !== coordinator) return 'ZooKeeper or the controllers'
+  return mode === 'kraft' ? 'the controllers' : 'ZooKeeper'
+}
+
+/** Names the broker of a cluster that has only one. */
+export function allBrokersText({ judgement }: Situation): string {
+  return judgement.brokers.size === 1 ? brokers([...judgement.brokers.keys()]) : 'the brokers'
+}

@@ -14,7 +14,11 @@ import { alertRules, type AlertName, type AlertSubject } from '../verdicts/fault
 import { shownFaults } from '../verdicts/faults/faults.ts'
 import { runbookOf } from '../verdicts/faults/kinds.ts'
 import { providerAdvice } from '../advice/managed-steps.ts'
+import { withExtent } from './extent-text.ts'
 import { groupTextOf, hazardAdvice } from './group-text.ts'
+import { cautionsOfAlert, cautionsOfAlerts } from '../advice/alert-cautions.ts'
+import { hasClusterAdvice } from '../advice/full-advice.ts'
+import { textOf, type Caution } from '../advice/sentences.ts'
 
 export interface AlertText {
   /** The problem, complete on its own. */
@@ -31,63 +35,52 @@ interface Row {
   readonly standsAlone?: true
   /** The advice for when the cluster has no next step, or an alert that stands alone has no finding. */
   readonly otherwise?: string
-  /** Prometheus' alert has it also without the exporter's text. It must hold beside any step. */
-  readonly caution?: string
 }
 
 const alone = (title: Row['title'], otherwise: string): Row => ({ title, standsAlone: true, otherwise })
 
-const noRestarts = 'Do not restart running brokers unless a step says so.'
-const askFirst = 'Run may-stop before you restart another broker.'
-const keepDisks = "Keep the brokers' disks."
-const keepMinIsr = 'On Kafka 4, do not change min.insync.replicas while partitions are offline.'
 const onStatusPage = "The exporter's status page shows the cause and the fix."
 const saveRecords =
   'If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).'
 
 const rows: Readonly<Record<AlertName, Row>> = {
   KafkaCertificateExpired: { title: () => 'invalid TLS certificate' },
-  KafkaHaClusterUnreachable: { title: () => 'unreachable cluster', caution: keepDisks },
-  KafkaQuorumLost: { title: (kind) => `lost ${kind} quorum`, caution: noRestarts },
-  KafkaBrokerDown: { title: (broker) => `${broker} down`, caution: askFirst },
-  KafkaBrokerUnregistered: { title: (broker) => `${broker} not registered`, caution: askFirst },
-  KafkaBrokerNotAcceptingConnections: { title: (broker) => `no new connections to ${broker}`, caution: askFirst },
+  KafkaHaClusterUnreachable: { title: () => 'unreachable cluster' },
+  KafkaQuorumLost: { title: (kind) => `lost ${kind} quorum` },
+  KafkaBrokerDown: { title: (broker) => `${broker} down` },
+  KafkaBrokerUnregistered: { title: (broker) => `${broker} not registered` },
+  KafkaBrokerNotAcceptingConnections: { title: (broker) => `no new connections to ${broker}` },
   KafkaHaCannotConnect: { title: (broker) => `no access of the exporter to ${broker}` },
   KafkaBrokerDegraded: {
     title: (broker) => `${broker} degraded`,
-    caution: 'Run may-stop before you stop a broker: it may have the only complete copy of a partition.',
   },
-  KafkaPartitionsUnderReplicated: { title: (broker) => `replicas out of sync on ${broker}`, caution: askFirst },
-  KafkaPartitionsLeaderless: { title: () => 'offline partitions', caution: `${keepDisks} ${keepMinIsr}` },
-  KafkaPartitionLeadersUnreachable: { title: () => 'unreachable partition leaders', caution: noRestarts },
-  KafkaAcksAllWritesStalled: { title: () => 'stalled writes', caution: noRestarts },
-  KafkaPartitionsUnderMinIsr: { title: () => 'partitions under min ISR', caution: keepMinIsr },
+  KafkaPartitionsUnderReplicated: { title: (broker) => `replicas out of sync on ${broker}` },
+  KafkaPartitionsLeaderless: { title: () => 'offline partitions' },
+  KafkaPartitionLeadersUnreachable: { title: () => 'unreachable partition leaders' },
+  KafkaAcksAllWritesStalled: { title: () => 'stalled writes' },
+  KafkaPartitionsUnderMinIsr: { title: () => 'partitions under min ISR' },
   KafkaConsumerGroupsStalled: {
     title: () => 'stalled consumer groups',
-    caution: 'Do not restart consumers: that would prolong the stall.',
   },
   KafkaControllerUnableToAct: {
     title: () => 'no working controller',
-    otherwise: "Check the controllers' logs and their quorum. Do not restart running brokers.",
-    caution: noRestarts,
+    otherwise: "Check the controller's log and the quorum.",
   },
   KafkaNoBrokerFailureMargin: {
     title: () => 'no broker redundancy',
-    otherwise: 'Find the replicas that are out of sync. Do not restart running brokers until they have caught up.',
-    caution: noRestarts,
+    otherwise: 'Find the replicas that are out of sync.',
   },
   KafkaQuorumNoFailureMargin: {
     title: (kind) => `no redundancy in the ${kind} quorum`,
-    caution: 'Do not restart another voter until the missing one is back.',
   },
-  KafkaMigrationUnsafe: { title: (problem) => `unsafe migration (${problem})`, caution: noRestarts },
+  KafkaMigrationUnsafe: { title: (problem) => `unsafe migration (${problem})` },
   KafkaMigrationStuck: { title: (problem) => `stuck migration (${problem})` },
   KafkaControllerDisputed: { title: () => 'disputed controller', otherwise: "Check the brokers' controller.log." },
-  KafkaLogDirOffline: { title: (broker, path) => `offline log directory ${path} on ${broker}`, caution: askFirst },
+  KafkaLogDirOffline: { title: (broker, path) => `offline log directory ${path} on ${broker}` },
   KafkaDiskFullSoon: { title: (broker, path) => `low disk space for ${path} on ${broker}` },
   KafkaBrokerCrashLooping: alone(
     (broker) => `repeated failures of ${broker}`,
-    `Look for the cause in the logs of the broker and its host. ${askFirst}`,
+    'Look for the cause in the logs of the broker and its host.',
   ),
   KafkaControllerUnstable: alone(
     () => 'frequent changes of the controller',
@@ -134,14 +127,23 @@ export function isFixedByNextSteps(name: AlertName): boolean {
   return rows[name].standsAlone !== true
 }
 
-export const ownCautionOf = (name: AlertName): string => rows[name].caution ?? ''
-
 export function adviceWithoutSteps(name: AlertName): string {
   const { standsAlone, otherwise = '' } = rows[name]
   return standsAlone === true ? otherwise : "Follow the steps on the exporter's status page."
 }
 
 export function alertTextOf(alert: Alert, state: State): AlertText {
+  const words = wordsOf(alert, state)
+  return { ...words, advice: textOf([words.advice, ...ownCautionsOf(alert, state)]).trim() }
+}
+
+/** If the cluster has advice, that has the cautions of all alerts. */
+function ownCautionsOf({ name, holds }: Alert, state: State): readonly Caution[] {
+  if (holds === false || hasClusterAdvice(state)) return []
+  return holds === true ? cautionsOfAlerts(state).filter(({ alert }) => alert === name) : cautionsOfAlert(state, name)
+}
+
+function wordsOf(alert: Alert, state: State): AlertText {
   const { name, labels, holds } = alert
   if (holds === false) return { text: `No longer seen: ${titleOf(alert)}.`, shared: [], advice: '' }
   if (holds === undefined)
@@ -153,14 +155,15 @@ export function alertTextOf(alert: Alert, state: State): AlertText {
   const forOperator = isNeeded ? (rows[name].otherwise ?? '') : ''
   const otherwise = forOperator !== '' && state.judgement.service.isManaged ? providerAdvice : forOperator
   if (findings.length === 0) {
-    const { text, advice = otherwise } = withoutFinding(alert, state)
+    const { text: general, advice = otherwise } = withoutFinding(alert, state)
+    const text = withExtent(general, alert, state, false)
     // "No broker answers" says all about leaders and replicas.
     const isImplied = state.judgement.reachable === false && isFixedByNextSteps(name)
     return { text, shared: isImplied ? [] : [text], advice }
   }
   const turn = turnTextOf(alert, state)
   return {
-    text: [...turn, ...findings.map(({ text }) => text)].join(' '),
+    text: withExtent(textOf([...findings, ...turn]), alert, state, true),
     shared: [...turn, ...findings.flatMap((finding) => sharedTextOf(finding, state))],
     advice: findings.flatMap((finding) => ownAdviceOf(finding, state) || []).join(' ') || otherwise,
   }

@@ -1,12 +1,10 @@
 /** Keeps what Prometheus' rules read from the exporter: the decision on each alert, and the texts of those that fire. */
 import { createHash } from 'node:crypto'
 import { steadyAdviceOf } from '../advice/full-advice.ts'
-import { nextSteps } from '../advice/next-steps.ts'
 import { nextDecisions, noDecisions, type Decisions } from '../alert-lifecycle/decisions.ts'
 import { deferralsOf, type Deferral } from '../alert-lifecycle/deferrals.ts'
 import { alertKeyOf, withInherited, type Alert, type InheritedAlert } from '../alert-lifecycle/alerts.ts'
 import { memoize } from '../model/memoize.ts'
-import { brokers } from '../model/text.ts'
 import { alertSection } from '../state/alerts-section.ts'
 import type { State } from '../state/store.ts'
 import { isAboutGroup, type AlertSubject } from '../verdicts/faults/alerts.ts'
@@ -27,16 +25,6 @@ const keepFiguresMs = 600_000
 const keepGroupTextMs = 120_000
 
 const stepsOf = memoize((state: State) => chatSafe(steadyAdviceOf(state)))
-
-/** A warning has no outage whose steps would forbid the next restart. A step that stops a broker has its own cautions. */
-function lastLeaderText(state: State): string {
-  const { margins, controller } = state.judgement
-  const lastLeaders = [...(margins?.losses ?? [])].filter(([, { leaderless }]) => leaderless > 0)
-  const stopsBroker = nextSteps(state).some(({ action }) => ['restart', 'stop', 'kill'].includes(action))
-  if (lastLeaders.length === 0 || stopsBroker || controller?.up === false) return ''
-  const ids = lastLeaders.map(([id]) => id).sort((a, b) => a - b)
-  return `Do not restart ${brokers(ids, 'or')}: that would take partitions offline.`
-}
 
 /** Leaves only the order of magnitude of counts and durations. The ids of servers, offsets and the digits in names stay. */
 export function withoutFigures(text: string): string {
@@ -133,7 +121,7 @@ export class AlertsForRules {
       problem: chatSafe(text),
       advice: chatSafe(advice),
       affected: hasSteps ? affectedOf(state) : '',
-      todo: hasSteps ? [stepsOf(state), name === 'KafkaBrokerDown' ? lastLeaderText(state) : ''].join(' ').trim() : '',
+      todo: hasSteps ? stepsOf(state) : '',
     }
     const gist = JSON.stringify({ ...parts, problem: withoutFigures(parts.problem) })
     const kept = this.#texts.get(key)

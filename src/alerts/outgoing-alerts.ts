@@ -2,6 +2,8 @@
  * Builds the labels and texts of the alerts that the exporter sends itself, without Prometheus. Each alert describes
  * only its own subject. The status headline and the next steps appear once per message.
  */
+import { cautionsOfAlert } from '../advice/alert-cautions.ts'
+import { textOf } from '../advice/sentences.ts'
 import { briefAdviceOf, cautionsBeside } from '../advice/full-advice.ts'
 import { downBrokers } from '../advice/recovery.ts'
 import type { Labels } from '../alert-lifecycle/conditions.ts'
@@ -14,7 +16,7 @@ import type { State } from '../state/store.ts'
 import { findingsOf, headlineOf } from '../status/findings.ts'
 import { serversInMaintenance } from '../verdicts/turn-phases.ts'
 import { affectedText } from './affected.ts'
-import { alertTextOf, isFixedByNextSteps, ownCautionOf, savesLostRecords, sharedTextOf, titleOf } from './alert-text.ts'
+import { alertTextOf, isFixedByNextSteps, savesLostRecords, sharedTextOf, titleOf } from './alert-text.ts'
 import { groupUrlOf } from './links.ts'
 import { routingIdOf, routingIn } from '../model/routing.ts'
 
@@ -24,6 +26,7 @@ export interface AlertTexts {
     readonly description: string
     readonly affected?: string
     readonly steps?: string
+    /** For templates that show no steps, which already cover it. */
     readonly caution?: string
     readonly runbook_url: string
     readonly cluster_id?: string
@@ -219,7 +222,7 @@ function wordsOf(alert: Alert, state: State, { runbookUrl, externalUrl, incident
   // The steps are not narrowed to the alert's broker: that would drop the brokers that have to start before it.
   const { affected, todo } = holds !== false && isFixedByNextSteps(name) ? clusterTextsOf(state) : calmSummary
   const parts = descriptionParts({ problem: chatSafe(text), advice: chatSafe(advice), affected, todo })
-  const ownAnnotations = [...parts, ['caution', ownCautionOf(name)] as const].filter(
+  const ownAnnotations = [...parts, ['caution', textOf(cautionsOfAlert(state, name))] as const].filter(
     ([annotation, part]) => annotation !== 'description' && part !== '',
   )
   const clusterId = state.judgement.clusterId

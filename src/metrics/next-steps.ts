@@ -26,6 +26,8 @@ export const adviceFamily = gauge(
     const advice = steadyAdviceOf(state, {
       maxLength: maxLabelBytes,
       omitsCommands: true,
+      // The rules that read this family add their alerts' cautions themselves.
+      cautions: [],
       pointer: 'More: status page.',
     })
     return advice === '' ? [] : [series({ advice: fitsLabel(advice) ? advice : onlyCautions(state) }, 1)]

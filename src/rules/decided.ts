@@ -1,5 +1,6 @@
 /** The rules for the alerts that the exporter decides. They are derived from the table of faults. */
-import { adviceWithoutSteps, isFixedByNextSteps, ownCautionOf } from '../alerts/alert-text.ts'
+import { fixedCautionOf } from '../advice/alert-cautions.ts'
+import { adviceWithoutSteps, isFixedByNextSteps } from '../alerts/alert-text.ts'
 import {
   alertingKinds,
   alertNames,
@@ -131,10 +132,10 @@ function ruleOf(name: AlertName): Alerting {
     severity,
     component,
     summary,
-    description: `${clusterName}: ${lookup("!='incident_url'", withoutLookup)} ${ownCautionOf(name)}`.trim(),
+    description: `${clusterName}: ${lookup("!='incident_url'", withoutLookup)} ${fixedCautionOf(name)}`.trim(),
     ...(isFixedByNextSteps(name) && {
       moreAnnotations: {
-        ...(ownCautionOf(name) !== '' && { caution: ownCautionOf(name) }),
+        ...(fixedCautionOf(name) !== '' && { caution: fixedCautionOf(name) }),
         affected: lookup("='affected'"),
         steps: lookup("='steps'"),
         incident_url: lookup("='incident_url'"),

@@ -60,7 +60,7 @@ export class IncidentLog {
     this.#steps = key
     this.recorder.advise(
       state.at.wall,
-      steps.length === 0 ? '' : briefAdviceOf(state, { maxLength: maxAdviceLength, steps }),
+      steps.length === 0 ? '' : briefAdviceOf(state, { maxLength: maxAdviceLength, steps, cautions: [] }),
     )
   }
 

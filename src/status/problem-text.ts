@@ -42,6 +42,8 @@ import {
 import { cannotConnectText, noNewConnectionsText } from './connections.ts'
 import { providerAdvice } from '../advice/managed-steps.ts'
 import { migrationSentence } from '../advice/migration-steps.ts'
+import { withEachCautionOnce } from '../advice/shared-cautions.ts'
+import { allBrokersText } from '../advice/step-words.ts'
 
 /** `serves` is true if no finding is critical or unknown. Only then may the text say "Serving". */
 export function findingOf(situation: Situation, problem: Problem, serves: boolean, option = asFlag): TypedFinding {
@@ -56,11 +58,11 @@ export function findingOf(situation: Situation, problem: Problem, serves: boolea
     ...wording,
   }
   if (advice !== undefined) return { ...finding, advice }
-  const sentences = [
+  const sentences = withEachCautionOnce([
     ...runningText(steps, situation, option),
     ...obstaclesOf(situation, steps),
     ...cautionsOfProblem(situation, problem),
-  ]
+  ])
   return { ...finding, advice: textOf(sentences), [adviceSentences]: sentences, steps }
 }
 
@@ -97,7 +99,7 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
   cluster_unreachable: (situation, { brokers: ids, steps, option }) => {
     const alive = ids.filter((id) => sessionStateOf(situation, id).sessionAlive)
     if (alive.length > 0) {
-      const subject = alive.length === ids.length ? 'them' : brokers(alive)
+      const subject = alive.length === ids.length && ids.length > 1 ? 'them' : brokers(alive)
       const text = `No broker answers this exporter, but ${sessionAliveClause(situation, subject)}: clients may still be served.`
       const others = adviceOf(
         steps.filter(({ reason }) => reason !== 'lives'),
@@ -106,11 +108,12 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
       )
       return {
         text,
-        advice: `Fix the network between the exporter and the brokers. ${others}`.trim(),
+        advice: `Fix the network between the exporter and ${allBrokersText(situation)}. ${others}`.trim(),
       }
     }
+    const hosts = ids.length === 1 ? `the host of ${brokers(ids)} is` : 'their hosts are'
     const areSilent = steps.some(({ reason }) => reason === 'host_silent')
-    return { text: areSilent ? 'No broker answers: their hosts are unreachable.' : 'No broker answers.' }
+    return { text: areSilent ? `No broker answers: ${hosts} unreachable.` : 'No broker answers.' }
   },
   leaderless: (situation) => {
     const { text, count: number } = partitionsIn(situation, states.leaderless)

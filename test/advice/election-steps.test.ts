@@ -48,7 +48,7 @@ describe('a partition without an ISR', () => {
     ['another replica was in sync', { last: 2, ends: { ...equal, 1: 40 } }, reorder, '"replicas":[2,1,3]'],
     ['reordering needs every broker', { last: 2, ends: { 1: 40, 2: 100 } }, `start 3 (down); ${reorder}`, 'Start'],
     ['a longer log may have diverged', { last: 2, ends: { ...equal, 1: 120 } }, reorder, '[2,1,3]'],
-    ['the complete replica is down', { last: 2, ends: { 1: 40 } }, 'start 2 (awaited)', 'Keep its disk'],
+    ['the complete replica is down', { last: 2, ends: { 1: 40 } }, 'start 2 (awaited)', "Keep broker 2's disk"],
     ['it returned with an empty disk', { last: 1, ends: { 1: 0, 2: 40, 3: 90 } }, reorder, '[3,1,2]'],
     ['then a stopped one may have more', { last: 1, ends: { 1: 0, 2: 40 } }, 'start 3 (newest_records)', 'Start'],
     ['the last ISR is not known', { ends: equal }, elect, 'not known whether it has all'],

@@ -64,7 +64,7 @@ it('replaces no disk while the ISRs are not known', () => {
 
 it('says to keep the disk of a broker whose start is left out', () => {
   const steps = [...fullDisks, { ...brokerStep('start', [3], 'down'), needsDisk: true }]
-  expect(briefAdviceOf(state, { steps })).toContain('Keep the disk of broker 3')
+  expect(briefAdviceOf(state, { steps })).toContain("Keep broker 3's disk")
 })
 
 describe('a stall while the disk of its leader fills up', () => {

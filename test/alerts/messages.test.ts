@@ -194,7 +194,7 @@ it('mentions the turn of a broker that leaves the ISRs', () => {
 
 it('names the broker whose disk must be kept after a step for another', () => {
   const steps = [{ ...brokerStep('start', [3], 'down'), needsDisk: true }, brokerStep('wait', [2], 'maintenance')]
-  expect(adviceOf(steps, healthy().state)).toContain('Keep the disk of broker 3:')
+  expect(adviceOf(steps, healthy().state)).toContain("Keep broker 3's disk:")
 })
 
 it('keeps the fallback for a hung server beside its step', () => {

@@ -66,6 +66,6 @@ describe('brokers 1 and 2 stopped, with the shipped rules and routes', () => {
     const description = firedAlert('KafkaPartitionsLeaderless')?.description
     expect(description).toContain('kafka-ha')
     expect(description).toContain('Partition test-topic-2 has no leader.')
-    expect(description).toMatch(/To do: .*start broker 2 first, then broker 1\b.*Keep their disks/i)
+    expect(description).toMatch(/To do: .*start broker 2 first, then broker 1\b.*Keep the disks of brokers 1 and 2/i)
   })
 })

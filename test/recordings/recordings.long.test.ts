@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
 import { recordingNames } from '../../testbed/recordings/recording.ts'
+import { cautionFlaws } from '../support/cautions.ts'
 import { bundleProduct, loadProduct, thisCheckout } from './bundle.ts'
 import type { StartExporter } from './exporter.ts'
 import { expectedFileOf, replay } from './replay.ts'
@@ -18,5 +19,7 @@ beforeAll(async () => {
 
 it.each(recordingNames())('gives the expected outputs for %s', async (name) => {
   const { timeline } = await replay(name, startExporter)
+  const advice = timeline.match(/(?<=^status\.advice = ).*|(?<=To do: )(?:\\"|[^"\\\n])*/gm) ?? []
+  expect(advice.flatMap(cautionFlaws)).toEqual([])
   await expect(timeline).toMatchFileSnapshot(expectedFileOf(name))
 })

@@ -24,6 +24,14 @@ export function maxIsrShrinkMs({ view }: Situation, leader: number): number {
   return 1.5 * (configured > defaultReplicaLagMs ? configured : defaultReplicaLagMs) + isrPropagationMs
 }
 
+/** The longest that any leader keeps a follower that does not fetch. undefined unless all running brokers' configs are known. */
+export function configuredIsrShrinkMs({ view, judgement }: Situation): number | undefined {
+  const lags = [...judgement.brokers]
+    .filter(([, { state }]) => state !== 'down')
+    .map(([id]) => Number(view.configs?.value.brokers.get(id)?.values.get('replica.lag.time.max.ms')))
+  return lags.length > 0 && lags.every((ms) => ms > 0) ? 1.5 * Math.max(...lags) : undefined
+}
+
 /** After a failover, followers need time to find the new leaders, and the canary to complete a write through them. */
 const afterFailoverMs = 4_000
 

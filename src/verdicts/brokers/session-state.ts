@@ -58,6 +58,14 @@ export function sessionStateOf({ judgement }: Pick<Situation, 'judgement'>, id: 
   return judgement.brokers.get(id)?.session ?? {}
 }
 
+/** Whether ZooKeeper was seen without a session of this broker, and nothing shows that the broker has run since. */
+export function hasNoSession({ history: { sessions } }: Situation, id: number): boolean {
+  if (sessions.knownFrom === undefined || sessions.brokers.has(id)) return false
+  const ends = sessions.ends.newest.filter(({ broker }) => broker === id)
+  const answeredAt = lastResponseAt(sessions.responseTimes, id)
+  return answeredAt === undefined || ends.some(({ at }) => at.mono > answeredAt)
+}
+
 export function judgeSessionState(evidence: BrokerEvidence, id: number): SessionState {
   const { at, judgement, history } = evidence
   const verdict = judgement.brokers.get(id)

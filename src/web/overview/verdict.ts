@@ -76,7 +76,7 @@ function aboutCluster({ cluster: { mode }, partitions: { total }, migration }: S
   return mode && markup`<p class="quiet">A cluster in ${modeNames[mode]} mode${size}.</p>`
 }
 
-/** A caution that ends several steps, such as "Keep its disk", is said once below the list. */
+/** A caution that ends several steps is said once below the list. */
 function stepList(steps: readonly StepStatus[]): HtmlValue {
   if (steps.length === 0) return undefined
   const split = steps.map(({ text, why, [partsOfWhy]: parts }, index) => {
