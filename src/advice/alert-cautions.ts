@@ -10,7 +10,7 @@ import type { Situation } from '../verdicts/situation.ts'
 import { obstaclesOf } from './cautions.ts'
 import { minIsrCautions } from './election-steps.ts'
 import { nextSteps } from './next-steps.ts'
-import { downBrokers, idsOf } from './recovery.ts'
+import { downBrokers, idsOf, startsBrokers } from './recovery.ts'
 import { caution, textOf, type Caution } from './sentences.ts'
 import { keepDisks, possiblyRunning, runningBrokersText, withEachCautionOnce } from './shared-cautions.ts'
 import { restartsBroker } from './step-guards.ts'
@@ -24,18 +24,24 @@ interface Row {
   readonly isForManaged?: true
 }
 
+/** The step that resumes or brings back a broker says itself when to restart it. */
+function hasBrokerToSpare(situation: Situation): boolean {
+  const recovered = nextSteps(situation).filter(startsBrokers).flatMap(idsOf)
+  return possiblyRunning(situation).some((id) => !recovered.includes(id))
+}
+
 const unlessStep = (which: string): Caution =>
   caution('stop', `Do not restart ${which} unless a step says so.`, 'brokers_without_step')
 
 const noRestarts: Row = {
   fixed: [unlessStep('running brokers')],
-  given: (situation) => (possiblyRunning(situation).length === 0 ? [] : [unlessStep(runningBrokersText(situation))]),
+  given: (situation) => (hasBrokerToSpare(situation) ? [unlessStep(runningBrokersText(situation))] : []),
 }
 
 const askFirst: Row = {
   fixed: [caution('stop', 'Run may-stop before you restart another broker.', 'other_stop_unasked')],
   given: (situation) =>
-    situation.judgement.brokers.size === 1 || possiblyRunning(situation).length === 0 ? [] : undefined,
+    situation.judgement.brokers.size === 1 || !hasBrokerToSpare(situation) ? [] : undefined,
 }
 
 const askBeforeAnyStop: Row = {

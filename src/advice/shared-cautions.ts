@@ -59,10 +59,11 @@ export function possiblyRunning({ judgement }: Situation): readonly number[] {
   )
 }
 
-/** Names the broker if only one runs. */
+/** Names the broker if only one runs. One that does not answer is not named, because a step may bring it back. */
 export function runningBrokersText(situation: Situation, plural = 'running brokers'): string {
   const running = possiblyRunning(situation)
-  return running.length === 1 ? brokers(running) : plural
+  const areUp = running.every((id) => situation.judgement.brokers.get(id)?.state === 'up')
+  return running.length === 1 && areUp ? brokers(running) : plural
 }
 
 /** The brokers that a step's "Do not restart" is about. */

@@ -156,11 +156,11 @@ describe('the next steps', () => {
   it('explain why a start alone would not help', () => {
     const state = withExitCauses(waiting(2), { 2: 'disk_full' })
     expect(adviceOf(nextSteps(state), state)).toMatchInlineSnapshot(
-      `"Make room on broker 2, whose disk is full (/data), then start it. Keep its disk: an empty one can lose acknowledged records."`,
+      `"Make room on broker 2, whose disk is full (/data), then start it. Keep broker 2's disk: an empty one can lose acknowledged records."`,
     )
     const taken = withExitCauses(waiting(2), { 2: 'port_taken' })
     expect(adviceOf(nextSteps(taken), taken)).toMatchInlineSnapshot(
-      `"Free the port of broker 2, which another process is using, then start it. Keep its disk: an empty one can lose acknowledged records."`,
+      `"Free the port of broker 2, which another process is using, then start it. Keep broker 2's disk: an empty one can lose acknowledged records."`,
     )
   })
 })

@@ -12,7 +12,7 @@ describe('in a total outage', () => {
 
   it('the advice says how old its ISRs are, and names the topics that allow unclean elections', () => {
     expect(statusIn(lastSeen()).advice).toMatchInlineSnapshot(
-      `"Start broker 1 first. Keep its disk: an empty one can lose acknowledged records. Do not start broker 2 until broker 1 answers: an unclean election would lose records of t. This advice is based on the ISRs as of 12:00:00 UTC; if they have changed since, t, which allows unclean elections, can lose records. Set --zookeeper.server to let the exporter read the current ISRs. ZooKeeper must be running before brokers can start."`,
+      `"Start broker 1 first. Keep broker 1's disk: an empty one can lose acknowledged records. Do not start broker 2 until broker 1 answers: an unclean election would lose records of t. This advice is based on the ISRs as of 12:00:00 UTC; if they have changed since, t, which allows unclean elections, can lose records. Set --zookeeper.server to let the exporter read the current ISRs. ZooKeeper must be running before brokers can start."`,
     )
     expect(stepsIn(lastSeen())).toEqual(['start 1 (newest_records)', 'wait 2 (unclean_election)'])
   })
@@ -21,7 +21,7 @@ describe('in a total outage', () => {
     const store = lastSeen().receives('znodes', storedInZookeeper([{ replicas: [1, 2], isr: [2] }]))
     expect(stepsIn(store)).toEqual(['start 2 (newest_records)', 'wait 1 (unclean_election)'])
     expect(statusIn(store).advice).toMatchInlineSnapshot(
-      `"Start broker 2 first. Keep its disk: an empty one can lose acknowledged records. Do not start broker 1 until broker 2 answers: an unclean election would lose records of t. ZooKeeper must be running before brokers can start."`,
+      `"Start broker 2 first. Keep broker 2's disk: an empty one can lose acknowledged records. Do not start broker 1 until broker 2 answers: an unclean election would lose records of t. ZooKeeper must be running before brokers can start."`,
     )
     expect(statusIn(store).advice).not.toContain('as of')
   })
@@ -91,7 +91,7 @@ describe('the last in-sync replica', () => {
   it('is started with its disk', () => {
     const store = onlyAnswering(running([rf3(2)]), [1], [rf3(-1, [2])])
     expect(statusIn(store).advice).toMatchInlineSnapshot(
-      `"Start broker 2 first. Keep its disk: an empty one can lose acknowledged records."`,
+      `"Start broker 2 first. Keep broker 2's disk: an empty one can lose acknowledged records."`,
     )
   })
 

@@ -866,7 +866,7 @@ describe('what explains the verdict', () => {
     expect(advice).toMatchInlineSnapshot(`"Start brokers 2 and 3: without a quorum, no new leaders can be elected."`)
     expect(findings[2]).toMatchObject({ severity: 'critical', runbook: 'KafkaQuorumLost' })
     expect(`${findings[2]?.text} -> ${findings[2]?.advice}`).toMatchInlineSnapshot(
-      `"Failover is impossible: Kafka's controllers have no quorum. -> Start brokers 2 and 3. Do not restart running brokers."`,
+      `"Failover is impossible: Kafka's controllers have no quorum. -> Start brokers 2 and 3. Do not restart broker 1."`,
     )
     expect(headlineIn(combined({ 3: down() }))).toMatchInlineSnapshot(
       `"critical: Partition t-2 is led by broker 3, which does not answer. 2 partitions of t also accept no writes with acks=all. -> Other brokers take over in 9 s."`,
@@ -942,7 +942,7 @@ describe('what is known beyond the state of brokers', () => {
   it('a broker that runs without being registered', () => {
     expect(reported(known({ registrations: { lost: [2], retired: [] } }))).toMatchInlineSnapshot(`
       [
-        "Broker 2 is running but no longer registered in the cluster: clients cannot use it. -> Make sure that broker 2 can reach ZooKeeper or the controllers, then restart it: a broker registers again only when it restarts. If the shutdown hangs, use kill -9.",
+        "Broker 2 is running but no longer registered in the cluster: clients cannot use it. -> Make sure that broker 2 can reach ZooKeeper, then restart it: a broker registers again only when it restarts. If the shutdown hangs, use kill -9.",
       ]
     `)
   })
