@@ -4,6 +4,7 @@ import type { GroupLimit } from '../model/group-limits.ts'
 import { membersOf, readsTopics, type Member } from '../model/groups.ts'
 import { shellWord } from '../model/shell.ts'
 import { count, durationText, nameText, ranges, records, thousands, timeOfDay, truncate } from '../model/text.ts'
+import type { Blockage } from '../verdicts/groups/blockages.ts'
 import type { Breach } from '../verdicts/groups/breaches.ts'
 import {
   activityOf,
@@ -275,16 +276,27 @@ export function limitText({ isIgnored, maxLagMs, maxRecords }: GroupLimit): stri
   return maxRecords === undefined ? time : `${time} or ${records(maxRecords)}`
 }
 
-export function breachText({ id, limit, verdict, diagnosis, topics }: Breach): {
+function blockageText(blockage: Blockage): DiagnosisText {
+  if (blockage.kind === 'stalled') return said(stallText(blockage.stall), forCluster)
+  const { topic, partitions } = blockage
+  const [noun, verb] = partitions.length === 1 ? ['partition', 'is'] : ['partitions', 'are']
+  return said(`Its ${noun} ${ranges(partitions)} of ${topicText(topic)} ${verb} offline.`, forCluster)
+}
+
+export function breachText({ id, limit, verdict, diagnosis, topics, blockage }: Breach): {
   readonly text: string
   readonly advice: string
 } {
-  const { evidence, step } = diagnosisText(diagnosis, verdict)
+  const { evidence, step } = blockage ? blockageText(blockage) : diagnosisText(diagnosis, verdict)
   const name = `Consumer group ${nameText(id)}`
-  const label = diagnosisLabels[diagnosis.kind]
+  const label = diagnosis.kind === 'stalled' ? 'stalled by Kafka' : diagnosisLabels[diagnosis.kind]
   const [worst] = topics
   // A chat message lists the steps of several groups together.
   const advice = step === '' ? '' : `For ${nameText(id)}: ${step}`
+  if (blockage !== undefined) {
+    const duration = `${timeText(blockage.durationMs)} (limit: ${limitText(limit)})`
+    return { text: `${name} has been blocked by Kafka for ${duration}. ${evidence}`, advice }
+  }
   if (worst === undefined) return { text: `${name}: ${label}. ${evidence}`, advice }
   const unread = verdict.topics.reduce(
     (sum, each) => sum + (each.limit === limit && !each.isAbandoned ? each.records : 0),

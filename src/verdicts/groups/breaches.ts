@@ -3,8 +3,10 @@ import { groupBy } from '../../model/group-by.ts'
 import type { GroupLimit } from '../../model/group-limits.ts'
 import { memoize } from '../../model/memoize.ts'
 import type { Situation } from '../situation.ts'
+import { blockagesOf, mayBeBlockedTooLong, type Blockage } from './blockages.ts'
 import { isAbsent } from './commits.ts'
 import type { Diagnosis } from './diagnosis.ts'
+import { isBlockedTooLong } from './over-limit.ts'
 import { suspectGroups, verdictOnGroup } from './states.ts'
 import { isInUse } from './use.ts'
 import { withoutAbandoned, worstTopicFirst, type GroupVerdict, type TopicVerdict } from './verdict.ts'
@@ -17,13 +19,29 @@ export interface Breach {
   readonly begins: boolean
   readonly verdict: GroupVerdict
   readonly diagnosis: Diagnosis
-  /** The topics over the limit, worst first. Empty for a loss and for a missing group. */
+  /** The topics over the limit, worst first. Empty for a loss, a blockage and a missing group. */
   readonly topics: readonly TopicVerdict[]
+  /** Set if it is not the lag that exceeds the limit, but the time for which Kafka has blocked the group. */
+  readonly blockage?: Blockage
 }
 
 /** One for each group and entry. */
-export function lagBreaches(situation: Situation): readonly Breach[] {
-  return breachesIn(suspectGroups(situation), situation.view.groups?.at.mono ?? 0).lag
+export const lagBreaches = memoize((situation: Situation): readonly Breach[] => {
+  const { lag } = breachesIn(suspectGroups(situation), situation.view.groups?.at.mono ?? 0)
+  const blocked = mayBeBlockedTooLong(situation).flatMap((id) => blockageBreaches(situation, id))
+  return blocked.length === 0 ? lag : [...lag, ...blocked]
+})
+
+/** Only for the entries whose limit the lag itself does not exceed. */
+function blockageBreaches(situation: Situation, id: string): readonly Breach[] {
+  const verdict = verdictOnGroup(situation, id)
+  if (verdict === undefined) return []
+  return [...groupBy(blockagesOf(situation, verdict), ({ limit }) => limit)].flatMap(([limit, [blockage]]) => {
+    if (blockage === undefined || !isBlockedTooLong(blockage.durationMs, limit)) return []
+    if (verdict.topics.some((topic) => topic.isOverLimit && topic.limit === limit)) return []
+    const begins = mayBeginAlert(verdict, limit, situation.at.mono)
+    return { id, limit, begins, verdict, diagnosis: verdict.diagnosis, topics: [], blockage }
+  })
 }
 
 export function lossBreaches(situation: Situation): readonly Breach[] {
@@ -106,7 +124,10 @@ export function exceeds(
 
 /** Whether fresh facts show that the group is within these limits, or was deleted. The id '' asks if all groups are known. */
 export function isWithinLimits(situation: Situation, id: string, applies?: (limit: GroupLimit) => boolean): boolean {
-  return holdsFor(situation, id, (verdict) => verdict.isRetired || exceeds(verdict, applies) === false)
+  return holdsFor(situation, id, (verdict) => {
+    const isBlocked = blockagesOf(situation, verdict).some(({ limit }) => applies?.(limit) ?? true)
+    return verdict.isRetired || (!isBlocked && exceeds(verdict, applies) === false)
+  })
 }
 
 export function isLossOver(situation: Situation, id: string): boolean {

@@ -3,7 +3,7 @@ import { groupBy } from '../../model/group-by.ts'
 import type { GroupLimit } from '../../model/group-limits.ts'
 import type { TopicTotals } from './lag-totals.ts'
 import { expectsTopic } from './limits.ts'
-import { pollMs } from './times.ts'
+import { pollMs, settledMs } from './times.ts'
 import type { TopicUse } from './topic-use.ts'
 
 export interface TopicMeasure {
@@ -40,6 +40,11 @@ export function measureTopics(topics: readonly TopicUse[], facts: LimitFacts): r
     for (const topic of ofLimit) topic.isOverLimit ||= topic.records > maxRecords / ofLimit.length
   }
   return measures
+}
+
+/** For a group whose lag Kafka hides. A failover can outlast the strictest limit, and must not alert every team. */
+export function isBlockedTooLong(durationMs: number, { maxLagMs }: Pick<GroupLimit, 'maxLagMs'>): boolean {
+  return durationMs > Math.max(maxLagMs, settledMs)
 }
 
 const countsRecords = ({ limit, isAbandoned }: TopicMeasure): boolean => limit.maxRecords !== undefined && !isAbandoned
