@@ -53,13 +53,21 @@ export function alertmanagerNotifier(active?: ActiveAlerts): Notifier {
   return {
     path: '/alerts',
     covers: ({ labels, status }) => status === 'firing' && active?.isSentByRules(labels) === true,
+    whyHeldBack: ({ status }) => (status === 'resolved' ? 'left_to_alertmanager' : 'no_longer_seen'),
     async prepare(now) {
       await active?.read(now)
       readAt = now.mono
     },
     next(alerts: readonly OutgoingAlert[], { mono, wall }: Instant) {
-      const due = alerts.filter(isWorthPosting)
-      const key = JSON.stringify(due.map(({ labels, endsAt }) => [labelsKey(labels), endsAt]))
+      const due = alerts.filter((alert) => isWorthPosting(alert, active))
+      const key = JSON.stringify(
+        due.map(({ labels, endsAt, holds, nextAction }) => [
+          labelsKey(labels),
+          endsAt,
+          holds === false,
+          nextAction?.(),
+        ]),
+      )
       if (due.length === 0) sent = key
       if (key === sent && (due.length === 0 || mono - sentAt < repeatMs)) return undefined
       const ours = readAt === mono ? due.filter((alert) => isOursToPost(alert, active)) : due
@@ -90,11 +98,12 @@ export function alertmanagerNotifier(active?: ActiveAlerts): Notifier {
 
 /**
  * Resolved and firing alerts are posted, except for two kinds of firing alert:
- * - The condition has ended, so the alert is about to resolve.
+ * - The condition has ended, and the exporter cannot check that no other sender has resolved the alert.
  * - An earlier exporter process fired the alert, and this process has not seen the condition yet.
  */
-function isWorthPosting({ status, holds, isInherited }: OutgoingAlert): boolean {
-  return status === 'resolved' || (status === 'firing' && holds !== false && !isInherited)
+function isWorthPosting({ status, holds, isInherited }: OutgoingAlert, active: ActiveAlerts | undefined): boolean {
+  if (status !== 'firing') return status === 'resolved'
+  return !isInherited && (holds !== false || active?.isReadable === true)
 }
 
 /** Whether this exporter should post the alert, or leave it to another sender. */
@@ -106,6 +115,8 @@ function isOursToPost({ labels, status, holds, rule }: OutgoingAlert, active: Ac
   // If the alert has a `for` duration, post its resolution only if the Alertmanager lists the alert as active. If that
   // list cannot be read, Prometheus may be sending the same alert, so post nothing and let the alert expire.
   if (status === 'resolved') return rule.forMs === 0 || isActive === true
+  // Until the alert resolves, notifications of its group would repeat steps that are done. So its text is replaced.
+  if (holds === false) return isActive === true
   // If this exporter does not know whether the condition holds, do not post an alert that the Alertmanager no longer
   // lists as active. Another exporter may have seen the recovery and resolved the alert.
   return holds === true || isActive !== false

@@ -2,12 +2,14 @@
  * The text of a webhook message: what is broken, who is affected, what to do, what has resolved, and the links. To fit,
  * it drops whole sentences about lesser problems. It never cuts a step or a link.
  */
-import { brokers, capitalize, durationText, fullList, truncate } from '../model/text.ts'
+import { brokers, capitalize, durationText, fullList, timeOfDay, truncate } from '../model/text.ts'
 import type { OutgoingAlert, StatusSummary } from './outgoing-alerts.ts'
 
 export interface Content {
   readonly open: readonly OutgoingAlert[]
   readonly resolved: readonly OutgoingAlert[]
+  /** The open alerts that the receiver has not heard of. Older ones must not crowd them out. */
+  readonly unannounced?: readonly OutgoingAlert[]
   readonly page: StatusSummary
   readonly statusUrl?: string | undefined
   /** The time of the message (Unix ms), if none of the open alerts is new. */
@@ -21,6 +23,7 @@ const maxLength = 2_000
 /** The characters for each part that can be shortened. The first is about a phone's screen. */
 const budgets = [450, 200, 0]
 const maxPart = 600
+const maxGroupLinks = 3
 
 /** `encode` escapes the text for the service, which counts the escaped length. */
 export function messageText(content: Content, encode = (text: string): string => text): string {
@@ -48,20 +51,27 @@ export function isCriticalForCluster(alert: OutgoingAlert): boolean {
 
 function linesOf(content: Content, budget: number): readonly string[] {
   const { page } = content
-  const [open, resolved] = [worstFirst(withoutImplied(content.open)), worstFirst(content.resolved)]
+  const open = inOrder(withoutImplied(content.open), new Set(content.unannounced))
+  const resolved = worstFirst(content.resolved)
   const [worst] = open
   const { kafka_cluster: name, cluster, job } = (worst ?? resolved[0])?.labels ?? {}
   const where = truncate(name ?? cluster ?? job ?? 'Kafka', 80)
   const affected = budget === 0 ? [] : line('Affected', page.affected)
+  const todoLabel = page.at === undefined ? 'To do' : `To do (as of ${timeOfDay(new Date(page.at).toISOString())} UTC)`
+  const groups = groupLinks([...open, ...resolved], content.statusUrl, budget)
   if (worst === undefined) {
     const summary = truncate(page.summary, maxPart)
     const [titles, url] = [titlesOf(resolved, budget), newestIncident(resolved)]
-    if (page.level === 'ok') return [`${where}: RESOLVED (${titles}). ${summary}`, ...line('This incident', url)]
+    if (page.level === 'ok')
+      return [`${where}: RESOLVED (${titles}). ${summary}`, ...groups, ...line('This incident', url)]
+    const todo = page.todo || page.advice
     return [
       `${where}: ${page.level.toUpperCase()}: ${summary}`,
       ...(page.level === 'critical' ? affected : []),
-      ...line('To do', page.todo || page.advice),
+      ...line(todoLabel, todo),
       `Resolved: ${titles}.`,
+      ...line('Current steps', todo && content.statusUrl),
+      ...groups,
       ...line('Incident of the resolved alerts', url),
     ]
   }
@@ -74,18 +84,64 @@ function linesOf(content: Content, budget: number): readonly string[] {
   const isAboutServers =
     page.level === 'critical' ||
     open.some(({ words, rule }) => words().isFixedByNextSteps || rule.isAboutDataLoss === true)
+  const lead = leadOf(worst, page)
+  const todo = todoText(open, page, budget)
+  const isOnlyAboutGroups =
+    page.todo === '' && !isAboutServers && open.every((alert) => groupUrlOf(alert) !== undefined)
   return [
-    `${where}: ${isCritical(worst) || page.level === 'critical' ? 'CRITICAL' : 'WARNING'}: ${problemText({ ...content, open }, budget)}`,
+    `${where}: ${lead.isCritical ? 'CRITICAL' : 'WARNING'}: ${problemText({ ...content, open }, lead, budget)}`,
     ...(isAboutServers ? affected : []),
-    ...line('To do', todoText(open, page, budget)),
+    ...line(todoLabel, todo),
     ...listed(
       'Resolved',
       resolved.filter((alert) => !isEarlier(alert)),
     ),
     ...listed('Resolved in an earlier incident', resolved.filter(isEarlier)),
-    // An incident has no report in its first seconds, and a filling disk is no incident.
-    ...(url === undefined && isAboutServers ? line('Status page', content.statusUrl) : line('This incident', url)),
-    ...line('Runbook', worst.words().annotations.runbook_url),
+    ...(isOnlyAboutGroups ? [] : line(todo === '' ? 'Status page' : 'Current steps', content.statusUrl)),
+    ...groups,
+    ...line('This incident', url),
+    ...line('Runbook', lead.runbookUrl),
+  ]
+}
+
+/** The one problem that gives a message its first sentence, its severity and its runbook. */
+interface Lead {
+  /** Absent for an outage that no alert reports yet. */
+  readonly alert?: OutgoingAlert
+  readonly isCritical: boolean
+  readonly runbookUrl: string
+}
+
+function leadOf(worst: OutgoingAlert, page: StatusSummary): Lead {
+  const runbookUrl = worst.words().annotations.runbook_url
+  const isOutage = page.level === 'critical' || page.isUnreachable
+  if (!isOutage || reportsOutage(worst, page)) return { alert: worst, isCritical: isCritical(worst), runbookUrl }
+  // An outage whose own alert is still waiting must not hide behind a warning.
+  return {
+    isCritical: page.level === 'critical' || isCritical(worst),
+    runbookUrl: page.runbook === undefined ? runbookUrl : runbookUrl.replace(/#\w+$/, `#${page.runbook.toLowerCase()}`),
+  }
+}
+
+function reportsOutage(alert: OutgoingAlert, page: StatusSummary): boolean {
+  return isCriticalForCluster(alert) && alert.holds === true && !page.isUnreachable
+}
+
+const groupUrlOf = ({ words }: OutgoingAlert): string | undefined => words().annotations.group_url
+
+function groupLinks(
+  alerts: readonly OutgoingAlert[],
+  statusUrl: string | undefined,
+  budget: number,
+): readonly string[] {
+  const all = [...new Set(alerts.flatMap((alert) => groupUrlOf(alert) ?? []))]
+  const shown = within(
+    all.filter(({ length }) => length <= maxPart / 2),
+    budget,
+  ).slice(0, maxGroupLinks)
+  return [
+    ...line(shown.length === 1 ? 'This group' : 'These groups', shown.join(' ')),
+    ...(shown.length < all.length ? line('All groups', statusUrl && `${statusUrl}/groups`) : []),
   ]
 }
 
@@ -103,28 +159,30 @@ function line(label: string, text = ''): readonly string[] {
   return text === '' ? [] : [`${label}: ${text}`]
 }
 
-function problemText({ open: firing, page, repeatedAt, isRelapse }: Content, budget: number): string {
+function problemText({ open: firing, page, repeatedAt, isRelapse }: Content, lead: Lead, budget: number): string {
   // An alert can outlast its fault and hold again during maintenance. The status then says what is wrong.
   const open = firing.filter(({ isPlanned }) => !isPlanned)
   if (open.length === 0) return truncate(page.summary, maxPart)
-  // An outage whose own alert is still waiting must not hide behind a warning.
-  const isUnderstated = !open.some((alert) => isCriticalForCluster(alert) && alert.holds === true) || page.isUnreachable
-  const texts = [...(isUnderstated ? page.outage : []), ...open.flatMap(({ words }) => words().texts)]
-  const all = distinct(texts)
-  const shown = within(all, budget)
   const alerted = open.filter((alert) => isBrokerDown(alert) && alert.holds === true).map(brokerOf)
   const down = page.isUnreachable ? [] : [...new Set([...page.downBrokers, ...alerted])].sort((a, b) => a - b)
   const unknown = open.filter(({ holds }) => holds === undefined)
   const silent =
     down.length === 0 ? [] : [`${capitalize(brokers(down))} ${down.length === 1 ? 'does' : 'do'} not answer.`]
-  const sentences = [
-    ...silent,
-    ...shown,
-    ...(unknown.length === 0 || page.isUnreachable
+  const unchecked =
+    unknown.length === 0 || page.isUnreachable
       ? []
-      : [`Seen earlier, and cannot be checked now: ${titlesOf(unknown, budget)}.`]),
-    ...(shown.length < all.length ? ['The status page lists more.'] : []),
-  ]
+      : [`Seen earlier, and cannot be checked now: ${titlesOf(unknown, budget)}.`]
+  const textsOf = (alert: OutgoingAlert): readonly string[] => {
+    if (alert.holds === undefined) return unchecked
+    return isBrokerDown(alert) ? silent : alert.words().texts
+  }
+  const ofLead = lead.alert === undefined ? page.outage : textsOf(lead.alert)
+  const outage = open.some((alert) => reportsOutage(alert, page)) ? [] : page.outage
+  const headline = within(distinct(ofLead), budget)
+  const others = distinct([...ofLead, ...outage, ...open.flatMap(({ words }) => words().texts)]).slice(headline.length)
+  const shown = budget === 0 && headline.length > 0 ? [] : within(others, budget - headline.join(' ').length)
+  const more = shown.length < others.length ? ['The status page lists more.'] : []
+  const sentences = withoutRepeats([...headline, ...silent, ...shown, ...unchecked, ...more])
   const text = sentences.join(' ') || `${capitalize(titlesOf(open, budget))}.`
   if (repeatedAt === undefined) return text
   if (isRelapse === true) return `${text} The problem has returned.`
@@ -136,12 +194,22 @@ function problemText({ open: firing, page, repeatedAt, isRelapse }: Content, bud
 /** The cluster's next steps come first, because their order protects records. */
 function todoText(open: readonly OutgoingAlert[], page: StatusSummary, budget: number): string {
   const all = [page.todo, ...open.map(({ words }) => words().advice)].filter((advice) => advice !== '')
-  return within([...new Set(all)], 2 * budget).join(' ') || page.advice
+  return within(withoutRepeats(all), 2 * budget).join(' ') || page.advice
 }
 
 /** Several alerts can name the same cause. */
 function distinct(texts: readonly string[]): readonly string[] {
   return [...new Set(texts.filter((text) => text !== '').map((text) => truncate(text, maxPart)))]
+}
+
+/** Drops the sentences that an earlier text has, as when two groups wait for the same partition. */
+function withoutRepeats(texts: readonly string[]): readonly string[] {
+  const said = new Set<string>()
+  return texts.flatMap((text) => {
+    const sentences = text.split(/(?<=\.) /).filter((sentence) => !said.has(sentence))
+    for (const sentence of sentences) said.add(sentence)
+    return sentences.join(' ') || []
+  })
 }
 
 /** The first text, and as many of the following ones as fit. */
@@ -173,9 +241,19 @@ function newestIncident(alerts: readonly OutgoingAlert[]): string | undefined {
     .at(-1)
 }
 
-/** Sorts critical alerts before warnings, and within a severity, confirmed conditions before unknown ones. */
+/** The worst alert, then the new ones, then the rest. */
+function inOrder(alerts: readonly OutgoingAlert[], unannounced: ReadonlySet<OutgoingAlert>): readonly OutgoingAlert[] {
+  const sorted = worstFirst(alerts)
+  const others = sorted.slice(1).sort((a, b) => Number(unannounced.has(b)) - Number(unannounced.has(a)))
+  return [...sorted.slice(0, 1), ...others]
+}
+
+/** Sorts maintenance last, critical alerts before warnings, and within a severity, confirmed conditions before unknown ones. */
 function worstFirst(alerts: readonly OutgoingAlert[]): readonly OutgoingAlert[] {
   const rank = (alert: OutgoingAlert): number =>
-    4 * Number(isCritical(alert)) + 2 * Number(alert.holds === true) + Number(isCriticalForCluster(alert))
+    8 * Number(!alert.isPlanned) +
+    4 * Number(isCritical(alert)) +
+    2 * Number(alert.holds === true) +
+    Number(isCriticalForCluster(alert))
   return alerts.toSorted((a, b) => rank(b) - rank(a))
 }

@@ -18,6 +18,7 @@ import { serversInMaintenance } from '../verdicts/turn-phases.ts'
 import { affectedText } from './affected.ts'
 import { alertTextOf, isFixedByNextSteps, savesLostRecords, sharedTextOf, titleOf } from './alert-text.ts'
 import { groupUrlOf } from './links.ts'
+import { nextActionOf } from './step-changes.ts'
 import { routingIdOf, routingIn } from '../model/routing.ts'
 
 export interface AlertTexts {
@@ -26,6 +27,8 @@ export interface AlertTexts {
     readonly description: string
     readonly affected?: string
     readonly steps?: string
+    readonly steps_at?: string
+    readonly status_url?: string
     /** For templates that show no steps, which already cover it. */
     readonly caution?: string
     readonly runbook_url: string
@@ -62,6 +65,8 @@ export interface OutgoingAlert {
   readonly routingId?: string
   /** The id of the incident to which the alert links. */
   readonly incident?: () => string | undefined
+  /** Identifies what to do next. Absent if the alert does not have the cluster's steps. */
+  readonly nextAction?: () => string
   /** Computed only when a message needs the texts, because that scans every partition. */
   readonly words: () => AlertTexts
 }
@@ -74,6 +79,10 @@ export interface StatusSummary {
   readonly advice: string
   /** The headline's problem and a lost quorum, in the form of `AlertTexts.texts`. Empty while Kafka is serving. */
   readonly outage: readonly string[]
+  /** The runbook's section for the headline. */
+  readonly runbook?: string | undefined
+  /** When all this was true (Unix ms). */
+  readonly at?: number
   readonly affected: string
   readonly isUnreachable: boolean
   /** The brokers that are down, except those in maintenance. */
@@ -148,6 +157,8 @@ const clusterTextsOf = memoize((state: State): Omit<StatusSummary, 'downBrokers'
     summary: chatSafe(summary),
     advice: chatSafe(advice),
     outage: isServing ? [] : outages.flatMap((outage) => sharedTextOf(outage, state)).map(chatSafe),
+    runbook: findings[0]?.runbook,
+    at: state.at.wall,
     affected: chatSafe(affectedText(state, findings)),
     isUnreachable: state.judgement.reachable === false,
     todo,
@@ -198,6 +209,7 @@ export function outgoingAlerts(
       isPlanned,
       isInherited,
       incident: () => context.incidentOf?.(alert),
+      ...(hasClusterSteps(alert) && { nextAction: () => nextActionOf(state) }),
       words: () => (words ??= wordsOf(alert, state, context)),
     }
   })
@@ -215,24 +227,29 @@ function statusOf({ startsAt, endsAt, holds }: Alert): OutgoingAlert['status'] {
   return holds === false ? 'resolved' : 'pending'
 }
 
+const hasClusterSteps = ({ name, holds }: Alert): boolean => holds !== false && isFixedByNextSteps(name)
+
 function wordsOf(alert: Alert, state: State, { runbookUrl, externalUrl, incidentOf }: AlertContext): AlertTexts {
   const { name, holds } = alert
   const incident = externalUrl === undefined ? undefined : incidentOf?.(alert)
   const { text, shared, advice } = alertTextOf(alert, state)
   // The steps are not narrowed to the alert's broker: that would drop the brokers that have to start before it.
-  const { affected, todo } = holds !== false && isFixedByNextSteps(name) ? clusterTextsOf(state) : calmSummary
+  const { affected, todo } = hasClusterSteps(alert) ? clusterTextsOf(state) : calmSummary
   const parts = descriptionParts({ problem: chatSafe(text), advice: chatSafe(advice), affected, todo })
   const ownAnnotations = [...parts, ['caution', textOf(cautionsOfAlert(state, name))] as const].filter(
     ([annotation, part]) => annotation !== 'description' && part !== '',
   )
   const clusterId = state.judgement.clusterId
   const groupUrl = groupUrlOf(externalUrl, alert.labels['consumergroup'])
+  const hasSteps = todo !== '' || advice !== ''
   const isSaid = name === 'KafkaRecordsTruncated' && savesLostRecords(state)
   return {
     annotations: {
       summary: alertRules[name].summary,
       description: parts.map(([, part]) => part).join(''),
       ...(isFixedByNextSteps(name) && Object.fromEntries(ownAnnotations)),
+      ...(hasSteps && { steps_at: `${new Date(state.at.wall).toISOString().slice(0, 19).replace('T', ' ')} UTC` }),
+      ...(externalUrl !== undefined && groupUrl === undefined && { status_url: externalUrl }),
       runbook_url: `${runbookUrl}#${name.toLowerCase()}`,
       ...(clusterId !== undefined && { cluster_id: clusterId }),
       ...(incident !== undefined && { incident_url: `${externalUrl ?? ''}/incidents/${incident}` }),

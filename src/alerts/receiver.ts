@@ -1,5 +1,6 @@
 /** Delivers alerts to one receiver, and decides when to retry a failed delivery. */
 import { labelsKey } from '../alert-lifecycle/conditions.ts'
+import type { UndeliveredReason } from '../model/incident.ts'
 import type { Instant } from '../model/instant.ts'
 import type { Endpoint, Reply } from './endpoint.ts'
 import type { StatusSummary, OutgoingAlert } from './outgoing-alerts.ts'
@@ -32,6 +33,8 @@ export interface Notifier {
   next(alerts: readonly OutgoingAlert[], now: Instant, page: () => StatusSummary): Message | undefined
   /** Whether the receiver has learned of the alert in another way than from a message that lists it. */
   covers?(alert: OutgoingAlert): boolean
+  /** Why `next` has put the alert's status into no message. */
+  whyHeldBack?(alert: OutgoingAlert): UndeliveredReason
   /** Reads from the receiver whatever `next` needs. Called before each delivery, and never rejects. */
   prepare?(now: Instant): Promise<void>
 }
@@ -64,6 +67,12 @@ export class Receiver {
 
   hasAccepted(alert: OutgoingAlert): boolean {
     return this.#accepted.has(statusKey(alert)) || this.#notifier.covers?.(alert) === true
+  }
+
+  /** For an alert that `notify` has seen and the receiver has not accepted. Undefined while a request is under way. */
+  whyUndelivered(alert: OutgoingAlert): UndeliveredReason | undefined {
+    if (this.isUp === false) return 'not_accepted'
+    return this.#isBusy ? undefined : this.#notifier.whyHeldBack?.(alert)
   }
 
   async notify(alerts: readonly OutgoingAlert[], now: Instant, page: () => StatusSummary): Promise<void> {

@@ -4,6 +4,7 @@
  * waiting again.
  */
 import type { Config } from '../config/config.ts'
+import { undeliveredReasons } from '../model/incident.ts'
 import { labelsKey, type Labels } from '../alert-lifecycle/conditions.ts'
 import {
   isBelow,
@@ -184,7 +185,7 @@ export class AlertSender {
 
     const alerts = this.#alerts
     const outgoing = outgoingAlerts(alerts, state, this.#context)
-    this.#record(alerts, outgoing)
+    this.#record(alerts, outgoing, [])
     this.#rememberLinks()
     let page: StatusSummary | undefined
     const isAnyPending = outgoing.some(({ status, holds }) => status === 'pending' && holds === true)
@@ -196,7 +197,7 @@ export class AlertSender {
       ...(isAnyPending ? this.#peers.map((peer) => peer.read(at, clusterId)) : []),
       this.#readOrphans(state),
     ])
-    this.#record(alerts, outgoing)
+    this.#record(alerts, outgoing, this.receivers)
   }
 
   /** An incident recognizes its alerts by their start, so both move when the system clock is set. */
@@ -217,15 +218,15 @@ export class AlertSender {
     )
   }
 
-  /** `outgoing` is parallel to `alerts`. */
-  #record(alerts: readonly Alert[], outgoing: readonly OutgoingAlert[]): void {
+  /** `outgoing` is parallel to `alerts`. Only the receivers that were `notified` of them can say why one was not sent. */
+  #record(alerts: readonly Alert[], outgoing: readonly OutgoingAlert[], notified: readonly Receiver[]): void {
     alerts.forEach((alert, i) => {
       const sent = outgoing[i]
       if (sent === undefined || sent.status === 'pending') return
-      this.#incidents?.noteAlert(
-        alert,
-        this.receivers.some((receiver) => receiver.hasAccepted(sent)),
-      )
+      const isDelivered = this.receivers.some((receiver) => receiver.hasAccepted(sent))
+      const reasons = isDelivered ? [] : notified.map((receiver) => receiver.whyUndelivered(sent))
+      const reason = undeliveredReasons.find((each) => reasons.includes(each))
+      this.#incidents?.noteAlert(alert, isDelivered, reason)
     })
   }
 

@@ -4,6 +4,7 @@ import type { Instant } from '../model/instant.ts'
 import { isCritical, isCriticalForCluster, messageText } from './message-text.ts'
 import type { Notifier } from './receiver.ts'
 import { Relapses } from './relapses.ts'
+import { StepChanges } from './step-changes.ts'
 import { isSlack, jsonMessage, slackMessage, slackText } from './webhook-formats.ts'
 import type { AlertContext, StatusSummary, OutgoingAlert } from './outgoing-alerts.ts'
 
@@ -16,9 +17,12 @@ const criticalRepeatMs = 4 * 3_600_000
  * fires, because a new alert will then fire within 2 minutes.
  */
 const maxHoldBackMs = 180_000
+/** An urgent alert that has been pending for longer is inhibited, or has a wait that the user has set. */
+const maxUrgentWaitMs = 45_000
 
 /**
- * A webhook gets a message when an incident begins, worsens, gains an alert or resolves. Critical alerts are repeated.
+ * A webhook gets a message when an incident begins, worsens, gains an alert, has a new next step or resolves.
+ * Critical alerts are repeated.
  */
 export function webhookNotifier(
   url: string,
@@ -26,7 +30,14 @@ export function webhookNotifier(
 ): Notifier {
   const sent = new SentMessages()
   const relapses = new Relapses(minGapMs, criticalRepeatMs)
+  const steps = new StepChanges()
   return {
+    whyHeldBack(alert) {
+      if (alert.status === 'resolved')
+        return sent.hasAnnounced(alert) || alert.isInherited ? 'other_alerts' : 'never_announced'
+      if (sent.hasAnnounced(alert)) return 'already_reported'
+      return alert.holds === true ? 'rate_limit' : 'no_longer_seen'
+    },
     next(alerts: readonly OutgoingAlert[], now: Instant, page: () => StatusSummary) {
       sent.update(alerts)
       const firing = alerts.filter(({ status }) => status === 'firing')
@@ -43,12 +54,18 @@ export function webhookNotifier(
       const isSettled = unannounced.length === 0 && firing.every(({ holds }) => holds !== false)
       const isResolution = resolved.length > 0 && isSettled && !isAllClearPremature(open, resolved, now, page)
       const isRelapse = relapses.isDue(ongoing, now)
-      if (!isNews && !isRelapse && !isReminder && !isResolution) return undefined
+      const withSteps = open.find(({ nextAction, isPlanned }) => nextAction !== undefined && !isPlanned)
+      steps.observe(withSteps?.nextAction?.() ?? '', now)
+      const isNewStep = ongoing.length > 0 && steps.isDue(now) && !alerts.some((alert) => isAboutToFire(alert, now))
+      if (!isNews && !isRelapse && !isReminder && !isResolution && !isNewStep) return undefined
 
       const shown = page()
       const linked = open.map(({ incident }) => incident?.())
+      // An alert that ended before it was announced would arrive as new, and would never be resolved.
+      const listed = firing.filter((alert) => alert.holds !== false || alert.isInherited || sent.hasAnnounced(alert))
       const content = {
         open,
+        unannounced,
         resolved,
         page: shown,
         isRelapse,
@@ -58,12 +75,13 @@ export function webhookNotifier(
       return {
         body: isSlack(url)
           ? slackMessage(messageText(content, (text) => slackText(text, url)))
-          : jsonMessage([...firing, ...resolved], messageText(content), context),
+          : jsonMessage([...listed, ...resolved], messageText(content), context),
         alerts: [...open, ...resolved],
         delivered() {
           sent.recordAlerts(open, resolved)
           relapses.recordMessage(now, linked, isRelapse)
-          if (isNews || isReminder) sent.recordAnnouncement(now, shown.downBrokers)
+          steps.recordMessage(withSteps === undefined)
+          if (isNews || isReminder || isNewStep) sent.recordAnnouncement(now, shown.downBrokers)
         },
       }
     },
@@ -145,6 +163,11 @@ function worsensIncident(alert: OutgoingAlert, ongoing: readonly OutgoingAlert[]
   const isFirstCritical = [isCritical, isCriticalForCluster].some((is) => is(alert) && !ongoing.some(is))
   const isFirstOfOwner = ongoing.every(({ routingId }) => routingId !== alert.routingId)
   return isFirstOfOwner || alert.rule.isUrgent === true || isFirstCritical
+}
+
+/** Such an alert gets a message at once, which has the new step too. */
+function isAboutToFire({ status, holds, rule, since }: OutgoingAlert, { mono }: Instant): boolean {
+  return status === 'pending' && holds === true && rule.isUrgent === true && mono - since < maxUrgentWaitMs
 }
 
 function isAllClearPremature(

@@ -432,7 +432,11 @@ function withAlert(
   const known = find(event.state, event.at)
   if (known !== undefined) {
     const isNewlyDelivered = event.isDelivered === true && known.isDelivered !== true
-    return isNewlyDelivered ? alerts.map((other) => (other === known ? event : other)) : alerts
+    // The first reason explains the delay. Only a receiver's failure matters more.
+    const [before, reason] = [known.undeliveredReason, event.undeliveredReason]
+    const isExplained =
+      known.isDelivered === false && reason !== before && (before === undefined || reason === 'not_accepted')
+    return isNewlyDelivered || isExplained ? alerts.map((other) => (other === known ? event : other)) : alerts
   }
   const belongs =
     event.state === 'firing'

@@ -160,6 +160,18 @@ export interface ServerEpisode extends Span {
   readonly isBrief?: boolean | undefined
 }
 
+/** Why no receiver has an alert's message. All but the first are reasons for which the exporter held it back. */
+export const undeliveredReasons = [
+  'not_accepted',
+  'rate_limit',
+  'already_reported',
+  'no_longer_seen',
+  'never_announced',
+  'other_alerts',
+  'left_to_alertmanager',
+] as const
+export type UndeliveredReason = (typeof undeliveredReasons)[number]
+
 export interface AlertEvent {
   readonly at: number
   readonly name: string
@@ -168,6 +180,8 @@ export interface AlertEvent {
   readonly state: 'firing' | 'resolved'
   /** Whether a receiver accepted it. undefined: the exporter sends no alerts itself, so the alert was only due. */
   readonly isDelivered: boolean | undefined
+  /** Absent while the message is under way, and in the records of earlier releases. */
+  readonly undeliveredReason?: UndeliveredReason | undefined
 }
 
 /** One row of a timeline. */

@@ -3,7 +3,7 @@
  * contract, so the types are written out. Times are ISO 8601 in UTC. What is not known, or has not ended, is null.
  */
 import type { Availability } from '../model/availability.ts'
-import type { Category, Ending, Event, Evidence, Incident, Span } from '../model/incident.ts'
+import type { Category, Ending, Event, Evidence, Incident, Span, UndeliveredReason } from '../model/incident.ts'
 import { availabilityJson, type AvailabilityJson } from './availability.ts'
 import { isImpactUnknown, lengthOf } from './summary.ts'
 import type { CauseKind } from '../incidents/cause-kinds.ts'
@@ -107,6 +107,7 @@ export interface AlertEventJson {
   readonly state: 'firing' | 'resolved'
   /** null if the exporter sends no alerts itself. */
   readonly isDelivered: boolean | null
+  readonly undeliveredReason?: UndeliveredReason
 }
 
 export function incidentListJson(
@@ -180,12 +181,13 @@ export function incidentJson(incident: Incident, now: number): IncidentJson {
     })),
     events: incident.events.map(eventJson),
     advice: incident.advice.map(eventJson),
-    alerts: incident.alerts.map(({ at, name, subject, state, isDelivered }) => ({
+    alerts: incident.alerts.map(({ at, name, subject, state, isDelivered, undeliveredReason }) => ({
       at: iso(at),
       name,
       subject,
       state,
       isDelivered: isDelivered ?? null,
+      ...(undeliveredReason && { undeliveredReason }),
     })),
     gaps: incident.gaps.map(spanJson),
     notes: incident.notes,

@@ -13,6 +13,7 @@ import type {
   ServerEpisode,
   Span,
   TopicImpact,
+  UndeliveredReason,
 } from '../model/incident.ts'
 import { capitalize, count, records, thousands } from '../model/text.ts'
 import type { TimeZone } from '../model/time-zone.ts'
@@ -320,10 +321,21 @@ function bothEnds(span: Span | undefined, source: string, tone: Tone, began: str
 
 const alertTone = ({ state }: AlertEvent): Tone | undefined => (state === 'firing' ? 'warning' : undefined)
 
-function alertText({ name, subject, state, isDelivered }: AlertEvent): string {
+const undeliveredTexts: Readonly<Record<UndeliveredReason | 'unknown', string>> = {
+  not_accepted: "Not delivered: a receiver did not accept messages. The exporter's log has the error",
+  rate_limit: 'Held back: another message had just been sent',
+  already_reported: 'Held back: an earlier message had reported the problem',
+  no_longer_seen: 'Held back: the problem was no longer seen',
+  never_announced: 'Held back: no message had announced the alert',
+  other_alerts: 'Held back: other problems were not over yet',
+  left_to_alertmanager: "Held back: Alertmanager did not list the alert as this exporter's",
+  unknown: 'No delivery is recorded',
+}
+
+function alertText({ name, subject, state, isDelivered, undeliveredReason }: AlertEvent): string {
   const alert = subject === '' ? name : `${name} (${subject})`
   if (isDelivered === undefined) return `${alert}: alert condition ${state === 'firing' ? 'met' : 'cleared'}.`
-  const delivery = isDelivered ? 'Delivered' : 'Its message was held back, or no receiver accepted it'
+  const delivery = isDelivered ? 'Delivered' : undeliveredTexts[undeliveredReason ?? 'unknown']
   return `${alert} ${state === 'firing' ? 'fired' : 'resolved'}. ${delivery}.`
 }
 

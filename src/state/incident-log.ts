@@ -1,5 +1,6 @@
 /** Connects the incident recorder to the store, and gives it the advice and the alerts of each moment. */
 import { nextSteps } from '../advice/next-steps.ts'
+import type { UndeliveredReason } from '../model/incident.ts'
 import { briefAdviceOf } from '../advice/full-advice.ts'
 import { shiftAlerts } from '../alert-lifecycle/time-shift.ts'
 import { alertEventOf, nextAlerts, type Alert } from '../alert-lifecycle/alerts.ts'
@@ -37,9 +38,10 @@ export class IncidentLog {
     if (!sendsAlerts) this.#noteDueAlerts(state)
   }
 
-  noteAlert(alert: Alert, isDelivered: boolean | undefined): void {
+  noteAlert(alert: Alert, isDelivered: boolean | undefined, undeliveredReason?: UndeliveredReason): void {
     const event = alertEventOf(alert, isDelivered)
-    if (event !== undefined && alert.startsAt !== undefined) this.recorder.noteAlert(event, alert.startsAt)
+    if (event === undefined || alert.startsAt === undefined) return
+    this.recorder.noteAlert({ ...event, ...(undeliveredReason && { undeliveredReason }) }, alert.startsAt)
   }
 
   /** The id of the incident in which this alert fired. */

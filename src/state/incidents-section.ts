@@ -4,6 +4,7 @@
  */
 import * as z from 'zod'
 import { recordsOfFailovers } from '../incidents/from-failovers.ts'
+import { undeliveredReasons } from '../model/incident.ts'
 import { exitCauseText } from '../incidents/exit-cause-text.ts'
 import { degradedLabels } from '../incidents/loss-text.ts'
 import { completed } from '../incidents/older-records.ts'
@@ -81,6 +82,8 @@ const alert = z.object({
     .boolean()
     .optional()
     .transform((isDelivered) => isDelivered),
+  // A later release may know more reasons.
+  undeliveredReason: z.enum(undeliveredReasons).optional().catch(undefined),
 })
 
 const segment = period.extend({

@@ -5,7 +5,7 @@ import { loadConfig } from '../../src/config/load.ts'
 import { labelWords } from '../../src/alert-lifecycle/alerts.ts'
 import { alertFamilies } from '../../src/metrics/alerts.ts'
 import { defaultSettings } from '../../src/rules/settings.ts'
-import { withGroups, type GroupSpec } from '../../testbed/scenes/consumer-groups.ts'
+import { groupsOf, withGroups, type GroupSpec } from '../../testbed/scenes/consumer-groups.ts'
 import { clusterId } from '../../testbed/scenes/facts.ts'
 import { describeWithPromtool, promtoolTest } from '../support/promtool.ts'
 import { startedAt } from '../../testbed/scenes/state.ts'
@@ -42,7 +42,9 @@ async function exporter(limits: string, ...more: string[]) {
     pass: async (seconds: number, ...groups: GroupSpec[]): Promise<void> => {
       for (let second = 0; second < seconds; second += 5) {
         find(store.tick(5_000), cluster)
-        withGroups(store, groups)
+        // A group without offsets must keep the past of its earlier polls.
+        if (groups.some((group) => group.areOffsetsUnknown)) store.receives('groups', groupsOf(groups, store.now.mono))
+        else withGroups(store, groups)
         forRules.tick(store.state)
         await sender.tick(store.state)
       }
@@ -277,4 +279,76 @@ describeWithPromtool('promtool', () => {
     }
     expect(promtoolTest({ rule_files: [ruleFile], tests: [test] }).text).toContain('SUCCESS')
   })
+})
+
+it("a group's critical alert gives a message its headline, severity and runbook beside a broker's warning", async () => {
+  const { pass, setCluster, texts } = await exporter(urgent)
+  setCluster({ dead: [3], minIsr: { orders: 1 } })
+  await pass(60, caughtUp)
+  await pass(10, behind)
+  expect(texts().at(-1)).toMatch(/^pay: CRITICAL: Consumer group pay .*Broker 3[^]*#kafkaconsumergroupbehind$/)
+  setCluster({})
+  await pass(100, caughtUp)
+  expect(texts().at(-1)).toContain('RESOLVED')
+  for (const text of texts().slice(1)) expect(text).toMatch(/\nThis group: \S+\/groups\?group=pay$/m)
+})
+
+const [online, offline] = [
+  { leader: 1, replicas: [1] },
+  { leader: -1, replicas: [3] },
+]
+const calm = { orders: [online, online], __consumer_offsets: [online] }
+const stalled = { ...calm, __consumer_offsets: [offline] }
+const leaderless = { ...calm, orders: [offline, online] }
+const unreported: GroupSpec = { id: 'pay', offsets: [], areOffsetsUnknown: true }
+const unreadable: GroupSpec = { id: 'pay', offsets: [{ lag: Number.NaN }] }
+
+it.each([
+  ['stalls the group', stalled, unreported, '__consumer_offsets-0 accepts no writes'],
+  ['keeps its partition offline', leaderless, unreadable, 'partition 0 of orders is offline'],
+])('the owners get their alert on both paths while Kafka %s', async (_, topics, group, evidence) => {
+  const { pass, setCluster, sent, texts, series, sender } = await exporter(urgent)
+  const states = () => series('state').filter((row) => row.labels.includes('"pay"') && row.value > 0)
+  setCluster({ topics: calm })
+  await pass(30, caughtUp)
+  setCluster({ topics })
+  await pass(60, group)
+  expect(states()).toEqual([])
+  await pass(15, group)
+  expect(states()).toMatchObject([{ value: 2 }])
+  expect(sent().map((alert) => alert.labels)).toContainEqual(labels)
+  expect(texts().at(-1)).toMatch(new RegExp(`pay has been blocked by Kafka for .*${evidence}`))
+  const before = texts().length
+  setCluster({ topics: calm })
+  await pass(300, caughtUp)
+  expect(texts().slice(before)).toEqual([expect.stringMatching(/resolved.*consumer group pay/i)])
+  expect([sender.openAlerts, states()]).toEqual([0, []])
+})
+
+it.each([
+  ['a failover', 55, leaderless, unreadable, {}],
+  ['a partition that it does not read', 200, { ...calm, orders: [online, offline] }, caughtUp, {}],
+  ['a stall while it has nothing to read', 200, stalled, caughtUp, {}],
+  ['an outage while it is idle', 200, leaderless, unreadable, { members: 0, state: 'Empty', advancedAt: undefined }],
+  ["an outage if it is a tool's", 200, stalled, unreported, { id: 'console-consumer-1' }],
+] as const)('a group gets no alert for %s', async (_, seconds, topics, group, traits) => {
+  const { pass, setCluster, texts } = await exporter('{group: [p*, c*], max-lag: 30s, wait: 0, severity: critical}')
+  setCluster({ topics: calm })
+  await pass(30, { ...caughtUp, ...traits })
+  setCluster({ topics })
+  await pass(seconds, { ...group, ...traits })
+  setCluster({ topics: calm })
+  await pass(100, { ...caughtUp, ...traits })
+  expect(texts().join()).not.toContain('groups?group=')
+})
+
+it('two groups that wait for one partition share its sentences, and each has its link', async () => {
+  const { pass, setCluster, texts } = await exporter(urgent)
+  setCluster({ topics: leaderless })
+  await pass(80, unreadable, { ...unreadable, id: 'post' })
+  const sentences = texts()
+    .at(-1)
+    ?.split(/(?<=\.)\s/)
+  expect(sentences).toEqual([...new Set(sentences)])
+  expect(texts().at(-1)).toMatch(/These groups: \S+=pay \S+=post\n/)
 })

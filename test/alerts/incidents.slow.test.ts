@@ -106,3 +106,15 @@ it("the alerts of many consumer groups leave room in an incident for Kafka's own
   const names = incidents.recorder.incidents()[0]?.alerts.map(({ name }) => name)
   expect(new Set(names)).toEqual(new Set(['KafkaConsumerGroupBehind', 'KafkaBrokerDown']))
 })
+
+it.each([
+  [200, [undefined, 'rate_limit', undefined, 'never_announced']],
+  [503, Array.from({ length: 4 }, () => 'not_accepted')],
+])('an incident says why a message is missing at a webhook that responds with %i', async (status, reasons) => {
+  const { url } = await receiver(() => status)
+  const [incident] = await playDeaths([`--alert.webhook=${url}`, '--alert.wait=KafkaBrokerDown=0s'], 160, (second) => ({
+    dead: second < 20 || second >= 48 ? [] : second < 40 ? [2] : [2, 3],
+  }))
+  const alerts = incident?.alerts.filter(({ name }) => name === 'KafkaBrokerDown')
+  expect(alerts?.map(({ undeliveredReason }) => undeliveredReason)).toEqual(reasons)
+})

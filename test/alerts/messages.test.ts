@@ -30,7 +30,12 @@ const discord = (text: string): string => slackText(text, 'https://discord.com/a
 function contentOf(state: State, alerts = nextAlerts([], state, state.at, noWaits)) {
   const all = outgoingAlerts(alerts, state, context)
   const having = (wanted: string) => all.filter(({ status }) => status === wanted)
-  return { open: having('firing'), resolved: having('resolved'), page: statusSummaryOf(state) }
+  return {
+    open: having('firing'),
+    resolved: having('resolved'),
+    page: statusSummaryOf(state),
+    statusUrl: context.externalUrl,
+  }
 }
 
 const oneDown = () => onlyAnswering(running([rf3(1)]), [1, 2], [rf3(1, [1, 2])])
@@ -66,7 +71,7 @@ describe.each(outages)('%s', (_, state) => {
 
   it('has the problem, the first step and one link to the incident, and nothing twice', () => {
     expect(text).toMatch(
-      /^pay: (CRITICAL|WARNING): \S.*\n(Affected: .+\n)?To do: .+\nThis incident: \S+\nRunbook: \S+$/,
+      /^pay: (CRITICAL|WARNING): \S.*\n(Affected: .+\n)?To do \(as of [\d:]{8} UTC\): .+\nCurrent steps: \S+\nThis incident: \S+\nRunbook: \S+$/,
     )
     expect(text.split(/do(?:es)? not answer|No broker answers/).length).toBeLessThanOrEqual(2)
     for (const each of [text, discord(text), ...descriptions]) expectReadable(each)
@@ -107,7 +112,7 @@ it.each(alertNames)('%s reads as words, and is no all-clear while a broker is do
   const { state } = oneDown()
   for (const holds of [true, undefined, false]) {
     const text = messageText(contentOf(state, [alertOf(name, holds)]))
-    expect(text).toMatch(/^pay: (WARNING|CRITICAL): .*roker 3 does not answer[^]*\nTo do: Start broker 3/)
+    expect(text).toMatch(/^pay: (WARNING|CRITICAL): .*roker 3 does not answer[^]*\nTo do \(.*\): Start broker 3/)
     expectReadable(text)
   }
 })

@@ -120,10 +120,10 @@ describe('a webhook', () => {
       await sender.tick(store.state)
     }
     expect(received).toHaveLength(1)
-    expect(textsOf(received)[0]).toMatch(/CRITICAL: .*Password expired.*\nTo do: \S/s)
+    expect(textsOf(received)[0]).toMatch(/CRITICAL: .*Password expired.*\nTo do \(as of .{12}\): \S/s)
   })
 
-  it('gets one message when an incident begins, one when it worsens, and one when it resolves', async () => {
+  it('gets one message when an incident begins, one when it worsens, one for a new step, and one when it resolves', async () => {
     const { url, received } = await receiver()
     const { pass } = withOrders([
       `--alert.webhook=${url}/T0/slack`,
@@ -136,7 +136,7 @@ describe('a webhook', () => {
     expect(received).toHaveLength(2)
     await pass(200, -1, [3])
     await pass(85, 1)
-    expect(received).toHaveLength(3)
+    expect(received).toHaveLength(4)
     const texts = textsOf(received)
     await expect(`${texts.join('\n\n')}\n`).toMatchFileSnapshot('__snapshots__/webhook-incident.txt')
     expect(texts.join()).not.toMatch(/<!|@all/)
@@ -150,15 +150,16 @@ describe('a webhook', () => {
     await pass(20, -1, [3])
     expect(received).toHaveLength(2)
     await pass(400, 1, [3])
-    expect(received).toHaveLength(3)
-    expect(received[2]?.body).toMatchObject({
+    expect(received).toHaveLength(4)
+    expect(textsOf(received)[2]).toContain('UTC): Start broker 3')
+    expect(received[3]?.body).toMatchObject({
       status: 'firing',
       text: expect.stringMatching(/^pay: WARNING: .*[Bb]roker 3 .*\nResolved: offline partitions\./s) as string,
       alerts: [{ status: 'firing' }, { status: 'resolved', labels: { alertname: 'KafkaPartitionsLeaderless' } }],
     })
     await pass(20, -1, [3])
-    expect(received).toHaveLength(4)
-    expect(received[3]?.body).toMatchObject({ alerts: [{}, { labels: { alertname: 'KafkaPartitionsLeaderless' } }] })
+    expect(received).toHaveLength(5)
+    expect(received[4]?.body).toMatchObject({ alerts: [{}, { labels: { alertname: 'KafkaPartitionsLeaderless' } }] })
   })
 
   it('gets a broker failure during a critical alert, but no second message for a broker already listed', async () => {
@@ -268,7 +269,7 @@ it('a chat message fits even if the first step does not, and links to the status
   )
   expect((message?.body as { text: string }).text.split('\n').slice(1)).toEqual([
     'To do: Follow the steps on the status page. Do not restart running brokers.',
-    'Status page: http://status',
+    'Current steps: http://status',
     'Runbook: http://r',
   ])
 })

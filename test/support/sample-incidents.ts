@@ -146,7 +146,14 @@ export function totalOutage(changes: Partial<Incident> = {}): Incident {
     ],
     alerts: [
       { at: after(40), name: 'KafkaBrokerDown', subject: 'broker 2', state: 'firing', isDelivered: true },
-      { at: after(120), name: 'KafkaPartitionsLeaderless', subject: '', state: 'firing', isDelivered: false },
+      {
+        at: after(120),
+        name: 'KafkaPartitionsLeaderless',
+        subject: '',
+        state: 'firing',
+        isDelivered: false,
+        undeliveredReason: 'not_accepted',
+      },
       { at: after(230), name: 'KafkaBrokerDown', subject: 'broker 2', state: 'resolved', isDelivered: true },
     ],
     lanes: [
