@@ -3,7 +3,7 @@
  * fleet.ts. Ports, signals and everything else about the process belong to app.ts.
  */
 import { randomUUID } from 'node:crypto'
-import { openIncidentUrl } from './alerts/links.ts'
+import { clusterUrlOf, openIncidentUrl } from './alerts/links.ts'
 import { AlertsForRules } from './alerts/for-rules.ts'
 import { AlertSender } from './alerts/sender.ts'
 import { RunningSources, type RunningSourcesDeps } from './cluster/running-sources.ts'
@@ -227,6 +227,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     lease: lease?.status,
     receivers: alerts?.receivers,
     forRules,
+    clusterUrl: config.web.externalUrl === undefined ? undefined : clusterUrlOf(config),
     incidentUrl: openIncidentUrl(config, incidents),
   })
   const tick = (): void => {

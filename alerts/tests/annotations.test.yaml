@@ -24,6 +24,8 @@ tests:
         values: '1x4 stale'
       - series: 'kafka_ha_alert_text{job="k",instance="a",text_id="123456789012",annotation="incident_url",piece="4.000",text="https://i/1"}'
         values: '1x4 stale'
+      - series: 'kafka_ha_alert_link{job="k",instance="a",text_id="123456789012",piece="000",text="https://s/"}'
+        values: '1x4 stale'
       # This exporter is cut off from the brokers.
       - series: 'kafka_ha_alert_text_id{job="k",instance="b",alertname="KafkaQuorumLost",kind="kraft"}'
         values: '900000000000x4 stale'
@@ -40,9 +42,11 @@ tests:
         exp_alerts:
           - exp_labels: { job: k, kind: kraft, severity: critical, component: quorum }
             exp_annotations:
-              summary: The quorum is lost. Nothing fails over. Do not restart running brokers.
-              description: 'k: No quorum. Affected: orders. To do: Start controller 2. Do not restart running brokers unless a step says so.'
-              caution: Do not restart running brokers unless a step says so.
+              summary: The quorum is lost. Nothing fails over.
+              description: 'k: No quorum. Affected: orders. To do: Start controller 2.'
+              caution: ''
+              steps_at: '1970-01-01 00:01:00 UTC'
+              status_url: https://s/
               affected: orders.
               steps: Start controller 2.
               incident_url: https://i/1
@@ -52,11 +56,13 @@ tests:
         exp_alerts:
           - exp_labels: { job: k, kind: kraft, severity: critical, component: quorum }
             exp_annotations:
-              summary: The quorum is lost. Nothing fails over. Do not restart running brokers.
-              description: "k: The quorum is lost. Nothing fails over. Do not restart running brokers. (kind=kraft) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so."
+              summary: The quorum is lost. Nothing fails over.
+              description: "k: The quorum is lost. Nothing fails over. (kind=kraft) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so."
               caution: Do not restart running brokers unless a step says so.
               affected: ''
               steps: ''
+              steps_at: ''
+              status_url: ''
               incident_url: ''
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaquorumlost
 

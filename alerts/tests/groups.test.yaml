@@ -164,3 +164,15 @@ tests:
       - expr: ALERTS{alertname="KafkaInternalTopicUnusable",alertstate="firing"} + 0
         eval_time: 20m
         exp_samples: []
+
+  - name: a target's label team does not replace the entry's
+    interval: 1m
+    input_series:
+      - series: 'kafka_ha_alert_state{job="k",alertname="KafkaConsumerGroupBehind",consumergroup="g",routing_id="r",team="platform",agreement="any"}'
+        values: '2x5'
+      - series: 'kafka_ha_alert_labels{job="k",alertname="KafkaConsumerGroupBehind",consumergroup="g",routing_id="r",team="platform",exported_team="payments"}'
+        values: '1x5'
+    promql_expr_test:
+      - expr: count by (team) (ALERTS{alertname="KafkaConsumerGroupBehind"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{team="payments"}', value: 1 }]

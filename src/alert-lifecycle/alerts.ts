@@ -89,7 +89,18 @@ export function nextAlerts(
     ...before.filter(isFiring),
     ...conditions.filter((each) => each.holds === true && waits.get(each.name) !== Infinity && canInhibit(each)),
   ]
-  return alertsAfter(before, conditions, situation, now, { waits, causes, minSeverity })
+  return endedWithCauses(alertsAfter(before, conditions, situation, now, { waits, causes, minSeverity }), now)
+}
+
+/** An alert whose fault is over resolves with its cause. Alertmanager would otherwise unmute it, and send it as new. */
+function endedWithCauses(alerts: readonly Alert[], now: Instant): readonly Alert[] {
+  const ended = alerts.filter(({ name, endsAt }) => endsAt === now.wall && !isAboutGroup(name))
+  if (ended.length === 0) return alerts
+  return alerts.map((alert) => {
+    const { startsAt, holds } = alert
+    const ends = holds === false && isFiring(alert) && ended.some((cause) => inhibits(cause, alert))
+    return ends && startsAt !== undefined ? resolved({ ...alert, startsAt }, now) : alert
+  })
 }
 
 /** The alerts that are pending or firing. */
@@ -149,7 +160,7 @@ function canInhibit({ name, isPlanned, isOverdue }: AlertCondition): boolean {
   return isPlanned !== true && (inhibitsOnlyWhenDue !== true || isOverdue === true)
 }
 
-function inhibits(cause: AlertSubject, consequence: AlertSubject): boolean {
+export function inhibits(cause: AlertSubject, consequence: AlertSubject): boolean {
   const { inhibitedBy = [], inhibitedOnBrokerBy = [], inhibitedOnTopicBy = [] } = alertRules[consequence.name]
   const isSame = (label: string): boolean => cause.labels[label] === consequence.labels[label]
   return (

@@ -16,6 +16,7 @@ import {
 import type { Agreement, Subject, Watched } from '../verdicts/faults/fault.ts'
 import { faultKinds } from '../verdicts/faults/kinds.ts'
 import { conditionsOf, type AlertCondition } from './conditions.ts'
+import { endingTogether, justEndedCauses } from './consequences.ts'
 import { alertKeyOf, alertsAfter, isFiring, openAlerts, type Alert } from './alerts.ts'
 
 /** In the order of their values in `kafka_ha_alert_state`. */
@@ -48,10 +49,11 @@ export function nextDecisions(before: Decisions, situation: Watched, waits: Read
   const maintenance = serversInMaintenance(situation)
   const known: Decision[] = []
   const unchecked = new Set<AlertName>()
+  const causes = justEndedCauses(before)
   const decide = (agreement: Agreement): readonly Alert[] => {
     const kinds = alertingKinds.filter((kind) => faultKinds[kind].alert.agreement === agreement)
     const conditions = conditionsOf(situation, maintenance, kinds, openAlerts(before.alerts[agreement]))
-    const alerts = alertsAfter(before.alerts[agreement], conditions, situation, situation.at, { waits, causes: [] })
+    const alerts = alertsAfter(before.alerts[agreement], conditions, situation, situation.at, { waits, causes })
     for (const rule of kinds.map((kind) => faultKinds[kind].alert)) {
       for (const candidate of candidatesOf(rule, conditions, alerts, situation)) {
         const { name, labels, condition } = candidate
@@ -69,7 +71,7 @@ export function nextDecisions(before: Decisions, situation: Watched, waits: Read
     }
     return alerts
   }
-  return { alerts: { any: decide('any'), all: decide('all') }, known, unchecked }
+  return endingTogether(before, { alerts: { any: decide('any'), all: decide('all') }, known, unchecked })
 }
 
 interface Candidate extends AlertSubject {

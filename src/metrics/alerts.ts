@@ -1,5 +1,4 @@
 /** The families that the alert rules and the dashboards read: the exporter's decisions, their texts, and the verdict. */
-import { isFixedByNextSteps } from '../alerts/alert-text.ts'
 import type { RuleText } from '../alerts/for-rules.ts'
 import { descriptionParts } from '../alerts/outgoing-alerts.ts'
 import { alertStates, noDecisions, type Decision } from '../alert-lifecycle/decisions.ts'
@@ -7,7 +6,7 @@ import type { GroupLimit } from '../model/group-limits.ts'
 import { routingIdOf, routingIn } from '../model/routing.ts'
 import type { State } from '../state/store.ts'
 import { verdictOf, verdicts } from '../status/verdict.ts'
-import { alertNames, subjectLabels, type AlertSubject } from '../verdicts/faults/alerts.ts'
+import { alertNames, isAboutGroup, subjectLabels, type AlertSubject } from '../verdicts/faults/alerts.ts'
 import { judgeGroups } from '../verdicts/groups/states.ts'
 import type { ExporterState } from './exporter.ts'
 import { aggregation, gauge, labelText, maxLabelBytes, scalarGauge, series, type Family, type Row } from './family.ts'
@@ -35,7 +34,8 @@ const decisionSeries = (decision: Decision, value: number): Row =>
 export function alertFamilies(exporterState: () => ExporterState = () => ({})): readonly Family[] {
   const decisions = (state: State) => exporterState().forRules?.decisions(state) ?? noDecisions
   const deferrals = (state: State) => exporterState().forRules?.deferrals(state) ?? []
-  const texts = (state: State) => exporterState().forRules?.texts(state) ?? []
+  const texts = (state: State) => exporterState().forRules?.texts(state, exporterState()) ?? []
+  const withReplaced = (state: State) => [...texts(state), ...(exporterState().forRules?.replacedTexts(state) ?? [])]
   return [
     scalarGauge(
       'kafka_ha_verdict',
@@ -82,7 +82,27 @@ export function alertFamilies(exporterState: () => ExporterState = () => ({})): 
       'kafka_ha_alert_text',
       `1, with a piece of a firing alert's annotations. The wording may change, and its figures can be 10 minutes old. ${aggregation.none}`,
       ['text_id', 'annotation', 'piece', 'text'],
-      (state) => texts(state).flatMap((text) => textSeries(text, exporterState().incidentUrl)),
+      (state) => withReplaced(state).flatMap(textSeries),
+    ),
+    // Not in kafka_ha_alert_text, because the rules of 1.1.0 would append it to the description.
+    gauge(
+      'kafka_ha_alert_link',
+      `1, with a piece of the URL of a firing alert's consumer group, or of the current steps. Needs --web.external-url. ${aggregation.none}`,
+      ['text_id', 'piece', 'text'],
+      (state) =>
+        withReplaced(state).flatMap(({ id, pageUrl }) =>
+          piecesOf(pageUrl).map((text, i) => series({ text_id: id, piece: String(i).padStart(3, '0'), text }, 1)),
+        ),
+    ),
+    gauge(
+      'kafka_ha_alert_new_steps_id',
+      `On one firing alert, an id of the next steps if they have changed since the alerts began; otherwise 0. ${aggregation.none}`,
+      ofAlert,
+      (state) => {
+        const ofCluster = texts(state).filter(({ name }) => !isAboutGroup(name))
+        const steps = exporterState().forRules?.newSteps
+        return ofCluster.map((text) => series(labelsOf(text), steps?.text === text ? steps.id : 0))
+      },
     ),
     gauge(
       'kafka_ha_alert_deferred_wait_seconds',
@@ -140,8 +160,8 @@ function rankOf({ judgement, sources, turns }: State): number {
 }
 
 /** The pieces of all annotations but the URL are the description, in the order of `piece`. */
-function textSeries(text: RuleText, incidentUrl = ''): readonly Row[] {
-  const parts = [...descriptionParts(text), ['incident_url', isFixedByNextSteps(text.name) ? incidentUrl : ''] as const]
+function textSeries(text: RuleText): readonly Row[] {
+  const parts = [...descriptionParts(text), ['incident_url', text.incidentUrl] as const]
   return parts.flatMap(([annotation, whole], part) =>
     piecesOf(whole).map((piece, i) =>
       series({ text_id: text.id, annotation, piece: `${part}.${String(i).padStart(3, '0')}`, text: piece }, 1),

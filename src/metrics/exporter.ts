@@ -21,6 +21,8 @@ export interface ExporterState {
   readonly lease?: LeaseStatus | undefined
   /** Undefined where no alerts are decided, as in a single check. */
   readonly forRules?: AlertsForRules | undefined
+  /** The cluster's status page, if the exporter has an external URL. */
+  readonly clusterUrl?: string | undefined
   /** The report of the incident that is open now. */
   readonly incidentUrl?: string | undefined
   /** The Alertmanagers and webhooks that get direct alerts. */

@@ -1,12 +1,14 @@
 /** Alertmanager's configuration for the rules: routes and inhibitions from the table, and the receivers' templates. */
 import { stringify } from 'yaml'
 import { groupBy } from '../model/group-by.ts'
-import { alertNames, alertRules, subjectLabels } from '../verdicts/faults/alerts.ts'
+import { subjectLabels } from '../verdicts/faults/alerts.ts'
 import { causesInTableOfFaults } from './decided.ts'
+import { dataLossAlerts, outageWorsened } from './follow-ups.ts'
 import { allAlerts } from './groups.ts'
 import { cluster, filled, namingLabels } from './placeholders.ts'
 import { printOptions } from './rule-file.ts'
 import type { Settings } from './settings.ts'
+import { pagerDescription, slackFallback, slackText } from './templates.ts'
 
 export interface Inhibition {
   readonly source_matchers: readonly string[]
@@ -49,22 +51,12 @@ function inhibitionText(inhibition: Inhibition): string {
   return `  - ${lines.join('    ')}`
 }
 
-const urgent = named(alertNames.filter((name) => alertRules[name].isUrgent === true))
-/** The newest alert with steps has the most recent ones. Without any, the first alert leads. */
-const chooseLead = `{{ $lead := index . 0 }}{{ $at := 0 }}{{ range $i, $_ := . -}}
-          {{ if and .Annotations.steps (or (not $lead.Annotations.steps) (.StartsAt.After $lead.StartsAt)) }}{{ $lead = . }}{{ $at = $i }}{{ end -}}
-          {{ end -}}`
-/** Defines the alert in one line. Any client can choose a name, so names are quoted. */
-const defineLine = `{{ define "kafka.line" }}{{ .Annotations.summary }}{{ with .Labels.broker }} (broker {{ . }}){{ end -}}
-          {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }} ({{ printf "%.60q" . ESCAPE}}){{ end }}{{ end -}}`
-const otherCaution =
-  '{{ if and .Annotations.caution (ne .Annotations.caution $lead.Annotations.caution) }} {{ .Annotations.caution }}{{ end }}'
-const forSlack = '| reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" '
+const indented = (template: string): string => template.replaceAll('\n', `\n${' '.repeat(10)}`)
 
 export function alertmanagerFileOf(settings: Settings, header: string): string {
   const labels = filled(cluster, settings)
   const names = namingLabels(settings).map((label) => `.GroupLabels.${label}`)
-  const name = `{{ or ${names.join(' ')} "Kafka" }}`
+  const name = `or ${names.join(' ')} "Kafka"`
   return `${header.replaceAll(/^/gm, '# ')}
 route:
   # Warnings, for working hours.
@@ -79,20 +71,33 @@ route:
   repeat_interval: 12h
   routes:
     # Put the routes for the labels of group.limits here: the first route that matches takes the alert.
+
+    # A second incident, for an urgent alert that would otherwise hide in an old one.
+    - matchers: ['${named([outageWorsened.alert])}']
+      receiver: page
+      group_interval: 15s
+      repeat_interval: 4h
     - matchers: ['severity="critical"']
       receiver: page
       # The nested route inherits this interval.
       repeat_interval: 4h
       routes:
-        # Urgent alerts get their own group, so they do not wait for the 80 s of other alerts. A group of one alert causes no duplicates.
-        - matchers: ['${urgent}']
+        # A data loss alerts for an hour, and must not keep the incident of an outage open.
+        - matchers: ['${named(dataLossAlerts)}']
           group_by: [${labels}, alertname]
           group_interval: 15s
         # A consumer group's page must not absorb an outage of Kafka, or the page of another team.
         - matchers: ['consumergroup!=""']
           group_by: [${labels}, consumergroup]
+        # One outage opens one incident, however many alerts it causes. An urgent alert cannot wait for 80 s, so this group can
+        # repeat a notification while some of its alerts have resolved. The pager merges those by the group's key.
+        - matchers: ['component=~"kafka|quorum"']
+          group_by: [${labels}]
+          group_interval: 15s
 
 # A cause inhibits its consequences. Alerts about the impact on clients are never inhibited.
+# If you keep kube-prometheus-stack's inhibit_rules, add kafka_cluster and consumergroup to each "equal: [namespace, alertname]".
+# Otherwise one consumer group's critical alert mutes the warnings of all other groups.
 inhibit_rules:
 ${inhibitionsOf(settings).map(inhibitionText).join('')}
 # The alerts of a group have the same next steps, so each template shows them once. An alert without steps shows its description.
@@ -104,18 +109,13 @@ receivers:
         severity: critical
         # PagerDuty shows 1,024 characters, so the steps and their cautions come early.
         description: |-
-          ${defineLine.replace('ESCAPE', '')}
-          ${name}: {{ with .Alerts.Firing }}${chooseLead}
-          {{ with $lead.Annotations.steps }}{{ template "kafka.line" $lead }} To do: {{ . }}{{ with $lead.Annotations.caution }} {{ . }}{{ end -}}
-          {{ with $lead.Annotations.affected }} Affected: {{ . }}{{ end -}}
-          {{ else }}{{ $lead.Annotations.description }}{{ end -}}
-          {{ range $i, $alert := . }}{{ if and (lt $i 8) (ne $i $at) }} Also: {{ template "kafka.line" . }}${otherCaution}{{ end }}{{ end -}}
-          {{ if gt (len .) 8 }} More alerts are firing.{{ end -}}
-          {{ else }}These alerts have resolved. Others may still be firing.{{ end }}
+          ${indented(pagerDescription(name))}
         links:
           # PagerDuty rejects a link without a URL.
           - text: '{{ if .CommonAnnotations.incident_url }}This incident{{ else }}Runbook{{ end }}'
             href: '{{ or .CommonAnnotations.incident_url (index (or .Alerts.Firing .Alerts) 0).Annotations.runbook_url .ExternalURL }}'
+          - text: '{{ $text := "Alertmanager" }}{{ range .Alerts }}{{ if .Annotations.group_url }}{{ $text = "This group" }}{{ else if .Annotations.status_url }}{{ $text = "Current steps" }}{{ end }}{{ end }}{{ $text }}'
+            href: '{{ $url := .ExternalURL }}{{ range .Alerts }}{{ $url = or .Annotations.group_url .Annotations.status_url $url }}{{ end }}{{ $url }}'
   - name: chat
     slack_configs:
       - api_url: https://hooks.slack.com/services/FILL-IN
@@ -126,30 +126,12 @@ receivers:
         # Keeps the underscores in topic names from being read as formatting.
         mrkdwn_in: [pretext]
         title: >-
-          ${name}:
+          {{ ${name} }}:
           {{ with .Alerts.Firing }}{{ len . }} firing{{ else }}{{ len .Alerts }} resolved, others may still be firing{{ end }}
         # The text of the push notification. The default is a list of label values.
-        fallback: >-
-          ${name}:
-          {{ with .Alerts.Firing }}{{ (index . 0).Annotations.summary }}{{ else }}{{ len .Alerts }} resolved, others may still be firing{{ end }}
+        fallback: |-
+          ${indented(slackFallback(name))}
         text: |-
-          ${defineLine.replace('ESCAPE', forSlack)}
-          {{ define "kafka.text" }}{{ reReplaceAll "[[:cntrl:]]" " " . ${forSlack}}}{{ end -}}
-          {{ with .Alerts.Firing }}${chooseLead}
-          {{ with $lead.Annotations.steps }}{{ template "kafka.line" $lead }}
-          {{ with $lead.Annotations.affected }}Affected: {{ template "kafka.text" . }}
-          {{ end }}To do: {{ template "kafka.text" . }}{{ with $lead.Annotations.caution }} {{ . }}{{ end -}}
-          {{ else }}{{ template "kafka.text" $lead.Annotations.description }}{{ end }}
-          {{ with $lead.Annotations.incident_url }}<{{ . }}|This incident> | {{ end }}<{{ $lead.Annotations.runbook_url }}|Runbook>
-          {{ range $i, $alert := . }}{{ if and (lt $i 8) (ne $i $at) -}}
-          Also: {{ if .Annotations.steps }}{{ template "kafka.line" . }}${otherCaution}
-          {{- else }}{{ template "kafka.text" .Annotations.description }}{{ end }}
-          {{- if ne .Labels.alertname $lead.Labels.alertname }} <{{ .Annotations.runbook_url }}|Its runbook>{{ end }}
-          {{ end }}{{ end }}{{ if gt (len .) 8 }}More alerts are firing.
-          {{ end }}{{ end -}}
-          {{ range $i, $alert := .Alerts.Resolved }}{{ if lt $i 8 }}Resolved in the last 15 minutes: {{ .Labels.alertname }}
-          {{- with .Labels.broker }} (broker {{ . }}){{ end -}}
-          {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.instance }} ({{ printf "%.60q" . ${forSlack}}}){{ end }}
-          {{ end }}{{ end }}{{ if gt (len .Alerts.Resolved) 8 }}More alerts have resolved.{{ end }}
+          ${indented(slackText(name))}
 `
 }

@@ -32,7 +32,8 @@ const undecidable: Readonly<Partial<Record<AlertName, string>>> = {
 and on (${cluster}) max by (${cluster}) (min_over_time(kafka_ha_cluster_reachable[2m])) == 1`,
 }
 
-const alert = `${cluster}, alertname, ${subjectLabels.join(', ')}, routing_id`
+/** Identifies an alert in the exporter's series. */
+export const alertLabels = `${cluster}, alertname, ${subjectLabels.join(', ')}, routing_id`
 
 /** These wait for minutes. A veto that is two minutes old cannot delay them much, unlike an alert about an outage. */
 const slowWithVeto = alertingKinds
@@ -50,14 +51,14 @@ export const sharedRules: readonly Rule[] = [
       For the alerts that wait for minutes, all must see the fault, but only one must have waited: another may have restarted.
       last_over_time bridges a missed scrape.`,
     expr: `
-      max by (${alert}, agreement) (
+      max by (${alertLabels}, agreement) (
         last_over_time(kafka_ha_alert_state{agreement="any"}[2m])
       )
       or
-      max by (${alert}, agreement) (${slowStates})
-      * (min by (${alert}, agreement) (${slowStates}) > bool 0)
+      max by (${alertLabels}, agreement) (${slowStates})
+      * (min by (${alertLabels}, agreement) (${slowStates}) > bool 0)
       or
-      min by (${alert}, agreement) (kafka_ha_alert_state{agreement="all"})`,
+      min by (${alertLabels}, agreement) (kafka_ha_alert_state{agreement="all"})`,
   },
   {
     record: 'kafka_ha:alert:active',
@@ -68,7 +69,7 @@ export const sharedRules: readonly Rule[] = [
     expr: `
       (
         kafka_ha:alert:state == 2
-        unless on (${alert}, agreement) (
+        unless on (${alertLabels}, agreement) (
           present_over_time(kafka_ha_alert_planned[2m]) unless kafka_ha_alert_state == 2
         )
         or
@@ -83,7 +84,7 @@ export const sharedRules: readonly Rule[] = [
           kafka_ha:alert:active
           and on (${cluster}, alertname)
           min by (${cluster}, alertname) (kafka_ha_alert_all_checked) == 1
-          unless on (${alert}, agreement)
+          unless on (${alertLabels}, agreement)
           present_over_time(kafka_ha_alert_state[5m])
           unless on (${ofGroup})
           present_over_time(kafka_ha_alert_deferred_wait_seconds[2m])
@@ -98,20 +99,34 @@ export const sharedRules: readonly Rule[] = [
       The value is the id under which annotations look up their text, or 0 if no exporter has one.
       Of the exporters that see the fault, the text comes from the one that sees the most of the cluster.`,
     expr: `
-      max by (${alert}) (
+      max by (${alertLabels}) (
         kafka_ha_alert_text_id
-        and topk by (${alert}) (1, kafka_ha_alert_text_rank)
+        and topk by (${alertLabels}) (1, kafka_ha_alert_text_rank)
       )
-      and on (${alert}) kafka_ha:alert:active
+      and on (${alertLabels}) kafka_ha:alert:active
       or 0 * max without (agreement) (kafka_ha:alert:active)`,
   },
 ]
 
 /** The exporter splits a text into pieces, because Prometheus may limit the length of a label. */
-function lookup(annotation: string, otherwise = ''): string {
-  const query = `max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation${annotation}})`
+function lookup(series: string, otherwise = ''): string {
   const fallback = otherwise && `{{ else }}${otherwise}`
-  return `{{ range printf "${query}" $value | query | sortByLabel "piece" }}{{ .Labels.text }}${fallback}{{ end }}`
+  return `{{ range printf "max by (piece, text) (${series})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}${fallback}{{ end }}`
+}
+
+const pieces = (matcher: string): string => `kafka_ha_alert_text{text_id='%.0f',annotation${matcher}}`
+const link = lookup("kafka_ha_alert_link{text_id='%.0f'}")
+
+export const descriptionOf = (withoutText: string): string =>
+  `${clusterName}: ${lookup(pieces("!='incident_url'"), withoutText)}`
+
+export const stepAnnotations = {
+  affected: lookup(pieces("='affected'")),
+  steps: lookup(pieces("='steps'")),
+  steps_at:
+    '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}',
+  incident_url: lookup(pieces("='incident_url'")),
+  status_url: link,
 }
 
 function ruleOf(name: AlertName): Alerting {
@@ -126,19 +141,20 @@ function ruleOf(name: AlertName): Alerting {
   const subject = by.map((label) => (label === 'consumergroup' ? group : `${label}={{ $labels.${label} }}`)).join(', ')
   const doubt = time === undefined && 'This may be out of date: no exporter has details now.'
   const withoutLookup = [summary, subject && `(${subject})`, doubt, adviceWithoutSteps(name)].filter(Boolean).join(' ')
+  // The exporter's steps have the cautions that the facts call for.
+  const caution = fixedCautionOf(name)
   return {
     alert: name,
     expr: withoutDecision === undefined ? firing : `${firing}\nor ${withoutDecision}`,
     severity,
     component,
     summary,
-    description: `${clusterName}: ${lookup("!='incident_url'", withoutLookup)} ${fixedCautionOf(name)}`.trim(),
+    description: descriptionOf(`${withoutLookup} ${caution}`.trim()),
+    ...(isAboutGroup(name) && { moreAnnotations: { group_url: link } }),
     ...(isFixedByNextSteps(name) && {
       moreAnnotations: {
-        ...(fixedCautionOf(name) !== '' && { caution: fixedCautionOf(name) }),
-        affected: lookup("='affected'"),
-        steps: lookup("='steps'"),
-        incident_url: lookup("='incident_url'"),
+        ...(caution !== '' && { caution: `{{ if not $value }}${caution}{{ end }}` }),
+        ...stepAnnotations,
       },
     }),
   }

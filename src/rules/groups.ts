@@ -3,6 +3,7 @@ import { deferralRules } from './consumers.ts'
 import { decidedRules, sharedRules } from './decided.ts'
 import { deprecatedRules } from './deprecated.ts'
 import { exporterRules } from './exporter.ts'
+import { outageWorsened, stepsChanged } from './follow-ups.ts'
 import { interval } from './placeholders.ts'
 import type { Alerting, Group, Rule } from './rule.ts'
 import { coverageRules, targetRules } from './targets.ts'
@@ -23,9 +24,14 @@ export const mainGroups: readonly Group[] = [
   },
   {
     name: 'kafka-ha-kafka',
-    comment: 'The warnings that the exporter decides, and the alerts about a migration to KRaft.',
+    comment: 'The warnings that the exporter decides, the alerts about a migration to KRaft, and the follow-ups.',
     interval,
-    rules: [...decidedRules('warning'), ...decidedRules('critical').filter(isOfMigration)],
+    rules: [
+      ...decidedRules('warning'),
+      ...decidedRules('critical').filter(isOfMigration),
+      stepsChanged,
+      outageWorsened,
+    ],
   },
   {
     name: 'kafka-ha-consumers',

@@ -8,14 +8,27 @@ import type { Recording } from './rule.ts'
 
 const ofAlert = `${cluster}, alertname, consumergroup, topic, routing_id`
 
+/** The names that targets and entries most often share. Any other name needs `honor_labels`. */
+const ownerLabels = ['team', 'owner']
+
+/** Prometheus renames a series' label to exported_NAME if the target has a label of that name. This undoes that. */
+export function withEntryLabels(expr: string): string {
+  return ownerLabels.reduce(
+    (inner, name) => `label_replace(${inner}, "${name}", "$1", "exported_${name}", "(.+)")`,
+    expr,
+  )
+}
+
 export const alertLabelsRule: Recording = {
   record: 'kafka_ha:alert:labels',
-  comment: `The labels from group.limits, as one exporter had them when the alert began.`,
+  comment: `The labels from group.limits, as one exporter had them when the alert began. Its team and owner override the target's.`,
   expr: `
     topk by (${ofAlert}) (1,
       kafka_ha:alert:labels
       or on (${ofAlert})
-      group without (${replica}) (last_over_time(kafka_ha_alert_labels[2m]))
+      group without (${replica}) (
+        ${withEntryLabels('last_over_time(kafka_ha_alert_labels[2m])')}
+      )
     )
     and on (${ofAlert}) kafka_ha:alert:active`,
 }

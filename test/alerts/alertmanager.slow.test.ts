@@ -47,7 +47,10 @@ it('critical alerts are repeated every 4 hours, on the nested route too, and war
   const inherits = expect.not.objectContaining({ repeat_interval: expect.anything() as unknown }) as unknown
   expect(route).toMatchObject({
     repeat_interval: '12h',
-    routes: [{ matchers: ['severity="critical"'], repeat_interval: '4h', routes: [inherits, inherits] }],
+    routes: [
+      { repeat_interval: '4h' },
+      { matchers: ['severity="critical"'], repeat_interval: '4h', routes: [inherits, inherits, inherits] },
+    ],
   })
 })
 
@@ -131,10 +134,11 @@ describe.skipIf(maySkip && optionalTools.amtool.isMissing)('amtool', () => {
   const down = (broker: number, steps: string, more: object = {}, status = 'firing') => ({
     status,
     startsAt: new Date(broker * 1_000).toISOString(),
+    endsAt: '1970-01-01T00:01:00.5Z',
     labels: { alertname: 'KafkaBrokerDown', broker: String(broker) },
     annotations: {
       summary: 'A broker is down.',
-      description: `Broker ${broker} is down.`,
+      description: `pay: Broker ${broker} is down.${steps && ` To do: ${steps}`}`,
       steps,
       runbook_url: 'https://r',
       incident_url: `https://i/${broker}`,
@@ -149,16 +153,16 @@ describe.skipIf(maySkip && optionalTools.amtool.isMissing)('amtool', () => {
       down(3, 'Start broker 3 first. Keep its disk.', { affected: 'all.' }),
     ])
     expect(page).toBe(
-      'pay: A broker is down. (broker 3) To do: Start broker 3 first. Keep its disk. Affected: all. Also: A broker is down. (broker 2)',
+      'pay: Broker 3 is down. To do: Start broker 3 first. Keep its disk. Affected: all. Also: Broker 2 is down.',
     )
-    expect(heading).toBe('pay: 2 firing\npay: A broker is down.\nwarning')
+    expect(heading).toBe('pay: 2 firing\npay: Broker 3 is down.\nwarning')
     expect(text.split('\n')).toEqual([
-      'A broker is down. (broker 3)',
+      'Broker 3 is down.',
       'Affected: all.',
       'To do: Start broker 3 first. Keep its disk.',
       '<https://i/3|This incident> | <https://r|Runbook>',
-      'Also: A broker is down. (broker 2)',
-      'Resolved in the last 15 minutes: KafkaBrokerDown (broker 1)',
+      'Also: Broker 2 is down.',
+      'Resolved at 00:01:00 UTC: KafkaBrokerDown (broker 1)',
     ])
   })
 
@@ -167,6 +171,34 @@ describe.skipIf(maySkip && optionalTools.amtool.isMissing)('amtool', () => {
     const { page, text } = render([down(1, 'Wait.', first), down(2, 'Wait.', second), down(3, 'Wait.', second)])
     for (const each of [page, text])
       expect([first, second].map(({ caution }) => each.split(caution).length - 1)).toEqual([1, 1])
+  })
+
+  it('does not order what it reports as resolved, and dates and links the steps that follow', () => {
+    const at = (time: string) => ({ steps_at: `1970-01-01 ${time} UTC`, status_url: 'https://s/' })
+    const stale = [down(1, 'Start broker 2.', at('00:00:30')), down(2, 'Start broker 2.', at('00:00:55'), 'resolved')]
+    const { text: withheld } = render(stale)
+    expect(withheld).not.toContain('Start')
+    expect(withheld).toContain('<https://s/|Current steps>')
+    const changed = { ...down(1, 'Start broker 1.', at('00:00:55')), labels: { alertname: 'KafkaNextStepsChanged' } }
+    expect(render([...stale, changed]).text.split('\n')).toEqual([
+      'Broker 1 is down.',
+      'To do (as of 00:00:55 UTC): Start broker 1.',
+      '<https://s/|Current steps> | <https://i/1|This incident> | <https://r|Runbook>',
+      'Resolved at 00:01:00 UTC: KafkaBrokerDown (broker 2)',
+    ])
+  })
+
+  it('says no sentence twice, and links to each group', () => {
+    const behind = (id: string) =>
+      down(1, '', { description: `pay: ${id} lags (2 h). Check it (a|b).`, group_url: `https://g/${id}` })
+    const { page, text } = render([behind('a'), behind('b')])
+    expect(page).toBe('pay: a lags (2 h). Check it (a|b). Also: b lags (2 h).')
+    expect(text.match(/g\/.\|This group/g)).toEqual(['g/a|This group', 'g/b|This group'])
+  })
+
+  it("puts the summary and the subject before a plain rule's advice", () => {
+    const { page } = render([1, 2].map((id) => down(id, '', { description: 'Run may-stop.' })))
+    expect(page).toBe('pay: A broker is down (broker 1). Run may-stop. Also: A broker is down (broker 2).')
   })
 
   it('shows the description of an alert without steps', () => {
@@ -304,12 +336,12 @@ describe.skipIf(maySkip && optionalTools.Alertmanager.isMissing)('a real Alertma
     expect(notifiedIn('x').toSorted()).toEqual(expected.toSorted())
   })
 
-  it('sends one page per urgent alert, and one page for all others', () => {
+  it('sends one page for the outage, one for the data loss, and one for an outage that has worsened', () => {
     const pages = webhook.deliveries.filter(
       ({ receiver, labels }) => receiver === 'page' && labels['cluster'] === 'x' && labels['component'] !== 'exporter',
     )
     expect(pages.length).toBeGreaterThan(5)
-    expect(new Set(pages.map(({ notification }) => notification)).size).toBe(5)
+    expect(new Set(pages.map(({ notification }) => notification)).size).toBe(3)
   })
 
   it('notifies of a degraded broker instead of its consequences, but still of another broker that is down', () => {

@@ -78,6 +78,18 @@ describe('a decision', () => {
     expect([exporter.stateOf('KafkaHaClusterUnreachable'), exporter.stateOf(broker2)]).toEqual([2, 2])
   })
 
+  it('ends a cause together with its consequence, unless the consequence lasts', () => {
+    const full = { minIsr: { orders: 2 }, topics: { orders: [{ leader: 1, replicas: [1, 2, 3] }] } }
+    const short = { ...full, topics: { orders: [{ leader: 1, replicas: [1, 2, 3], isr: [1, 3] }] } }
+    const downFor = (seconds: number) => new Exporter().pass(10, full).pass(seconds, { ...short, ...dead })
+    const both = (exporter: Exporter) => [broker2, 'KafkaNoBrokerFailureMargin'].map((each) => exporter.stateOf(each))
+    const exporter = downFor(330)
+    expect(both(exporter.pass(20, short))).toEqual([2, 2])
+    for (let i = 0; i < 10; i++) expect(both(exporter.pass(10, full))).toEqual([0, 0])
+    expect(both(downFor(330).pass(90, short))).toEqual([0, 2])
+    expect(both(downFor(285).pass(30, short))).toEqual([0, 1])
+  })
+
   it('is absent while it is not known, and no subject counts as checked', () => {
     const offline = { topics: { orders: [{ leader: -1, replicas: [2, 3], isr: [2] }] }, dead: [2, 3] }
     const exporter = new Exporter().pass(10).pass(20, offline)
@@ -161,6 +173,19 @@ describe('the text of a firing alert', () => {
     ['orders-v1-0 is offline', 'orders-v2-0 is offline', false],
   ])('"%s" may stand for "%s": %s', (kept, current, isSame) => {
     expect(withoutFigures(kept) === withoutFigures(current)).toBe(isSame)
+  })
+
+  it('gets a new id with new steps, announces them, and stays under its old id for a minute', () => {
+    const exporter = new Exporter().pass(10).pass(50, { dead: [2, 3] })
+    const id = exporter.valueOf('text_id', broker2)
+    const ofId = () => exporter.text.split('\n').filter((line) => line.includes(`text_id="${id}"`))
+    const pieces = ofId()
+    expect(exporter.valueOf('new_steps_id', broker2)).toBe(0)
+    expect(exporter.pass(5, dead).valueOf('text_id', broker2)).not.toBe(id)
+    expect(exporter.valueOf('new_steps_id', broker2)).toBeGreaterThan(0)
+    expect(ofId()).toEqual(pieces)
+    exporter.pass(60, dead)
+    expect(ofId()).toEqual([])
   })
 
   it('starts no new series while the fault stays the same', () => {

@@ -81,8 +81,8 @@ const faultSeries: Readonly<Record<string, Readonly<Record<string, Value>>>> = {
   },
   KafkaHaNoExporter: { up: level(1, undefined), kafka_ha_cluster_reachable: level(1, undefined) },
 }
-/** Tested in alerts/tests instead: these alerts need hours of history, or a Prometheus without any exporter. */
-const elsewhere = ['KafkaHaNeverScraped', 'KafkaDiskFullSoon']
+/** Tested in alerts/tests instead: these alerts need hours of history, other alerts, or a Prometheus without any exporter. */
+const elsewhere = ['KafkaHaNeverScraped', 'KafkaDiskFullSoon', 'KafkaNextStepsChanged', 'KafkaOutageWorsened']
 
 /** The scrape times. The scrape after the one that sees a fault begin is 10 s late, as a worst case. */
 function scrapesEvery(interval: number): ReadonlySet<number> {

@@ -51,7 +51,7 @@ describe('the rules', () => {
     expect(labels['severity']).toMatch(/^(critical|warning)$/)
     expect(labels['component']).toMatch(/^(kafka|quorum|exporter)$/)
     // A rule may omit `for` only if the exporter has already waited.
-    expect(rule.for ?? rule.expr).toMatch(/^\d+[smh]$|kafka_ha:alert:firing\{alertname=/)
+    expect(rule.for ?? rule.expr).toMatch(/^\d+[smh]$|kafka_ha:alert:firing\{alertname=|kafka_ha_alert_new_steps_id/)
     // The summary has no template, so that a notification can show it once for a whole group.
     expect(annotations['summary']).toMatch(/^[A-Z][^{}]+\.$/)
     expect(annotations['description']?.length).toBeGreaterThan(80)
@@ -64,7 +64,7 @@ describe('the rules', () => {
     (_, { annotations }) => {
       const queries = Object.values(annotations).flatMap(queriesIn)
       expect(new Set(queries.map((query) => query.replace(/annotation!?='\w+'/, ''))).size).toBeLessThanOrEqual(2)
-      expect(annotations['description']).toContain(annotations['caution'] ?? '')
+      expect(annotations['description']).toContain(annotations['caution']?.replaceAll(/\{\{.*?\}\}/g, '') ?? '')
       expect(annotations['description']?.replaceAll(/\{\{.*?\}\}/g, '').length).toBeGreaterThan(60)
     },
   )

@@ -123,7 +123,11 @@ export function firingsOf(
 ): Map<string, Map<string, Firing>> {
   const rules = rulesIn(ruleFile).map((rule) => ({ ...rule, annotations: undefined }))
   const read = new Set(rules.flatMap(({ expr }) => expr.match(/\w+/g) ?? []))
-  const [firing, range] = ['ALERTS{alertstate="firing"}', `[${seconds + 60}s:${intervalSeconds}s]`]
+  // A follow-up reports no fault of its own.
+  const [firing, range] = [
+    'ALERTS{alertstate="firing",alertname!~"KafkaNextStepsChanged|KafkaOutageWorsened"}',
+    `[${seconds + 60}s:${intervalSeconds}s]`,
+  ]
   const queries = [
     `min_over_time(timestamp(${firing})${range})`,
     `max_over_time(timestamp(${firing})${range})`,

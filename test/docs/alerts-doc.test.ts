@@ -78,7 +78,7 @@ function tableOf(listed: readonly Rule[]): string {
     linkOf(rule),
     rule.annotations['summary'] ?? '',
     rule.labels['severity'] ?? '',
-    ruleWait(rule) ?? '',
+    ruleWait(rule) ?? 'none',
     directWait(rule) === undefined ? 'no' : 'yes',
   ])
   return table(['alert', 'meaning', 'severity', 'wait', 'direct'], rows)

@@ -9,7 +9,10 @@ export const targetLabels: ReadonlySet<string> = new Set(['job', 'namespace', 'i
 /** The series that Prometheus generates itself or from the shipped recording rules, with their labels. */
 const ofPrometheus: ReadonlyMap<string, ReadonlySet<string>> = new Map([
   ['up', new Set<string>()],
-  ['ALERTS', new Set(['alertname', 'alertstate', 'severity', 'component', 'source', 'broker', 'kind'])],
+  [
+    'ALERTS',
+    new Set(['alertname', 'alertstate', 'severity', 'component', 'source', 'broker', 'kind', 'consumergroup']),
+  ],
   ...['state', 'active', 'firing', 'labels', 'deferred_since'].map(
     (name) => [`kafka_ha:alert:${name}`, labelsOf('kafka_ha_alert_state') ?? new Set<string>()] as const,
   ),

@@ -133,7 +133,7 @@ export const faultKinds = {
     withoutBrokers: true,
     isShown: ({ judgement }, { holds }): boolean => holds === true && judgement.reachable !== undefined,
     brokers: (situation): readonly number[] => combinedVoters(situation) ?? [],
-    alert: critical('KafkaQuorumLost', 'The quorum is lost. Nothing fails over. Do not restart running brokers.', {
+    alert: critical('KafkaQuorumLost', 'The quorum is lost. Nothing fails over.', {
       agreement: 'all',
       ...ofQuorum,
       isUrgent: true,
