@@ -14,20 +14,33 @@ route:
   repeat_interval: 12h
   routes:
     # Put the routes for the labels of group.limits here: the first route that matches takes the alert.
+
+    # A second incident, for an urgent alert that would otherwise hide in an old one.
+    - matchers: ['alertname="KafkaOutageWorsened"']
+      receiver: page
+      group_interval: 15s
+      repeat_interval: 4h
     - matchers: ['severity="critical"']
       receiver: page
       # The nested route inherits this interval.
       repeat_interval: 4h
       routes:
-        # Urgent alerts get their own group, so they do not wait for the 80 s of other alerts. A group of one alert causes no duplicates.
-        - matchers: ['alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless|KafkaRecordsTruncated"']
+        # A data loss alerts for an hour, and must not keep the incident of an outage open.
+        - matchers: ['alertname=~"KafkaRecordsTruncated|KafkaCanaryRecordsLost|KafkaUncleanLeaderElection"']
           group_by: [job, namespace, cluster, kafka_cluster, alertname]
           group_interval: 15s
         # A consumer group's page must not absorb an outage of Kafka, or the page of another team.
         - matchers: ['consumergroup!=""']
           group_by: [job, namespace, cluster, kafka_cluster, consumergroup]
+        # One outage opens one incident, however many alerts it causes. An urgent alert cannot wait for 80 s, so this group can
+        # repeat a notification while some of its alerts have resolved. The pager merges those by the group's key.
+        - matchers: ['component=~"kafka|quorum"']
+          group_by: [job, namespace, cluster, kafka_cluster]
+          group_interval: 15s
 
 # A cause inhibits its consequences. Alerts about the impact on clients are never inhibited.
+# If you keep kube-prometheus-stack's inhibit_rules, add kafka_cluster and consumergroup to each "equal: [namespace, alertname]".
+# Otherwise one consumer group's critical alert mutes the warnings of all other groups.
 inhibit_rules:
   - source_matchers: [ alertname="KafkaHaClusterUnreachable" ]
     target_matchers: [ alertname=~"KafkaControllerUnableToAct|KafkaBrokerDown|KafkaNoBrokerFailureMargin" ]
@@ -90,21 +103,47 @@ receivers:
         severity: critical
         # PagerDuty shows 1,024 characters, so the steps and their cautions come early.
         description: |-
-          {{ define "kafka.line" }}{{ .Annotations.summary }}{{ with .Labels.broker }} (broker {{ . }}){{ end -}}
-          {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }} ({{ printf "%.60q" . }}){{ end }}{{ end -}}
-          {{ or .GroupLabels.kafka_cluster .GroupLabels.cluster .GroupLabels.job "Kafka" }}: {{ with .Alerts.Firing }}{{ $lead := index . 0 }}{{ $at := 0 }}{{ range $i, $_ := . -}}
-          {{ if and .Annotations.steps (or (not $lead.Annotations.steps) (.StartsAt.After $lead.StartsAt)) }}{{ $lead = . }}{{ $at = $i }}{{ end -}}
+          {{ $name := or .GroupLabels.kafka_cluster .GroupLabels.cluster .GroupLabels.job "Kafka" }}{{ with .Alerts.Firing -}}
+          {{ $guide := index . 0 }}{{ $newest := "" }}{{ range . }}{{ $time := print .Annotations.steps_at " " (.StartsAt.UTC.Format "20060102150405") -}}
+          {{ if and .Annotations.steps (gt $time $newest) }}{{ $guide = . }}{{ $newest = $time }}{{ end }}{{ end -}}
+          {{ $lead := $guide }}{{ $urgent := "KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless" -}}
+          {{ range . }}{{ if and .Annotations.steps (match $urgent .Labels.alertname) (not (match $urgent $lead.Labels.alertname)) }}{{ $lead = . }}{{ end }}{{ end -}}
+          {{ $cluster := (reReplaceAll "[[:punct:]]" "\\$0" $name) }}{{ $new := "" }}{{ with $lead -}}
+          {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
+          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "(^| )" $cluster "[:;,. ]") .Annotations.description)) -}}
+          {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
+          {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
+          {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}
+          {{ if .Annotations.steps }}{{ $new = reReplaceAll " (Affected|To do): .*" "" $new -}}
+          {{ else if $guide.Annotations.steps }}{{ $new = reReplaceAll " Follow the steps on .*" "" $new }}{{ end -}}
           {{ end -}}
-          {{ with $lead.Annotations.steps }}{{ template "kafka.line" $lead }} To do: {{ . }}{{ with $lead.Annotations.caution }} {{ . }}{{ end -}}
-          {{ with $lead.Annotations.affected }} Affected: {{ . }}{{ end -}}
-          {{ else }}{{ $lead.Annotations.description }}{{ end -}}
-          {{ range $i, $alert := . }}{{ if and (lt $i 8) (ne $i $at) }} Also: {{ template "kafka.line" . }}{{ if and .Annotations.caution (ne .Annotations.caution $lead.Annotations.caution) }} {{ .Annotations.caution }}{{ end }}{{ end }}{{ end -}}
-          {{ if gt (len .) 8 }} More alerts are firing.{{ end -}}
-          {{ else }}These alerts have resolved. Others may still be firing.{{ end }}
+          {{ $steps := $guide.Annotations.steps }}{{ if and $steps (not $guide.Annotations.steps_at) }}{{ range . -}}
+          {{ if and .Annotations.steps (not (match (reReplaceAll "[[:punct:]]" "\\$0" .Annotations.caution) $steps)) }}{{ $steps = print $steps " " .Annotations.caution }}{{ end }}{{ end }}{{ end -}}
+          {{ $todo := print "To do" (reReplaceAll "^[^ ]+ (.+)" " (as of $1)" $guide.Annotations.steps_at) ": " -}}
+          {{ $said := print $new " " $steps -}}
+          {{ if and $steps (gt (len $said) 920) }}{{ $new = reReplaceAll "^(.{40,300}[.]) .*" "$1" $new | printf "%.300s" }}{{ end -}}
+          {{ $text := print $name ": " $new }}{{ with $steps }}{{ $text = print $text " " $todo . }}{{ end -}}
+          {{ with $guide.Annotations.affected }}{{ $longer := print $text " Affected: " . }}{{ if le (len $longer) 995 }}{{ $text = $longer }}{{ end }}{{ end -}}
+          {{ $more := gt (len .) 8 }}{{ range $i, $_ := . }}{{ if lt $i 8 -}}
+          {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
+          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "(^| )" $cluster "[:;,. ]") .Annotations.description)) -}}
+          {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
+          {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
+          {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}
+          {{ if .Annotations.steps }}{{ $new = reReplaceAll " (Affected|To do): .*" "" $new -}}
+          {{ else if $guide.Annotations.steps }}{{ $new = reReplaceAll " Follow the steps on .*" "" $new }}{{ end -}}
+          {{ $known := (reReplaceAll "[[:punct:]]" "\\$0" $said) | reReplaceAll "[.] +" ".|" -}}
+          {{ $new = $new | reReplaceAll "[.] +" ".\n" | reReplaceAll (print "(?m)^(" $known ")$") "" | reReplaceAll "^\n+|\n+$" "" | reReplaceAll "\n+" " " -}}
+          {{ $said = print $said " " $new -}}
+          {{ with $new }}{{ $longer := print $text " Also: " . }}{{ if le (len $longer) 995 }}{{ $text = $longer }}{{ else }}{{ $more = true }}{{ end }}{{ end -}}
+          {{ end }}{{ end }}{{ $text }}{{ if $more }} More alerts are firing.{{ end -}}
+          {{ else }}{{ $name }}: These alerts have resolved. Others may still be firing.{{ end }}
         links:
           # PagerDuty rejects a link without a URL.
           - text: '{{ if .CommonAnnotations.incident_url }}This incident{{ else }}Runbook{{ end }}'
             href: '{{ or .CommonAnnotations.incident_url (index (or .Alerts.Firing .Alerts) 0).Annotations.runbook_url .ExternalURL }}'
+          - text: '{{ $text := "Alertmanager" }}{{ range .Alerts }}{{ if .Annotations.group_url }}{{ $text = "This group" }}{{ else if .Annotations.status_url }}{{ $text = "Current steps" }}{{ end }}{{ end }}{{ $text }}'
+            href: '{{ $url := .ExternalURL }}{{ range .Alerts }}{{ $url = or .Annotations.group_url .Annotations.status_url $url }}{{ end }}{{ $url }}'
   - name: chat
     slack_configs:
       - api_url: https://hooks.slack.com/services/FILL-IN
@@ -118,28 +157,71 @@ receivers:
           {{ or .GroupLabels.kafka_cluster .GroupLabels.cluster .GroupLabels.job "Kafka" }}:
           {{ with .Alerts.Firing }}{{ len . }} firing{{ else }}{{ len .Alerts }} resolved, others may still be firing{{ end }}
         # The text of the push notification. The default is a list of label values.
-        fallback: >-
-          {{ or .GroupLabels.kafka_cluster .GroupLabels.cluster .GroupLabels.job "Kafka" }}:
-          {{ with .Alerts.Firing }}{{ (index . 0).Annotations.summary }}{{ else }}{{ len .Alerts }} resolved, others may still be firing{{ end }}
-        text: |-
-          {{ define "kafka.line" }}{{ .Annotations.summary }}{{ with .Labels.broker }} (broker {{ . }}){{ end -}}
-          {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }} ({{ printf "%.60q" . | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" }}){{ end }}{{ end -}}
-          {{ define "kafka.text" }}{{ reReplaceAll "[[:cntrl:]]" " " . | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" }}{{ end -}}
-          {{ with .Alerts.Firing }}{{ $lead := index . 0 }}{{ $at := 0 }}{{ range $i, $_ := . -}}
-          {{ if and .Annotations.steps (or (not $lead.Annotations.steps) (.StartsAt.After $lead.StartsAt)) }}{{ $lead = . }}{{ $at = $i }}{{ end -}}
+        fallback: |-
+          {{ $name := or .GroupLabels.kafka_cluster .GroupLabels.cluster .GroupLabels.job "Kafka" }}{{ with .Alerts.Firing -}}
+          {{ $guide := index . 0 }}{{ $newest := "" }}{{ range . }}{{ $time := print .Annotations.steps_at " " (.StartsAt.UTC.Format "20060102150405") -}}
+          {{ if and .Annotations.steps (gt $time $newest) }}{{ $guide = . }}{{ $newest = $time }}{{ end }}{{ end -}}
+          {{ $lead := $guide }}{{ $urgent := "KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless" -}}
+          {{ range . }}{{ if and .Annotations.steps (match $urgent .Labels.alertname) (not (match $urgent $lead.Labels.alertname)) }}{{ $lead = . }}{{ end }}{{ end -}}
+          {{ $cluster := (reReplaceAll "[[:punct:]]" "\\$0" $name) }}{{ $new := "" }}{{ with $lead -}}
+          {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
+          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "(^| )" $cluster "[:;,. ]") .Annotations.description)) -}}
+          {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
+          {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
+          {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}
+          {{ if .Annotations.steps }}{{ $new = reReplaceAll " (Affected|To do): .*" "" $new -}}
+          {{ else if $guide.Annotations.steps }}{{ $new = reReplaceAll " Follow the steps on .*" "" $new }}{{ end -}}
           {{ end -}}
-          {{ with $lead.Annotations.steps }}{{ template "kafka.line" $lead }}
-          {{ with $lead.Annotations.affected }}Affected: {{ template "kafka.text" . }}
-          {{ end }}To do: {{ template "kafka.text" . }}{{ with $lead.Annotations.caution }} {{ . }}{{ end -}}
-          {{ else }}{{ template "kafka.text" $lead.Annotations.description }}{{ end }}
-          {{ with $lead.Annotations.incident_url }}<{{ . }}|This incident> | {{ end }}<{{ $lead.Annotations.runbook_url }}|Runbook>
-          {{ range $i, $alert := . }}{{ if and (lt $i 8) (ne $i $at) -}}
-          Also: {{ if .Annotations.steps }}{{ template "kafka.line" . }}{{ if and .Annotations.caution (ne .Annotations.caution $lead.Annotations.caution) }} {{ .Annotations.caution }}{{ end }}
-          {{- else }}{{ template "kafka.text" .Annotations.description }}{{ end }}
-          {{- if ne .Labels.alertname $lead.Labels.alertname }} <{{ .Annotations.runbook_url }}|Its runbook>{{ end }}
-          {{ end }}{{ end }}{{ if gt (len .) 8 }}More alerts are firing.
+          {{ $name }}: {{ reReplaceAll " To do: .*" "" $new | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" -}}
+          {{ else }}{{ $name }}: {{ len .Alerts }} resolved, others may still be firing{{ end }}
+        text: |-
+          {{ define "kafka.text" }}{{ reReplaceAll "[[:cntrl:]]" " " . | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" }}{{ end -}}
+          {{ $name := or .GroupLabels.kafka_cluster .GroupLabels.cluster .GroupLabels.job "Kafka" }}{{ with .Alerts.Firing -}}
+          {{ $guide := index . 0 }}{{ $newest := "" }}{{ range . }}{{ $time := print .Annotations.steps_at " " (.StartsAt.UTC.Format "20060102150405") -}}
+          {{ if and .Annotations.steps (gt $time $newest) }}{{ $guide = . }}{{ $newest = $time }}{{ end }}{{ end -}}
+          {{ $lead := $guide }}{{ $urgent := "KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless" -}}
+          {{ range . }}{{ if and .Annotations.steps (match $urgent .Labels.alertname) (not (match $urgent $lead.Labels.alertname)) }}{{ $lead = . }}{{ end }}{{ end -}}
+          {{ $cluster := (reReplaceAll "[[:punct:]]" "\\$0" $name) }}{{ $new := "" }}{{ with $lead -}}
+          {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
+          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "(^| )" $cluster "[:;,. ]") .Annotations.description)) -}}
+          {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
+          {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
+          {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}
+          {{ if .Annotations.steps }}{{ $new = reReplaceAll " (Affected|To do): .*" "" $new -}}
+          {{ else if $guide.Annotations.steps }}{{ $new = reReplaceAll " Follow the steps on .*" "" $new }}{{ end -}}
+          {{ end -}}
+          {{ $steps := $guide.Annotations.steps }}{{ if and $steps (not $guide.Annotations.steps_at) }}{{ range . -}}
+          {{ if and .Annotations.steps (not (match (reReplaceAll "[[:punct:]]" "\\$0" .Annotations.caution) $steps)) }}{{ $steps = print $steps " " .Annotations.caution }}{{ end }}{{ end }}{{ end -}}
+          {{ $todo := print "To do" (reReplaceAll "^[^ ]+ (.+)" " (as of $1)" $guide.Annotations.steps_at) ": " -}}
+          {{ $said := print $new " " $steps -}}
+          {{ $outdated := false }}{{ with $at := $guide.Annotations.steps_at }}{{ range $.Alerts.Resolved -}}
+          {{ if and .Annotations.steps (gt (.EndsAt.UTC.Format "2006-01-02 15:04:05") $at) }}{{ $outdated = true }}{{ end }}{{ end }}{{ end -}}
+          {{ range . }}{{ if eq .Labels.alertname "KafkaNextStepsChanged" }}{{ $outdated = false }}{{ end }}{{ end -}}
+          {{ template "kafka.text" $new }}
+          {{ if and $steps $outdated }}The steps may have changed. Read the current ones on the status page before you act.
+          {{ else if $steps }}{{ with $guide.Annotations.affected }}Affected: {{ template "kafka.text" . }}
+          {{ end }}{{ $todo }}{{ template "kafka.text" $steps }}
+          {{ end }}{{ with $guide.Annotations.status_url }}<{{ . }}|Current steps> | {{ end }}{{ with $lead.Annotations.group_url }}<{{ . }}|This group> | {{ end -}}
+          {{ with $guide.Annotations.incident_url }}<{{ . }}|This incident> | {{ end }}<{{ $lead.Annotations.runbook_url }}|Runbook>
+          {{ range $i, $_ := . }}{{ if lt $i 8 -}}
+          {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
+          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "(^| )" $cluster "[:;,. ]") .Annotations.description)) -}}
+          {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
+          {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
+          {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}
+          {{ if .Annotations.steps }}{{ $new = reReplaceAll " (Affected|To do): .*" "" $new -}}
+          {{ else if $guide.Annotations.steps }}{{ $new = reReplaceAll " Follow the steps on .*" "" $new }}{{ end -}}
+          {{ $known := (reReplaceAll "[[:punct:]]" "\\$0" $said) | reReplaceAll "[.] +" ".|" -}}
+          {{ $new = $new | reReplaceAll "[.] +" ".\n" | reReplaceAll (print "(?m)^(" $known ")$") "" | reReplaceAll "^\n+|\n+$" "" | reReplaceAll "\n+" " " -}}
+          {{ $said = print $said " " $new -}}
+          {{ if $new }}Also: {{ template "kafka.text" $new }}{{ with .Annotations.group_url }} <{{ . }}|This group>{{ end -}}
+          {{ if ne .Labels.alertname $lead.Labels.alertname }} <{{ .Annotations.runbook_url }}|Its runbook>{{ end }}
+          {{ end }}{{ end }}{{ end }}{{ if gt (len .) 8 }}More alerts are firing.
           {{ end }}{{ end -}}
-          {{ range $i, $alert := .Alerts.Resolved }}{{ if lt $i 8 }}Resolved in the last 15 minutes: {{ .Labels.alertname }}
-          {{- with .Labels.broker }} (broker {{ . }}){{ end -}}
-          {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.instance }} ({{ printf "%.60q" . | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" }}){{ end }}
-          {{ end }}{{ end }}{{ if gt (len .Alerts.Resolved) 8 }}More alerts have resolved.{{ end }}
+          {{ range $i, $_ := .Alerts.Resolved }}{{ if and (lt $i 8) (ne .Labels.alertname "KafkaNextStepsChanged") -}}
+          {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
+          {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
+          Resolved at {{ .EndsAt.UTC.Format "15:04:05" }} UTC: {{ .Labels.alertname }}{{ $subject | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" -}}
+          {{ with .Annotations.group_url }} <{{ . }}|This group>{{ end }}
+          {{ end }}{{ end }}{{ if gt (len .Alerts.Resolved) 8 }}More alerts have resolved. {{ end -}}
+          {{ if and (not .Alerts.Firing) (eq .CommonLabels.alertname "KafkaNextStepsChanged") }}The last steps no longer apply.{{ end }}

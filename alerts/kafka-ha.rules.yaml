@@ -55,13 +55,15 @@ groups:
           )
           unless on (job, namespace, cluster, kafka_cluster) kafka_ha:cluster:retired
 
-      # The labels from group.limits, as one exporter had them when the alert began.
+      # The labels from group.limits, as one exporter had them when the alert began. Its team and owner override the target's.
       - record: kafka_ha:alert:labels
         expr: |-
           topk by (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) (1,
             kafka_ha:alert:labels
             or on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id)
-            group without (instance, pod, container, endpoint, service, node, prometheus_replica, pod_template_hash, controller_revision_hash, kubernetes_pod_name) (last_over_time(kafka_ha_alert_labels[2m]))
+            group without (instance, pod, container, endpoint, service, node, prometheus_replica, pod_template_hash, controller_revision_hash, kubernetes_pod_name) (
+              label_replace(label_replace(last_over_time(kafka_ha_alert_labels[2m]), "team", "$1", "exported_team", "(.+)"), "owner", "$1", "exported_owner", "(.+)")
+            )
           )
           and on (job, namespace, cluster, kafka_cluster, alertname, consumergroup, topic, routing_id) kafka_ha:alert:active
 
@@ -87,8 +89,12 @@ groups:
             {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation='affected'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
           steps: &steps |-
             {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation='steps'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+          steps_at: &steps_at |-
+            {{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}
           incident_url: &incident_url |-
             {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+          status_url: &status_url |-
+            {{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id='%.0f'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacertificateexpired
 
       - alert: KafkaHaClusterUnreachable
@@ -97,24 +103,28 @@ groups:
         annotations:
           summary: No exporter can reach any broker.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No exporter can reach any broker. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Keep the brokers' disks.
-          caution: Keep the brokers' disks.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No exporter can reach any broker. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks.{{ end }}
+          caution: "{{ if not $value }}Keep the brokers' disks.{{ end }}"
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaclusterunreachable
 
       - alert: KafkaQuorumLost
         expr: max by (job, namespace, cluster, kafka_cluster, kind) (kafka_ha:alert:firing{alertname="KafkaQuorumLost"})
         labels: { severity: critical, component: quorum }
         annotations:
-          summary: The quorum is lost. Nothing fails over. Do not restart running brokers.
+          summary: The quorum is lost. Nothing fails over.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The quorum is lost. Nothing fails over. Do not restart running brokers. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Do not restart running brokers unless a step says so.
-          caution: Do not restart running brokers unless a step says so.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The quorum is lost. Nothing fails over. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+          caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaquorumlost
 
       - alert: KafkaBrokerNotAcceptingConnections
@@ -123,11 +133,13 @@ groups:
         annotations:
           summary: A running broker takes no new connections.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A running broker takes no new connections. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Run may-stop before you restart another broker.
-          caution: Run may-stop before you restart another broker.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A running broker takes no new connections. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+          caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokernotacceptingconnections
 
       - alert: KafkaPartitionsLeaderless
@@ -136,11 +148,13 @@ groups:
         annotations:
           summary: Partitions have no leader and are offline.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Keep the brokers' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.
-          caution: Keep the brokers' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}
+          caution: "{{ if not $value }}Keep the brokers' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}"
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsleaderless
 
       - alert: KafkaPartitionLeadersUnreachable
@@ -149,11 +163,13 @@ groups:
         annotations:
           summary: Partition leaders are unreachable and have not failed over.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partition leaders are unreachable and have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Do not restart running brokers unless a step says so.
-          caution: Do not restart running brokers unless a step says so.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partition leaders are unreachable and have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+          caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionleadersunreachable
 
       - alert: KafkaAcksAllWritesStalled
@@ -162,11 +178,13 @@ groups:
         annotations:
           summary: Writes with acks=all are stalled.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Writes with acks=all are stalled. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Do not restart running brokers unless a step says so.
-          caution: Do not restart running brokers unless a step says so.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Writes with acks=all are stalled. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+          caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaacksallwritesstalled
 
       - alert: KafkaPartitionsUnderMinIsr
@@ -175,11 +193,13 @@ groups:
         annotations:
           summary: Partitions are under min ISR and reject writes with acks=all.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} On Kafka 4, do not change min.insync.replicas while partitions are offline.
-          caution: On Kafka 4, do not change min.insync.replicas while partitions are offline.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}
+          caution: '{{ if not $value }}On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}'
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsunderminisr
 
       - alert: KafkaConsumerGroupsStalled
@@ -188,11 +208,13 @@ groups:
         annotations:
           summary: Consumer groups are stalled and can neither commit nor rebalance.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Consumer groups are stalled and can neither commit nor rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Do not restart consumers: that would prolong the stall.
-          caution: 'Do not restart consumers: that would prolong the stall.'
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Consumer groups are stalled and can neither commit nor rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart consumers: that would prolong the stall.{{ end }}
+          caution: '{{ if not $value }}Do not restart consumers: that would prolong the stall.{{ end }}'
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaconsumergroupsstalled
 
       - alert: KafkaControllerUnableToAct
@@ -201,11 +223,13 @@ groups:
         annotations:
           summary: No controller is able to act. Nothing fails over.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Do not restart running brokers unless a step says so.
-          caution: Do not restart running brokers unless a step says so.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+          caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacontrollerunabletoact
 
       - alert: KafkaRecordsTruncated
@@ -236,11 +260,13 @@ groups:
         annotations:
           summary: A broker has an offline log directory.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Run may-stop before you restart another broker.
-          caution: Run may-stop before you restart another broker.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+          caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkalogdiroffline
 
       - alert: KafkaConsumerGroupBehind
@@ -255,6 +281,7 @@ groups:
           summary: A consumer group has high lag.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. Check its consumers.{{ end }}
+          group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaconsumergroupbehind
 
       - alert: KafkaRecordsLost
@@ -269,6 +296,7 @@ groups:
           summary: Records were deleted before a consumer group had read them.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Records were deleted before a consumer group had read them. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic's retention, then find the cause of the lag.{{ end }}
+          group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkarecordslost
 
       - alert: KafkaHaBlind
@@ -283,7 +311,7 @@ groups:
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Brokers respond, but no exporter can read the cluster's state. (source={{ $labels.source }}) This may be out of date: no exporter has details now. Check the exporter's log and its ACLs.{{ end }}
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahablind
 
-  # The warnings that the exporter decides, and the alerts about a migration to KRaft.
+  # The warnings that the exporter decides, the alerts about a migration to KRaft, and the follow-ups.
   - name: kafka-ha-kafka
     interval: 5s
     rules:
@@ -293,11 +321,13 @@ groups:
         annotations:
           summary: A broker is down.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is down. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Run may-stop before you restart another broker.
-          caution: Run may-stop before you restart another broker.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is down. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+          caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokerdown
 
       - alert: KafkaBrokerUnregistered
@@ -306,11 +336,13 @@ groups:
         annotations:
           summary: A broker is running but not registered.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but not registered. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Run may-stop before you restart another broker.
-          caution: Run may-stop before you restart another broker.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but not registered. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+          caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokerunregistered
 
       - alert: KafkaBrokerDegraded
@@ -319,11 +351,13 @@ groups:
         annotations:
           summary: A broker is running but does not work properly.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but does not work properly. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Run may-stop before you stop a broker: it may have the only complete copy of a partition.
-          caution: 'Run may-stop before you stop a broker: it may have the only complete copy of a partition.'
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but does not work properly. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you stop a broker: it may have the only complete copy of a partition.{{ end }}
+          caution: '{{ if not $value }}Run may-stop before you stop a broker: it may have the only complete copy of a partition.{{ end }}'
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokerdegraded
 
       - alert: KafkaBrokerCrashLooping
@@ -341,11 +375,13 @@ groups:
         annotations:
           summary: Replicas stay out of sync although their broker is up.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Replicas stay out of sync although their broker is up. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Run may-stop before you restart another broker.
-          caution: Run may-stop before you restart another broker.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Replicas stay out of sync although their broker is up. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+          caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsunderreplicated
 
       - alert: KafkaNoBrokerFailureMargin
@@ -354,11 +390,13 @@ groups:
         annotations:
           summary: No redundancy is left for another broker failure.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No redundancy is left for another broker failure. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Do not restart running brokers unless a step says so.
-          caution: Do not restart running brokers unless a step says so.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No redundancy is left for another broker failure. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+          caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkanobrokerfailuremargin
 
       - alert: KafkaQuorumNoFailureMargin
@@ -367,11 +405,13 @@ groups:
         annotations:
           summary: One more voter failure would lose the quorum.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Do not restart another voter until the missing one is back.
-          caution: Do not restart another voter until the missing one is back.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart another voter until the missing one is back.{{ end }}
+          caution: '{{ if not $value }}Do not restart another voter until the missing one is back.{{ end }}'
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaquorumnofailuremargin
 
       - alert: KafkaMigrationStuck
@@ -383,7 +423,9 @@ groups:
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft cannot go on. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkamigrationstuck
 
       - alert: KafkaControllerUnstable
@@ -415,7 +457,9 @@ groups:
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}ZooKeeper and the brokers disagree on the controller. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacontrollerdisputed
 
       - alert: KafkaAddressWrong
@@ -463,7 +507,9 @@ groups:
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running, but no exporter can connect to it. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahacannotconnect
 
       - alert: KafkaHaCanaryNotWorking
@@ -481,12 +527,73 @@ groups:
         annotations:
           summary: The migration to KRaft has put failover or the metadata at risk.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }} Do not restart running brokers unless a step says so.
-          caution: Do not restart running brokers unless a step says so.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+          caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
           affected: *affected
           steps: *steps
+          steps_at: *steps_at
           incident_url: *incident_url
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkamigrationunsafe
+
+      # Each new list of steps is a new alert. Its id is a value in the exporter's series, because a series that ends
+      # while Prometheus restarts stays visible for 5 minutes.
+      - alert: KafkaNextStepsChanged
+        expr: |-
+          count_values by (job, namespace, cluster, kafka_cluster) ("steps_id",
+            topk by (job, namespace, cluster, kafka_cluster) (1,
+              kafka_ha_alert_new_steps_id > 0
+              and topk by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id) (1, kafka_ha_alert_text_rank)
+              and on (job, namespace, cluster, kafka_cluster, alertname, broker) ALERTS{alertstate="firing"}
+            )
+          )
+          * on (job, namespace, cluster, kafka_cluster) group_left () (
+            kafka_ha_alert_text_id and topk by (job, namespace, cluster, kafka_cluster) (1,
+              kafka_ha_alert_new_steps_id > 0
+              and topk by (job, namespace, cluster, kafka_cluster, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id) (1, kafka_ha_alert_text_rank)
+              and on (job, namespace, cluster, kafka_cluster, alertname, broker) ALERTS{alertstate="firing"}
+            )
+          )
+        labels: { severity: warning, component: kafka }
+        annotations:
+          summary: The next steps have changed.
+          description: |-
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The next steps have changed. Follow the steps on the exporter's status page.{{ end }}
+          affected: *affected
+          steps: *steps
+          steps_at: *steps_at
+          incident_url: *incident_url
+          status_url: *status_url
+          runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkanextstepschanged
+
+      # An urgent alert has joined a page that is over 10 minutes old, and probably acknowledged. The shipped routes page
+      # for this warning. Routes that give each urgent alert a page of its own need not.
+      - alert: KafkaOutageWorsened
+        expr: |-
+          max by (job, namespace, cluster, kafka_cluster) (
+            kafka_ha:alert:firing and on (job, namespace, cluster, kafka_cluster, alertname) ALERTS{alertstate="firing",severity="critical",alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless"}
+            unless present_over_time(kafka_ha:alert:firing{alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless"}[10m] offset 2m)
+          )
+          and on (job, namespace, cluster, kafka_cluster) (
+            ALERTS{alertstate="firing",severity="critical",component=~"kafka|quorum",consumergroup="",alertname!~"KafkaRecordsTruncated|KafkaCanaryRecordsLost|KafkaUncleanLeaderElection"}
+            and ALERTS{alertstate="firing",severity="critical",component=~"kafka|quorum"} offset 10m
+          )
+          unless on (job, namespace, cluster, kafka_cluster)
+          present_over_time(kafka_ha:alert:firing{alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost"}[10m] offset 2m)
+          or
+          max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless"})
+          and on (job, namespace, cluster, kafka_cluster) ALERTS{alertname="KafkaOutageWorsened"}
+        labels: { severity: warning, component: kafka }
+        annotations:
+          summary: An outage has become worse since its first page.
+          description: |-
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An outage has become worse. Follow the steps on the exporter's status page.{{ end }}
+          affected: *affected
+          steps: *steps
+          steps_at: *steps_at
+          incident_url: *incident_url
+          status_url: *status_url
+          runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaoutageworsened
 
   # The warnings about consumer groups that the exporter decides, and the waits that it leaves to Prometheus.
   - name: kafka-ha-consumers
@@ -528,6 +635,7 @@ groups:
           summary: Retention is about to delete records that a consumer group has not read.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}
+          group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkarecordsabouttobelost
 
       - alert: KafkaCommitsBeyondEnd
@@ -542,6 +650,7 @@ groups:
           summary: A committed offset is beyond the log end. Records were lost.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}
+          group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacommitsbeyondend
 
       - alert: KafkaPartitionNeverCommitted
@@ -556,6 +665,7 @@ groups:
           summary: A consumer group has never committed in an assigned partition.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer's log for a failing record.{{ end }}
+          group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionnevercommitted
 
   # This alert needs Prometheus' history. While its condition is unknown, the last part of its rule (or ... ALERTS)

@@ -132,6 +132,7 @@ describe.each<[AlertName, OffsetSpec, minutes: number, string]>([
         exp_annotations: {
           summary: alertRules[name].summary,
           description: `k: ${text} To do: ${advice}`,
+          group_url: '',
           runbook_url: `${defaultSettings.runbookUrl}#${name.toLowerCase()}`,
         },
       }

@@ -262,6 +262,7 @@ describeWithPromtool('promtool', () => {
     const { alertname, ...expected } = labels
     const annotations = {
       summary: 'A consumer group has high lag.',
+      group_url: '',
       description: `pay: ${sent()[0]?.annotations.description}`,
       runbook_url: `${defaultSettings.runbookUrl}#kafkaconsumergroupbehind`,
     }

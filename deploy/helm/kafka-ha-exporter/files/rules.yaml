@@ -73,6 +73,8 @@ alerts:
   - KafkaHaCannotConnect
   - KafkaHaCanaryNotWorking
   - KafkaMigrationUnsafe
+  - KafkaNextStepsChanged
+  - KafkaOutageWorsened
   - KafkaRecordsAboutToBeLost
   - KafkaCommitsBeyondEnd
   - KafkaPartitionNeverCommitted
@@ -136,7 +138,9 @@ groups:
             topk by (@cluster@, alertname, consumergroup, topic, routing_id) (1,
               kafka_ha:alert:labels@{clusterSelector}@
               or on (@cluster@, alertname, consumergroup, topic, routing_id)
-              group without (@replica@) (last_over_time(kafka_ha_alert_labels@{selector}@[2m]))
+              group without (@replica@) (
+                label_replace(label_replace(last_over_time(kafka_ha_alert_labels@{selector}@[2m]), "team", "$1", "exported_team", "(.+)"), "owner", "$1", "exported_owner", "(.+)")
+              )
             )
             and on (@cluster@, alertname, consumergroup, topic, routing_id) kafka_ha:alert:active@{clusterSelector}@
         - record: kafka_ha:alert:firing
@@ -157,7 +161,9 @@ groups:
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A server''s TLS certificate is not valid, so new connections fail. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacertificateexpired'
         - alert: KafkaHaClusterUnreachable
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaHaClusterUnreachable"})
@@ -166,11 +172,13 @@ groups:
             component: kafka
           annotations:
             summary: No exporter can reach any broker.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No exporter can reach any broker. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Keep the brokers'' disks.'
-            caution: Keep the brokers' disks.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No exporter can reach any broker. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Keep the brokers'' disks.{{ end }}'
+            caution: "{{ if not $value }}Keep the brokers' disks.{{ end }}"
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahaclusterunreachable'
         - alert: KafkaQuorumLost
           expr: max by (@cluster@, kind) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaQuorumLost"})
@@ -178,12 +186,14 @@ groups:
             severity: critical
             component: quorum
           annotations:
-            summary: The quorum is lost. Nothing fails over. Do not restart running brokers.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The quorum is lost. Nothing fails over. Do not restart running brokers. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Do not restart running brokers unless a step says so.'
-            caution: Do not restart running brokers unless a step says so.
+            summary: The quorum is lost. Nothing fails over.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The quorum is lost. Nothing fails over. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaquorumlost'
         - alert: KafkaBrokerNotAcceptingConnections
           expr: max by (@cluster@, broker) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaBrokerNotAcceptingConnections"})
@@ -192,11 +202,13 @@ groups:
             component: kafka
           annotations:
             summary: A running broker takes no new connections.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A running broker takes no new connections. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Run may-stop before you restart another broker.'
-            caution: Run may-stop before you restart another broker.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A running broker takes no new connections. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkabrokernotacceptingconnections'
         - alert: KafkaPartitionsLeaderless
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaPartitionsLeaderless"})
@@ -205,11 +217,13 @@ groups:
             component: kafka
           annotations:
             summary: Partitions have no leader and are offline.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Keep the brokers'' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.'
-            caution: Keep the brokers' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Keep the brokers'' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}'
+            caution: "{{ if not $value }}Keep the brokers' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}"
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionsleaderless'
         - alert: KafkaPartitionLeadersUnreachable
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaPartitionLeadersUnreachable"})
@@ -218,11 +232,13 @@ groups:
             component: kafka
           annotations:
             summary: Partition leaders are unreachable and have not failed over.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partition leaders are unreachable and have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Do not restart running brokers unless a step says so.'
-            caution: Do not restart running brokers unless a step says so.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partition leaders are unreachable and have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionleadersunreachable'
         - alert: KafkaAcksAllWritesStalled
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaAcksAllWritesStalled"})
@@ -231,11 +247,13 @@ groups:
             component: kafka
           annotations:
             summary: Writes with acks=all are stalled.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Writes with acks=all are stalled. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Do not restart running brokers unless a step says so.'
-            caution: Do not restart running brokers unless a step says so.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Writes with acks=all are stalled. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaacksallwritesstalled'
         - alert: KafkaPartitionsUnderMinIsr
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaPartitionsUnderMinIsr"})
@@ -244,11 +262,13 @@ groups:
             component: kafka
           annotations:
             summary: Partitions are under min ISR and reject writes with acks=all.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} On Kafka 4, do not change min.insync.replicas while partitions are offline.'
-            caution: On Kafka 4, do not change min.insync.replicas while partitions are offline.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}'
+            caution: '{{ if not $value }}On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionsunderminisr'
         - alert: KafkaConsumerGroupsStalled
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaConsumerGroupsStalled"})
@@ -257,11 +277,13 @@ groups:
             component: kafka
           annotations:
             summary: Consumer groups are stalled and can neither commit nor rebalance.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Consumer groups are stalled and can neither commit nor rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Do not restart consumers: that would prolong the stall.'
-            caution: 'Do not restart consumers: that would prolong the stall.'
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Consumer groups are stalled and can neither commit nor rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart consumers: that would prolong the stall.{{ end }}'
+            caution: '{{ if not $value }}Do not restart consumers: that would prolong the stall.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaconsumergroupsstalled'
         - alert: KafkaControllerUnableToAct
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaControllerUnableToAct"})
@@ -270,11 +292,13 @@ groups:
             component: kafka
           annotations:
             summary: No controller is able to act. Nothing fails over.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Do not restart running brokers unless a step says so.'
-            caution: Do not restart running brokers unless a step says so.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacontrollerunabletoact'
         - alert: KafkaRecordsTruncated
           expr: |-
@@ -305,11 +329,13 @@ groups:
             component: kafka
           annotations:
             summary: A broker has an offline log directory.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Run may-stop before you restart another broker.'
-            caution: Run may-stop before you restart another broker.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkalogdiroffline'
         - alert: KafkaConsumerGroupBehind
           expr: |-
@@ -324,6 +350,7 @@ groups:
           annotations:
             summary: A consumer group has high lag.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. Check its consumers.{{ end }}'
+            group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaconsumergroupbehind'
         - alert: KafkaRecordsLost
           expr: |-
@@ -338,6 +365,7 @@ groups:
           annotations:
             summary: Records were deleted before a consumer group had read them.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Records were deleted before a consumer group had read them. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic''s retention, then find the cause of the lag.{{ end }}'
+            group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkarecordslost'
         - alert: KafkaHaBlind
           expr: |-
@@ -361,11 +389,13 @@ groups:
             component: kafka
           annotations:
             summary: A broker is down.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is down. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Run may-stop before you restart another broker.'
-            caution: Run may-stop before you restart another broker.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is down. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkabrokerdown'
         - alert: KafkaBrokerUnregistered
           expr: max by (@cluster@, broker) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaBrokerUnregistered"})
@@ -374,11 +404,13 @@ groups:
             component: kafka
           annotations:
             summary: A broker is running but not registered.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but not registered. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Run may-stop before you restart another broker.'
-            caution: Run may-stop before you restart another broker.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but not registered. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkabrokerunregistered'
         - alert: KafkaBrokerDegraded
           expr: max by (@cluster@, broker) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaBrokerDegraded"})
@@ -387,11 +419,13 @@ groups:
             component: kafka
           annotations:
             summary: A broker is running but does not work properly.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but does not work properly. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Run may-stop before you stop a broker: it may have the only complete copy of a partition.'
-            caution: 'Run may-stop before you stop a broker: it may have the only complete copy of a partition.'
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but does not work properly. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you stop a broker: it may have the only complete copy of a partition.{{ end }}'
+            caution: '{{ if not $value }}Run may-stop before you stop a broker: it may have the only complete copy of a partition.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkabrokerdegraded'
         - alert: KafkaBrokerCrashLooping
           expr: max by (@cluster@, broker) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaBrokerCrashLooping"})
@@ -409,11 +443,13 @@ groups:
             component: kafka
           annotations:
             summary: Replicas stay out of sync although their broker is up.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Replicas stay out of sync although their broker is up. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Run may-stop before you restart another broker.'
-            caution: Run may-stop before you restart another broker.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Replicas stay out of sync although their broker is up. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionsunderreplicated'
         - alert: KafkaNoBrokerFailureMargin
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaNoBrokerFailureMargin"})
@@ -422,11 +458,13 @@ groups:
             component: kafka
           annotations:
             summary: No redundancy is left for another broker failure.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No redundancy is left for another broker failure. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Do not restart running brokers unless a step says so.'
-            caution: Do not restart running brokers unless a step says so.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No redundancy is left for another broker failure. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkanobrokerfailuremargin'
         - alert: KafkaQuorumNoFailureMargin
           expr: max by (@cluster@, kind) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaQuorumNoFailureMargin"})
@@ -435,11 +473,13 @@ groups:
             component: quorum
           annotations:
             summary: One more voter failure would lose the quorum.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Do not restart another voter until the missing one is back.'
-            caution: Do not restart another voter until the missing one is back.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart another voter until the missing one is back.{{ end }}'
+            caution: '{{ if not $value }}Do not restart another voter until the missing one is back.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaquorumnofailuremargin'
         - alert: KafkaMigrationStuck
           expr: max by (@cluster@, problem) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaMigrationStuck"})
@@ -451,7 +491,9 @@ groups:
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft cannot go on. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkamigrationstuck'
         - alert: KafkaControllerUnstable
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaControllerUnstable"})
@@ -483,7 +525,9 @@ groups:
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}ZooKeeper and the brokers disagree on the controller. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacontrollerdisputed'
         - alert: KafkaAddressWrong
           expr: max by (@cluster@, address, problem) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaAddressWrong"})
@@ -531,7 +575,9 @@ groups:
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running, but no exporter can connect to it. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahacannotconnect'
         - alert: KafkaHaCanaryNotWorking
           expr: max by (@cluster@, problem) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaHaCanaryNotWorking"})
@@ -549,12 +595,69 @@ groups:
             component: kafka
           annotations:
             summary: The migration to KRaft has put failover or the metadata at risk.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }} Do not restart running brokers unless a step says so.'
-            caution: Do not restart running brokers unless a step says so.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkamigrationunsafe'
+        - alert: KafkaNextStepsChanged
+          expr: |-
+            count_values by (@cluster@) ("steps_id",
+              topk by (@cluster@) (1,
+                kafka_ha_alert_new_steps_id@{selector}@ > 0
+                and topk by (@cluster@, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id) (1, kafka_ha_alert_text_rank@{selector}@)
+                and on (@cluster@, alertname, broker) ALERTS{@clusterSelector,@alertstate="firing"}
+              )
+            )
+            * on (@cluster@) group_left () (
+              kafka_ha_alert_text_id@{selector}@ and topk by (@cluster@) (1,
+                kafka_ha_alert_new_steps_id@{selector}@ > 0
+                and topk by (@cluster@, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id) (1, kafka_ha_alert_text_rank@{selector}@)
+                and on (@cluster@, alertname, broker) ALERTS{@clusterSelector,@alertstate="firing"}
+              )
+            )
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: The next steps have changed.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The next steps have changed. Follow the steps on the exporter''s status page.{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            runbook_url: '@runbookUrl@#kafkanextstepschanged'
+        - alert: KafkaOutageWorsened
+          expr: |-
+            max by (@cluster@) (
+              kafka_ha:alert:firing@{clusterSelector}@ and on (@cluster@, alertname) ALERTS{@clusterSelector,@alertstate="firing",severity="critical",alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless"}
+              unless present_over_time(kafka_ha:alert:firing{@clusterSelector,@alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless"}[10m] offset 2m)
+            )
+            and on (@cluster@) (
+              ALERTS{@clusterSelector,@alertstate="firing",severity="critical",component=~"kafka|quorum",consumergroup="",alertname!~"KafkaRecordsTruncated|KafkaCanaryRecordsLost|KafkaUncleanLeaderElection"}
+              and ALERTS{@clusterSelector,@alertstate="firing",severity="critical",component=~"kafka|quorum"} offset 10m
+            )
+            unless on (@cluster@)
+            present_over_time(kafka_ha:alert:firing{@clusterSelector,@alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost"}[10m] offset 2m)
+            or
+            max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless"})
+            and on (@cluster@) ALERTS{@clusterSelector,@alertname="KafkaOutageWorsened"}
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: An outage has become worse since its first page.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An outage has become worse. Follow the steps on the exporter''s status page.{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            runbook_url: '@runbookUrl@#kafkaoutageworsened'
     - name: kafka-ha-consumers
       rules:
         - record: kafka_ha:consumergroup_in_use:timestamp_seconds
@@ -589,6 +692,7 @@ groups:
           annotations:
             summary: Retention is about to delete records that a consumer group has not read.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}'
+            group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkarecordsabouttobelost'
         - alert: KafkaCommitsBeyondEnd
           expr: |-
@@ -603,6 +707,7 @@ groups:
           annotations:
             summary: A committed offset is beyond the log end. Records were lost.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}'
+            group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacommitsbeyondend'
         - alert: KafkaPartitionNeverCommitted
           expr: |-
@@ -617,6 +722,7 @@ groups:
           annotations:
             summary: A consumer group has never committed in an assigned partition.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer''s log for a failing record.{{ end }}'
+            group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionnevercommitted'
     - name: kafka-ha-disks
       rules:
