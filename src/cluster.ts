@@ -31,6 +31,7 @@ import { selectorOf } from './model/name-filter.ts'
 import type { PodReader } from './model/pods.ts'
 import { machineZone } from './model/time-zone.ts'
 import { sources } from './model/sources.ts'
+import { heldAlertSection } from './state/alerts-section.ts'
 import { availabilitySection } from './state/availability-section.ts'
 import { failoverSection } from './state/failovers-section.ts'
 import { groupSection } from './state/groups-section.ts'
@@ -168,6 +169,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     groupSection(store, clock),
     migrationSection(store),
     forRules.section,
+    heldAlertSection(forRules.held),
     optionalSection(() => alerts?.section),
   ]
   const clusterId = (): string | undefined => {

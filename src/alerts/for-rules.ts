@@ -4,6 +4,7 @@ import { steadyAdviceOf } from '../advice/full-advice.ts'
 import { nextDecisions, noDecisions, type Decisions } from '../alert-lifecycle/decisions.ts'
 import { deferralsOf, type Deferral } from '../alert-lifecycle/deferrals.ts'
 import { alertKeyOf, withInherited, type Alert, type InheritedAlert } from '../alert-lifecycle/alerts.ts'
+import { HeldAlerts } from '../alert-lifecycle/held.ts'
 import { memoize } from '../model/memoize.ts'
 import { alertSection } from '../state/alerts-section.ts'
 import type { State } from '../state/store.ts'
@@ -77,6 +78,7 @@ export class AlertsForRules {
       this.#setAlerts(this.#decisions.alerts.any.filter(({ isInherited }) => isInherited !== true))
     },
   )
+  readonly held = new HeldAlerts()
   #restored: readonly InheritedAlert[] = []
   readonly #salt: string
   readonly #waits: () => ReadonlyMap<string, number>
@@ -116,6 +118,7 @@ export class AlertsForRules {
       : { ...noDecisions, alerts: this.#decisions.alerts }
     this.#decided = state
     this.#deferrals = undefined
+    this.held.take(this.#decisions, () => this.deferrals(state), state.at.mono)
     return this.#decisions
   }
 

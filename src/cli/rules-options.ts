@@ -12,6 +12,9 @@ export const rulesHelp = `usage: kafka-ha-exporter rules [<flags>]
 
 Prints the Prometheus alert rules for your settings. It needs no cluster and no running exporter.
 
+  --plain                   Short rules with fixed texts and no recording rules, for one exporter for each cluster.
+                            Use them with Thanos, Mimir and vmalert.
+  --no-deprecated           Leave out the recording rules that no alert reads.
   --runbook-url=URL         Your copy of docs/runbooks.md, or an exporter's /runbook. Each alert links to it.
                             Without it, the links lead to example.com.
   --selector=MATCHERS       Only the exporters with these target labels, such as 'env="prod",job=~"kafka.*"'.
@@ -44,13 +47,16 @@ const formats = ['rules', 'prometheusrule', 'alertmanager'] as const
 export interface RulesOptions {
   readonly format: (typeof formats)[number]
   readonly isCanarySlo: boolean
+  readonly isPlain: boolean
+  readonly hasDeprecated: boolean
   readonly settings: Settings
   readonly resource: Resource
 }
 
 const singleFlags = ['runbook-url', 'selector', 'interval', 'canary-objective', 'format', 'name', 'namespace']
 const listFlags = ['cluster-labels', 'labels', 'severity', 'metadata-labels']
-const flags = [...singleFlags, ...listFlags, 'canary-slo']
+const switches = ['canary-slo', 'plain', 'no-deprecated']
+const flags = [...singleFlags, ...listFlags, ...switches]
 
 export const knownSeverities = ['critical', 'warning', 'off']
 
@@ -98,7 +104,9 @@ export function parseRulesOptions(argv: readonly string[]): {
   for (const flag of ['name', 'namespace', 'metadata-labels'])
     if (given.has(flag) && format !== 'prometheusrule') problems.push(`--${flag}: needs --format=prometheusrule`)
   if (given.has('canary-objective') && !isCanarySlo) problems.push('--canary-objective: needs --canary-slo')
-  return { options: { format, isCanarySlo, settings, resource }, problems }
+  const [isPlain, hasDeprecated] = [given.has('plain'), !given.has('no-deprecated')]
+  if (isPlain && isCanarySlo) problems.push('--canary-slo: needs recording rules, so it has no --plain form')
+  return { options: { format, isCanarySlo, isPlain, hasDeprecated, settings, resource }, problems }
 }
 
 function valuesOf(argv: readonly string[], problems: string[]): ReadonlyMap<string, readonly string[]> {
@@ -109,7 +117,7 @@ function valuesOf(argv: readonly string[], problems: string[]): ReadonlyMap<stri
     if (token.kind !== 'option') continue
     const { name, rawName, value = '' } = token
     if (!flags.includes(name)) problems.push(`${rawName}: unknown flag${didYouMean(name, flags)}`)
-    else if ((name === 'canary-slo') !== (value === ''))
+    else if (switches.includes(name) !== (value === ''))
       problems.push(`${rawName}: ${value === '' ? 'needs a value' : 'takes no value'}`)
     else if (values.has(name) && !listFlags.includes(name)) problems.push(`${rawName}: given more than once`)
     else values.set(name, [...(values.get(name) ?? []), value])

@@ -1,6 +1,7 @@
 /** The list of all metric families. A new file of families needs a line here. */
 import { omittedFamily, type Family } from './family.ts'
 import { alertFamilies } from './alerts.ts'
+import { heldAlertFamilies } from './held-alerts.ts'
 import { brokerFamilies } from './brokers.ts'
 import { canaryFamilies } from './canary.ts'
 import { certificateFamilies } from './certificates.ts'
@@ -56,6 +57,7 @@ export function catalogue({
     ...partitionFamilies,
     ...conditionFamilies,
     ...alertFamilies(exporterState),
+    ...heldAlertFamilies(exporterState),
     nextStepFamily,
     adviceFamily,
     maintenanceFamily,

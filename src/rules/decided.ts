@@ -27,7 +27,7 @@ const eventTimes: Readonly<Partial<Record<AlertName, string>>> = {
 }
 
 /** An exporter whose probes have stalled decides nothing, so Prometheus has to notice that. */
-const undecidable: Readonly<Partial<Record<AlertName, string>>> = {
+export const undecidable: Readonly<Partial<Record<AlertName, string>>> = {
   KafkaHaBlind: `0 * (max by (${cluster}, source) (max_over_time(kafka_ha_source_up{source="liveness"}[2m])) == 0)
 and on (${cluster}) max by (${cluster}) (min_over_time(kafka_ha_cluster_reachable[2m])) == 1`,
 }

@@ -66,6 +66,8 @@ export const mainGroups: readonly Group[] = [
   },
 ]
 
+export const groupsWithoutDeprecated = mainGroups.filter(({ rules }) => rules !== deprecatedRules)
+
 export const canarySloGroups: readonly Group[] = [
   {
     name: 'kafka-ha-canary-slo',

@@ -1,7 +1,6 @@
 /** Turns the table of rules into a rule file or a PrometheusRule. */
 import { Document, isScalar, Scalar, visit, type Node } from 'yaml'
 import { filled, filledDefaults, hasDefaultLabels, runbookUrl, withSelectors } from './placeholders.ts'
-import { alertLabelsRule } from './routing.ts'
 import type { Group, Rule } from './rule.ts'
 import type { Settings } from './settings.ts'
 
@@ -52,8 +51,16 @@ export function templateOf(groups: readonly Group[]): readonly object[] {
   return groups.map(({ name, interval, rules }) => ({ name, interval, rules: rules.map(entryOf) }))
 }
 
-/** `header` is a comment. With a `resource`, the result is a PrometheusRule. */
-export function ruleFileOf(groups: readonly Group[], settings: Settings, header: string, resource?: Resource): string {
+interface Layout {
+  /** A comment. */
+  readonly header: string
+  /** Makes the result a PrometheusRule. */
+  readonly resource?: Resource | undefined
+  /** Lists are not indented. */
+  readonly isCompact: boolean
+}
+
+export function ruleFileOf(groups: readonly Group[], settings: Settings, { header, resource, isCompact }: Layout): string {
   const document = new Document()
   const commented = (value: object, comment: string | undefined, spaceBefore: boolean): Node =>
     Object.assign(document.createNode(value), {
@@ -80,7 +87,7 @@ export function ruleFileOf(groups: readonly Group[], settings: Settings, header:
   tidy(document)
   // Kubernetes reads YAML 1.1, in which a label value such as `yes` or `off` must be quoted.
   document.setSchema('1.1')
-  return document.toString({ ...printOptions, directives: false })
+  return document.toString({ ...printOptions, directives: false, indentSeq: !isCompact })
 }
 
 export const commentOf = (text: string): string => unindented(text).replaceAll(/^(?=.)/gm, ' ')
@@ -93,10 +100,7 @@ function withSettings(entry: Entry, settings: Settings): Entry {
   const { alert, expr, labels, annotations } = entry
   const severity = settings.severities.get(alert ?? '')
   const added = alert === undefined ? {} : { ...(severity !== undefined && { severity }), ...settings.labels }
-  const defaults = {
-    ...(hasDefaultLabels(expr) && settings.labels),
-    ...(alert !== undefined && expr.includes(alertLabelsRule.record) && { severity: severity ?? 'warning' }),
-  }
+  const defaults = hasDefaultLabels(expr) ? { ...settings.labels, severity: severity ?? 'warning' } : {}
   const ofSeries = Object.fromEntries(Object.keys(defaults).map((name) => [name, `{{ $labels.${name} }}`]))
   return {
     ...entry,

@@ -39,7 +39,7 @@ export type Rule = Recording | Alerting
 
 export interface Group {
   readonly name: string
-  readonly comment: string
+  readonly comment?: string
   /** By default, the ruler's own interval applies. */
   readonly interval?: string
   readonly rules: readonly Rule[]

@@ -1,6 +1,7 @@
 /** The state file's sections with firing alerts, so that a restarted exporter can resolve them. */
 import * as z from 'zod'
 import { isFiring, type Alert, type InheritedAlert } from '../alert-lifecycle/alerts.ts'
+import type { HeldAlerts } from '../alert-lifecycle/held.ts'
 import { alertNames } from '../verdicts/faults/alerts.ts'
 import type { Section } from './file.ts'
 
@@ -36,6 +37,22 @@ export function alertSection(
       // An alert name from a newer release is skipped, and does not invalidate the whole file.
       const entries: readonly unknown[] = Array.isArray(alerts) ? alerts.slice(0, maxSavedAlerts) : []
       restore(entries.flatMap((entry) => savedAlert.safeParse(entry).data ?? []))
+    },
+  }
+}
+
+const heldAlert = savedAlert.omit({ startsAt: true }).extend({ agreement: z.enum(['any', 'all']) })
+
+/** The alerts of the plain rules, which would otherwise resolve while a new process waits or cannot check them. */
+export function heldAlertSection(held: HeldAlerts): Section {
+  return {
+    write() {
+      const heldAlerts = held.open.slice(0, maxSavedAlerts)
+      return { parts: { heldAlerts }, changes: [JSON.stringify(heldAlerts)] }
+    },
+    read({ heldAlerts }) {
+      const entries: readonly unknown[] = Array.isArray(heldAlerts) ? heldAlerts.slice(0, maxSavedAlerts) : []
+      held.restore(entries.flatMap((entry) => heldAlert.safeParse(entry).data ?? []))
     },
   }
 }

@@ -23,6 +23,7 @@ const keptOf = new Map<string, 'nothing' | 'fields' | 'records' | 'unread'>([
   ['watermarks', 'nothing'],
   ['alerts', 'nothing'],
   ['ruleAlerts', 'nothing'],
+  ['heldAlerts', 'nothing'],
   ['groups', 'nothing'],
   ['migration', 'nothing'],
   ['failovers', 'records'],

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest'
 import { stringify } from 'yaml'
 import { replicaLabels } from '../../src/model/alerts.ts'
 import { allAlerts, canarySloGroups, mainGroups } from '../../src/rules/groups.ts'
+import { plainGroups } from '../../src/rules/plain.ts'
 import { printOptions, templateOf } from '../../src/rules/rule-file.ts'
 import { defaultSettings, reservedLabels } from '../../src/rules/settings.ts'
 import { printedRules } from './rules.ts'
@@ -22,7 +23,7 @@ it("the chart's table of rules is current", async () => {
     reservedLabels,
     replicaLabels,
     alerts: allAlerts.map(({ alert }) => alert),
-    groups: { 'kafka-ha': templateOf(mainGroups), 'canary-slo': templateOf(canarySloGroups) },
+    groups: { 'kafka-ha': templateOf(mainGroups), plain: templateOf(plainGroups), 'canary-slo': templateOf(canarySloGroups) },
   }
   const header = '# Generated from src/rules by `npm run docs`. templates/_rules.tpl fills in the placeholders.\n'
   await expect(header + stringify(table, printOptions)).toMatchFileSnapshot(

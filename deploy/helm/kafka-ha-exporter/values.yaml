@@ -96,6 +96,11 @@ rules:
   # The URL of your copy of docs/runbooks.md, to which each alert links. The exporter serves a copy at /runbook.
   runbooks: ''
   # The next settings are those of `kafka-ha-exporter rules` (docs/alerts.md#adapting-the-rules).
+  # Short rules with fixed texts and no recording rules, as Thanos, Mimir and vmalert need (docs/alerts.md#plain-rules).
+  # They are meant for one replica, with persistence.
+  plain: false
+  # false leaves out the recording rules that no alert reads.
+  deprecated: true
   # Restricts the rules to the exporters with these target labels, as in 'namespace="kafka",job=~"pay.*"'.
   selector: ''
   # The labels that distinguish clusters. kafka_cluster is always one of them.

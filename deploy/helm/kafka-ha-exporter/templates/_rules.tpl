@@ -35,8 +35,7 @@ Each setting has a default here too, because `helm upgrade --reuse-values` does 
     {{- if ne (dig "labels" "severity" "" $rule) "off" }}{{ $rules = append $rules $rule }}{{ end }}
     {{- if contains "@defaults@" $rule.expr }}
       {{- /* The labels and the severity from group.limits have precedence. */}}
-      {{- $names := keys $alertLabels }}
-      {{- if contains "kafka_ha:alert:labels" $rule.expr }}{{ $names = append $names "severity" }}{{ end }}
+      {{- $names := append (keys $alertLabels) "severity" }}
       {{- $ends := "" }}
       {{- range sortAlpha $names }}
         {{- $ends = printf `%s, %q, %s, %q, "")` $ends . (get $rule.labels . | replace "$" "$$" | toRawJson) . }}
@@ -45,7 +44,8 @@ Each setting has a default here too, because `helm upgrade --reuse-values` does 
       {{- $_ := set $rule "expr" ($rule.expr | replace "@defaults@" (repeat (len $names) "label_replace(") | replace "@endDefaults@" $ends) }}
     {{- end }}
   {{- end }}
-  {{- if $rules }}{{ $groups = append $groups (set $group "rules" $rules) }}{{ end }}
+  {{- $isLeftOut := and (eq $group.name "kafka-ha-deprecated") (eq (toString $settings.deprecated) "false") }}
+  {{- if and $rules (not $isLeftOut) }}{{ $groups = append $groups (set $group "rules" $rules) }}{{ end }}
 {{- end }}
 
 {{- /* The values are inserted into JSON, where their escaping does not depend on the place. */}}

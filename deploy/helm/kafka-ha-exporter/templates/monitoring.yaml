@@ -27,10 +27,12 @@ spec:
   {{- if not $text }}{{ include "exporter.missing" $ }}{{ end }}
   {{- $text | trim | nindent 2 }}
   {{- else }}
+  {{- $table := . }}
+  {{- if and (eq . "kafka-ha") $.Values.rules.plain }}{{ $table = "plain" }}{{ end }}
   groups:
-    {{- include "exporter.ruleGroups" (dict "root" $ "name" .) | nindent 4 }}
+    {{- include "exporter.ruleGroups" (dict "root" $ "name" $table) | nindent 4 }}
   {{- end }}
-  {{- if eq . "kafka-ha" }}{{ include "exporter.expectedReplicas" $ | indent 4 }}{{ end }}
+  {{- if and (eq . "kafka-ha") (not $.Values.rules.plain) }}{{ include "exporter.expectedReplicas" $ | indent 4 }}{{ end }}
 {{- end }}
 {{- end }}
 {{- if .Values.dashboards.enabled }}
