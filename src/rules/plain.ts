@@ -12,11 +12,12 @@ import type { Alerting, Group } from './rule.ts'
 
 function expressionOf(name: AlertName): string {
   const labels = [cluster, ...(alertRules[name].by ?? [])].join(', ')
-  const last = (more = ''): string =>
-    `last_over_time(kafka_ha_alert_firing{alertname="${name}"${more}}[${lookbackMinutes}m])`
+  const last = `last_over_time(kafka_ha_alert_firing{alertname="${name}"}[${lookbackMinutes}m])`
   // The names of the labels from group.limits are not known here, so they can pass only through `without`.
-  if (isAboutGroup(name)) return `max without (alertname, routing_id, ${replica}) (${withDefaultLabels(last())}) > 0`
-  return [`max by (${labels}) (${last()}) > 0`, undecidable[name] ?? []].flat().join('\nor ')
+  const ofEntry = `label_replace(${last}, "team", "$1", "exported_team", "(.+)")`
+  if (isAboutGroup(name))
+    return `max without (alertname, routing_id, exported_team, ${replica}) (${withDefaultLabels(ofEntry)}) > 0`
+  return [`max by (${labels}) (${last}) > 0`, undecidable[name] ?? []].flat().join('\nor ')
 }
 
 function decidedRule(name: AlertName): Alerting {
@@ -39,7 +40,8 @@ const aboutExporters: Readonly<Record<string, Pick<Alerting, 'expr' | 'descripti
       unless on (${cluster}) (${seen('2m')}
       or (${seen('6h')} and on (${exporter}, instance) kafka_ha_clusters unless on (${target}) kafka_ha_cluster_configured))`,
     for: '1m',
-    description: "Check the exporter and its scrape. The cluster's other alerts will resolve even if their faults last.",
+    description:
+      "Check the exporter and its scrape. The cluster's other alerts will resolve even if their faults last.",
   },
   KafkaHaNoDecisions: {
     expr: `group by (${cluster}) (${seen('2m')} unless present_over_time(kafka_ha_alert_firing_series[2m]))`,

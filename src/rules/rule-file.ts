@@ -1,5 +1,5 @@
 /** Turns the table of rules into a rule file or a PrometheusRule. */
-import { Document, isScalar, Scalar, visit, type Node } from 'yaml'
+import { Document, isScalar, Scalar, visit, type Node, type YAMLMap } from 'yaml'
 import { filled, filledDefaults, hasDefaultLabels, runbookUrl, withSelectors } from './placeholders.ts'
 import type { Group, Rule } from './rule.ts'
 import type { Settings } from './settings.ts'
@@ -56,20 +56,33 @@ interface Layout {
   readonly header: string
   /** Makes the result a PrometheusRule. */
   readonly resource?: Resource | undefined
-  /** Lists are not indented. */
+  /** Lists are not indented, and equal labels are written once. */
   readonly isCompact: boolean
 }
 
-export function ruleFileOf(groups: readonly Group[], settings: Settings, { header, resource, isCompact }: Layout): string {
+export function ruleFileOf(
+  groups: readonly Group[],
+  settings: Settings,
+  { header, resource, isCompact }: Layout,
+): string {
   const document = new Document()
   const commented = (value: object, comment: string | undefined, spaceBefore: boolean): Node =>
     Object.assign(document.createNode(value), {
       commentBefore: comment === undefined ? null : commentOf(comment),
       spaceBefore,
     })
+  const written = new Map<string, YAMLMap>()
+  const labelsNode = (labels: Readonly<Record<string, string>>): Node => {
+    const key = JSON.stringify(labels)
+    const earlier = isCompact ? written.get(key) : undefined
+    if (earlier !== undefined) return document.createAlias(earlier, anchorOf(labels))
+    const node = document.createNode(labels, { flow: true })
+    written.set(key, node)
+    return node
+  }
   const ruleNode = (rule: Rule, i: number): Node => {
     const entry = withSettings(entryOf(rule), settings)
-    const labels = entry.labels && document.createNode(entry.labels, { flow: true })
+    const labels = entry.labels && labelsNode(entry.labels)
     return commented({ ...entry, ...(labels && { labels }) }, rule.comment, i > 0)
   }
   const nodes = groups
@@ -88,6 +101,12 @@ export function ruleFileOf(groups: readonly Group[], settings: Settings, { heade
   // Kubernetes reads YAML 1.1, in which a label value such as `yes` or `off` must be quoted.
   document.setSchema('1.1')
   return document.toString({ ...printOptions, directives: false, indentSeq: !isCompact })
+}
+
+/** Shows the severity at each use, such as `*critical` or `*warning-quorum`. */
+function anchorOf({ severity = '', component }: Readonly<Record<string, string>>): string {
+  if (severity.includes('{{')) return 'from-group-limits'
+  return component === 'kafka' ? severity : `${severity}-${component}`
 }
 
 export const commentOf = (text: string): string => unindented(text).replaceAll(/^(?=.)/gm, ' ')

@@ -1,6 +1,7 @@
 /** The `rules` command. */
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
+import { runRules } from '../../src/cli/rules.ts'
 import { describeWithPromtool, promtoolTest } from '../support/promtool.ts'
 import { printedRules, type Recording, type Rule } from './rules.ts'
 
@@ -12,6 +13,21 @@ const fileOf = (...flags: readonly string[]) => parse(printedRules(...flags)) as
 const rulesOf = (...flags: readonly string[]) => fileOf(...flags).groups.flatMap(({ rules }) => rules)
 
 describe('the settings', () => {
+  it('--no-deprecated leaves out only recording rules that no other rule reads', () => {
+    const text = printedRules('--no-deprecated')
+    const kept = new Set(rulesOf('--no-deprecated').map((rule) => JSON.stringify(rule)))
+    const gone = rulesOf().filter((rule) => !kept.has(JSON.stringify(rule)))
+    expect(gone).not.toEqual([])
+    expect(gone.filter((rule) => 'alert' in rule || text.includes(rule.record))).toEqual([])
+  })
+
+  it.each(['never', 'none', 'disabled'])('the severity %s is accepted, with a pointer to off', (word) => {
+    const notes: string[] = []
+    const io = { write: () => undefined, warn: (text: string) => notes.push(text) }
+    expect(runRules([`--severity=KafkaBrokerDown=${word}`], io)).toBe(0)
+    expect(notes).toEqual([expect.stringContaining('use --severity=KafkaBrokerDown=off')])
+  })
+
   it('change labels, severities, links and the interval', () => {
     const flags = [
       '--labels=team=streaming',

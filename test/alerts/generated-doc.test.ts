@@ -23,7 +23,11 @@ it("the chart's table of rules is current", async () => {
     reservedLabels,
     replicaLabels,
     alerts: allAlerts.map(({ alert }) => alert),
-    groups: { 'kafka-ha': templateOf(mainGroups), plain: templateOf(plainGroups), 'canary-slo': templateOf(canarySloGroups) },
+    groups: {
+      'kafka-ha': templateOf(mainGroups),
+      plain: templateOf(plainGroups),
+      'canary-slo': templateOf(canarySloGroups),
+    },
   }
   const header = '# Generated from src/rules by `npm run docs`. templates/_rules.tpl fills in the placeholders.\n'
   await expect(header + stringify(table, printOptions)).toMatchFileSnapshot(

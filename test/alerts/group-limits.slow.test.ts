@@ -4,12 +4,13 @@ import { AlertsForRules } from '../../src/alerts/for-rules.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { labelWords } from '../../src/alert-lifecycle/alerts.ts'
 import { alertFamilies } from '../../src/metrics/alerts.ts'
+import { heldAlertFamilies } from '../../src/metrics/held-alerts.ts'
 import { defaultSettings } from '../../src/rules/settings.ts'
 import { groupsOf, withGroups, type GroupSpec } from '../../testbed/scenes/consumer-groups.ts'
 import { clusterId } from '../../testbed/scenes/facts.ts'
 import { describeWithPromtool, promtoolTest } from '../support/promtool.ts'
 import { startedAt } from '../../testbed/scenes/state.ts'
-import { ruleFile } from './rules.ts'
+import { plainRules, ruleFile, withRulerLabel } from './rules.ts'
 import { find, receiver, serve, textsOf, watched, type Found } from './watched.ts'
 
 interface Sent {
@@ -52,7 +53,7 @@ async function exporter(limits: string, ...more: string[]) {
     texts: () => textsOf(received),
     sent: () => (received.at(-1)?.body as { alerts: readonly Sent[] } | undefined)?.alerts ?? [],
     series: (suffix = '') =>
-      alertFamilies(() => ({ forRules }))
+      [...alertFamilies(() => ({ forRules })), ...heldAlertFamilies(() => ({ forRules }))]
         .filter(({ name }) => name.startsWith(`kafka_ha_alert_${suffix}`))
         .flatMap((family) => [...family.rows(store.state)].map((row) => ({ name: family.name, ...row }))),
   }
@@ -256,6 +257,30 @@ it('lost records alert after 75 s', async () => {
 })
 
 describeWithPromtool('promtool', () => {
+  it.each([
+    ['no team', 'team="a"'],
+    ['a team of its own', 'team="platform",exported_team="a"'],
+  ])(
+    "the plain rules give the entry's labels on a ruler with a cluster label, if the target has %s",
+    async (_, team) => {
+      const { pass, series } = await exporter(urgent)
+      await pass(5, behind)
+      const { alertname, ...expected } = labels
+      const test = {
+        interval: '15s',
+        input_series: series('firing').map((row) => ({
+          series: `${row.name}{kafka_cluster="pay",instance="a",${row.labels.replace('team="a"', team)}}`,
+          values: String(row.value),
+        })),
+        alert_rule_test: [
+          { eval_time: '0s', alertname, exp_alerts: [{ exp_labels: { ...expected, cluster: 'ruler' } }] },
+        ],
+      }
+      const rules = withRulerLabel(plainRules).map((rule) => ({ ...rule, annotations: undefined }))
+      expect(promtoolTest({ tests: [test] }, rules).text).toContain('SUCCESS')
+    },
+  )
+
   it("the first evaluation gives the direct alert's labels and text", async () => {
     const { pass, sent, series } = await exporter(urgent)
     await pass(5, behind)

@@ -55,7 +55,7 @@ export function rulesIn(file: string, name?: string): readonly (Rule | Recording
 }
 
 /** A rule whose severity can come from `group.limits` has its default in the expression. */
-function withDefaultSeverity(rule: Rule): Rule {
+export function withDefaultSeverity(rule: Rule): Rule {
   const severity = /, "severity", "(\w+)", "severity", ""\)/.exec(rule.expr)?.[1]
   return severity === undefined ? rule : { ...rule, labels: { ...rule.labels, severity } }
 }
@@ -66,6 +66,9 @@ export const rules = rulesIn(ruleFile)
   .map(withDefaultSeverity)
 /** The alerting rules that users install only if they want them. */
 export const optionalRules = rulesIn(canarySloFile).filter((rule) => 'alert' in rule)
+export const plainRules = (parse(printedRules('--plain')) as { groups: { rules: Rule[] }[] }).groups.flatMap(
+  (group) => group.rules,
+)
 export const recordings = rulesIn(ruleFile).filter((rule) => 'record' in rule)
 
 interface TestFile {
@@ -110,4 +113,9 @@ export function queriesIn(template: string): readonly string[] {
 /** Labels of the alert that a template shows. */
 export function labelsIn(template: string): readonly string[] {
   return [...template.matchAll(/\$labels\.(\w+)/g)].map(([, label = '']) => label)
+}
+
+/** Thanos Ruler sets its own labels on every result, as a rule's `labels` do. */
+export function withRulerLabel(all: readonly Rule[]): readonly Rule[] {
+  return all.map((rule) => ({ ...rule, labels: { ...rule.labels, cluster: 'ruler' } }))
 }

@@ -1,12 +1,12 @@
 /**
- * The alerts of a recording from the released rules, the current rules and the exporter itself. The tables in
- * __snapshots__/side-by-side show each difference. RECORDINGS=all compares every recording.
+ * The alerts of a recording from the released rules, the current full and plain rules, and the exporter itself. The
+ * tables in __snapshots__/side-by-side show each difference. RECORDINGS=all compares every recording.
  */
 import { readdirSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { RECORDINGS } from '../../testbed/recordings/recording.ts'
 import { describeWithPromtool } from '../support/promtool.ts'
-import { releasedRuleFiles, ruleFile } from './rules.ts'
+import { plainRules, releasedRuleFiles, ruleFile, rulesIn, withRulerLabel } from './rules.ts'
 import { firingsOf, intervalSeconds, seriesOf, watch, type Firing, type Series, type Watched } from './side-by-side.ts'
 
 const all = readdirSync(RECORDINGS).flatMap((file) => /^(.+)\.jsonl\.br$/.exec(file)?.[1] ?? [])
@@ -34,6 +34,28 @@ function inputOf({ first, plain, restarted }: Watched): readonly Series[] {
 const firingText = (firing: Firing | undefined): string =>
   firing === undefined ? '-' : `${firing.from}-${firing.until} s${firing.times > 1 ? ` (${firing.times}x)` : ''}`
 
+/** Why the plain rules may differ from the full ones. With one exporter that keeps running, they may not. */
+function reasonFor(job: string, full: Firing | undefined, plain: Firing | undefined): string {
+  const covers = plain !== undefined && (full === undefined || (plain.from <= full.from && plain.until >= full.until))
+  if (job === 'two' && covers) return 'one exporter is enough'
+  if (job === 'restart' && covers && plain.from === full?.from) return 'no state file, so the last sample has to expire'
+  return 'UNEXPLAINED'
+}
+
+type Firings = ReturnType<typeof firingsOf>
+
+function comparePlain(full: Firings | undefined, plain: Firings): readonly string[] {
+  return jobs.flatMap((job) => {
+    const names = new Set([...(full?.get(job)?.keys() ?? []), ...(plain.get(job)?.keys() ?? [])])
+    const differences = [...names].sort().flatMap((name) => {
+      const [a, b] = [full?.get(job)?.get(name), plain.get(job)?.get(name)]
+      if (firingText(a) === firingText(b)) return []
+      return `  ${name}: full ${firingText(a)}, plain ${firingText(b)}: ${reasonFor(job, a, b)}`
+    })
+    return [`plain rules, ${job}: ${names.size - differences.length} of ${names.size} the same`, ...differences]
+  })
+}
+
 describeWithPromtool('side by side', () => {
   it.each(recordings)(
     '%s',
@@ -41,7 +63,7 @@ describeWithPromtool('side by side', () => {
       const watched = await watch(recording)
       const [input, seconds] = [inputOf(watched), (watched.first.length - 1) * intervalSeconds]
       const [released, current] = [releasedRuleFiles['9b366c2'] ?? '', ruleFile].map((file) =>
-        firingsOf(file, input, seconds),
+        firingsOf(rulesIn(file), input, seconds),
       )
       const rows = jobs.flatMap((job) => {
         const [before, now] = [released?.get(job), current?.get(job)]
@@ -52,9 +74,13 @@ describeWithPromtool('side by side', () => {
         const direct = job === 'one' ? `  direct ${watched.direct.get(name) ?? '-'}` : ''
         return `${job.padEnd(8)}${name.padEnd(62)} 9b366c2 ${firingText(before).padEnd(16)} now ${firingText(now).padEnd(16)}${direct}`
       })
+      const plain = firingsOf(plainRules, input, seconds)
+      lines.push(...comparePlain(current, plain))
       await expect(`${lines.map((line) => line.trimEnd()).join('\n')}\n`).toMatchFileSnapshot(
         `__snapshots__/side-by-side/${recording}.txt`,
       )
+      expect(lines.filter((line) => line.endsWith('UNEXPLAINED'))).toEqual([])
+      expect(firingsOf(withRulerLabel(plainRules), input, seconds)).toEqual(plain)
       const late = rows.filter(({ before, now }) => before && (now?.from ?? Infinity) > before.from + intervalSeconds)
       expect(late).toEqual([])
       expect(watched.longestLabel).toBeLessThanOrEqual(200)

@@ -4,7 +4,7 @@ import type { Exporter, Setup, StartExporter, StoreInput } from '../recordings/e
 import { startExporter } from '../recordings/product.ts'
 import { feed } from '../recordings/replay.ts'
 import { promtoolTest } from '../support/promtool.ts'
-import { rulesIn } from './rules.ts'
+import type { Recording, Rule } from './rules.ts'
 
 export const intervalSeconds = 5
 
@@ -117,11 +117,11 @@ export interface Firing {
 
 /** By job, and then by alert: when it fired, in seconds. */
 export function firingsOf(
-  ruleFile: string,
+  all: readonly (Rule | Recording)[],
   input: readonly Series[],
   seconds: number,
 ): Map<string, Map<string, Firing>> {
-  const rules = rulesIn(ruleFile).map((rule) => ({ ...rule, annotations: undefined }))
+  const rules = all.map((rule) => ({ ...rule, annotations: undefined }))
   const read = new Set(rules.flatMap(({ expr }) => expr.match(/\w+/g) ?? []))
   // A follow-up reports no fault of its own.
   const [firing, range] = [
@@ -154,7 +154,7 @@ export function firingsOf(
   for (const [key, at] of from) {
     const pairs = [...key.matchAll(/(\w+)="([^"]*)"/g)].map(([, name = '', value = '']) => [name, value] as const)
     const { alertname = '', job = '', ...rest } = Object.fromEntries(pairs)
-    const notSubject = ['alertstate', 'severity', 'component', 'kafka_cluster']
+    const notSubject = ['alertstate', 'severity', 'component', 'cluster', 'kafka_cluster']
     const subject = Object.fromEntries(Object.entries(rest).filter(([name]) => !notSubject.includes(name)))
     const ofJob = byJob.get(job) ?? new Map<string, Firing>()
     byJob.set(

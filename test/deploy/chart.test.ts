@@ -183,6 +183,22 @@ describe('the package', () => {
 })
 
 describe('the notes', () => {
+  it.each([
+    ['one replica', { config: { kafka } }, false],
+    ['two replicas', safe, true],
+    ['two replicas in one group', fleet, true],
+    ['sidecars', valueSets['a sidecar'], true],
+  ])('warn of plain rules only with several exporters: %s', (_, values, isWarned) => {
+    const plain = { ...values, rules: { enabled: true, plain: true } }
+    expect(notesOf(plain).includes('WARNING: rules.plain')).toBe(isWarned)
+    expect(JSON.stringify(render(plain).filter(({ kind }) => kind === 'PrometheusRule'))).not.toContain('"record"')
+  })
+
+  it("say how to keep kube-prometheus-stack from muting a team's alert", () => {
+    expect(notesOf(everything)).toContain('[namespace, alertname, kafka_cluster, consumergroup]')
+    expect(notesOf({ config: { kafka } })).not.toContain('inhibit_rules')
+  })
+
   const config = { kafka }
   const persistence = { enabled: true }
   const claim = { persistentVolumeClaim: { claimName: 'state' } }
@@ -238,10 +254,16 @@ describe('what it installs', () => {
     }
   })
 
-  it('has the rules that the rules command prints for the same settings', () => {
+  it.each([
+    [{}, []],
+    [{ plain: null, deprecated: null }, []],
+    [{ plain: true }, ['--plain']],
+    [{ deprecated: false }, ['--no-deprecated']],
+  ])('has the rules that the rules command prints for the same settings, and %j', (form, formFlags) => {
     const selector = String.raw`region="eu", job=~"pay\\..*|$1",tier!="\"x\""`
     const rules = {
       ...everything.rules,
+      ...form,
       lagExporters: false,
       runbooks: 'https://wiki.example.com/kafka?a=1&b=$1',
       selector,
@@ -259,7 +281,10 @@ describe('what it installs', () => {
       '--severity=KafkaBrokerDown=page,KafkaHaLogsBehind=off,KafkaDiskFullSoon=off',
       '--interval=1m',
     ]
-    const printed = [printedRules(...flags), printedRules(...flags, '--canary-slo', '--canary-objective=0.9995')]
+    const printed = [
+      printedRules(...flags, ...formFlags),
+      printedRules(...flags, '--canary-slo', '--canary-objective=0.9995'),
+    ]
     const resources = render({ ...everything, monitor: { enabled: false }, rules })
     expect(resources.filter(({ kind }) => kind === 'PrometheusRule').map(({ spec }) => spec)).toEqual(
       printed.map((text) => parse(text, { version: '1.1' }) as unknown),

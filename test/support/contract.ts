@@ -32,6 +32,8 @@ export const contract: readonly string[] = `
   kafka_ha_alert_labels gauge alertname consumergroup topic routing_id severity
   kafka_ha_alert_topic_labels gauge consumergroup topic routing_id
   kafka_ha_alert_topic_ignored gauge consumergroup topic
+  kafka_ha_alert_firing gauge alertname kind broker problem topic address log_dir consumergroup source routing_id severity
+  kafka_ha_alert_firing_series gauge
   kafka_ha_consumergroup_state gauge consumergroup state
   kafka_ha_consumergroup_diagnosis gauge consumergroup diagnosis cause
   kafka_ha_consumergroup_over_limit gauge consumergroup

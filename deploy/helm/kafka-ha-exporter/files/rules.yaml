@@ -1211,6 +1211,426 @@ groups:
               )
             )
             and on (@cluster@, consumergroup, topic) kafka_consumergroup_current_offset_sum@{selector}@
+  plain:
+    - name: kafka-ha-outage
+      interval: '@interval@'
+      rules:
+        - alert: KafkaCertificateExpired
+          expr: max by (@cluster@) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaCertificateExpired"}[5m])) > 0
+          labels:
+            severity: critical
+            component: kafka
+          annotations:
+            summary: A server's TLS certificate is not valid, so new connections fail.
+            description: Follow the steps on the exporter's status page.
+            runbook_url: '@runbookUrl@#kafkacertificateexpired'
+        - alert: KafkaHaClusterUnreachable
+          expr: max by (@cluster@) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaHaClusterUnreachable"}[5m])) > 0
+          labels:
+            severity: critical
+            component: kafka
+          annotations:
+            summary: No exporter can reach any broker.
+            description: Follow the steps on the exporter's status page. Keep the brokers' disks.
+            runbook_url: '@runbookUrl@#kafkahaclusterunreachable'
+        - alert: KafkaQuorumLost
+          expr: max by (@cluster@, kind) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaQuorumLost"}[5m])) > 0
+          labels:
+            severity: critical
+            component: quorum
+          annotations:
+            summary: The quorum is lost. Nothing fails over. Do not restart running brokers.
+            description: Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.
+            runbook_url: '@runbookUrl@#kafkaquorumlost'
+        - alert: KafkaBrokerNotAcceptingConnections
+          expr: max by (@cluster@, broker) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaBrokerNotAcceptingConnections"}[5m])) > 0
+          labels:
+            severity: critical
+            component: kafka
+          annotations:
+            summary: A running broker takes no new connections.
+            description: Follow the steps on the exporter's status page. Run may-stop before you restart another broker.
+            runbook_url: '@runbookUrl@#kafkabrokernotacceptingconnections'
+        - alert: KafkaPartitionsLeaderless
+          expr: max by (@cluster@) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaPartitionsLeaderless"}[5m])) > 0
+          labels:
+            severity: critical
+            component: kafka
+          annotations:
+            summary: Partitions have no leader and are offline.
+            description: Follow the steps on the exporter's status page. Keep the brokers' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.
+            runbook_url: '@runbookUrl@#kafkapartitionsleaderless'
+        - alert: KafkaPartitionLeadersUnreachable
+          expr: max by (@cluster@) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaPartitionLeadersUnreachable"}[5m])) > 0
+          labels:
+            severity: critical
+            component: kafka
+          annotations:
+            summary: Partition leaders are unreachable and have not failed over.
+            description: Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.
+            runbook_url: '@runbookUrl@#kafkapartitionleadersunreachable'
+        - alert: KafkaAcksAllWritesStalled
+          expr: max by (@cluster@) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaAcksAllWritesStalled"}[5m])) > 0
+          labels:
+            severity: critical
+            component: kafka
+          annotations:
+            summary: Writes with acks=all are stalled.
+            description: Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.
+            runbook_url: '@runbookUrl@#kafkaacksallwritesstalled'
+        - alert: KafkaPartitionsUnderMinIsr
+          expr: max by (@cluster@) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaPartitionsUnderMinIsr"}[5m])) > 0
+          labels:
+            severity: critical
+            component: kafka
+          annotations:
+            summary: Partitions are under min ISR and reject writes with acks=all.
+            description: Follow the steps on the exporter's status page. On Kafka 4, do not change min.insync.replicas while partitions are offline.
+            runbook_url: '@runbookUrl@#kafkapartitionsunderminisr'
+        - alert: KafkaConsumerGroupsStalled
+          expr: max by (@cluster@) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaConsumerGroupsStalled"}[5m])) > 0
+          labels:
+            severity: critical
+            component: kafka
+          annotations:
+            summary: Consumer groups are stalled and can neither commit nor rebalance.
+            description: "Follow the steps on the exporter's status page. Do not restart consumers: that would prolong the stall."
+            runbook_url: '@runbookUrl@#kafkaconsumergroupsstalled'
+        - alert: KafkaControllerUnableToAct
+          expr: max by (@cluster@) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaControllerUnableToAct"}[5m])) > 0
+          labels:
+            severity: critical
+            component: kafka
+          annotations:
+            summary: No controller is able to act. Nothing fails over.
+            description: Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.
+            runbook_url: '@runbookUrl@#kafkacontrollerunabletoact'
+        - alert: KafkaMigrationUnsafe
+          expr: max by (@cluster@, problem) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaMigrationUnsafe"}[5m])) > 0
+          labels:
+            severity: critical
+            component: kafka
+          annotations:
+            summary: The migration to KRaft has put failover or the metadata at risk.
+            description: Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.
+            runbook_url: '@runbookUrl@#kafkamigrationunsafe'
+        - alert: KafkaRecordsTruncated
+          expr: max by (@cluster@, topic) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaRecordsTruncated"}[5m])) > 0
+          labels:
+            severity: critical
+            component: kafka
+          annotations:
+            summary: Kafka has lost committed records.
+            description: If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).
+            runbook_url: '@runbookUrl@#kafkarecordstruncated'
+        - alert: KafkaCanaryRecordsLost
+          expr: max by (@cluster@) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaCanaryRecordsLost"}[5m])) > 0
+          labels:
+            severity: critical
+            component: kafka
+          annotations:
+            summary: Kafka has lost canary records that it had acknowledged.
+            description: If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).
+            runbook_url: '@runbookUrl@#kafkacanaryrecordslost'
+        - alert: KafkaLogDirOffline
+          expr: max by (@cluster@, broker, log_dir) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaLogDirOffline"}[5m])) > 0
+          labels:
+            severity: critical
+            component: kafka
+          annotations:
+            summary: A broker has an offline log directory.
+            description: Follow the steps on the exporter's status page. Run may-stop before you restart another broker.
+            runbook_url: '@runbookUrl@#kafkalogdiroffline'
+        - alert: KafkaHaBlind
+          expr: |-
+            max by (@cluster@, source) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaHaBlind"}[5m])) > 0
+            or 0 * (max by (@cluster@, source) (max_over_time(kafka_ha_source_up{@selector,@source="liveness"}[2m])) == 0)
+            and on (@cluster@) max by (@cluster@) (min_over_time(kafka_ha_cluster_reachable@{selector}@[2m])) == 1
+          labels:
+            severity: critical
+            component: exporter
+          annotations:
+            summary: Brokers respond, but no exporter can read the cluster's state.
+            description: Check the exporter's log and its ACLs.
+            runbook_url: '@runbookUrl@#kafkahablind'
+    - name: kafka-ha-kafka
+      interval: '@interval@'
+      rules:
+        - alert: KafkaBrokerDown
+          expr: max by (@cluster@, broker) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaBrokerDown"}[5m])) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: A broker is down.
+            description: Follow the steps on the exporter's status page. Run may-stop before you restart another broker.
+            runbook_url: '@runbookUrl@#kafkabrokerdown'
+        - alert: KafkaBrokerUnregistered
+          expr: max by (@cluster@, broker) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaBrokerUnregistered"}[5m])) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: A broker is running but not registered.
+            description: Follow the steps on the exporter's status page. Run may-stop before you restart another broker.
+            runbook_url: '@runbookUrl@#kafkabrokerunregistered'
+        - alert: KafkaBrokerDegraded
+          expr: max by (@cluster@, broker) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaBrokerDegraded"}[5m])) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: A broker is running but does not work properly.
+            description: "Follow the steps on the exporter's status page. Run may-stop before you stop a broker: it may have the only complete copy of a partition."
+            runbook_url: '@runbookUrl@#kafkabrokerdegraded'
+        - alert: KafkaBrokerCrashLooping
+          expr: max by (@cluster@, broker) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaBrokerCrashLooping"}[5m])) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: A broker fails again and again.
+            description: Look for the cause in the logs of the broker and its host. Run may-stop before you restart another broker.
+            runbook_url: '@runbookUrl@#kafkabrokercrashlooping'
+        - alert: KafkaPartitionsUnderReplicated
+          expr: max by (@cluster@, broker) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaPartitionsUnderReplicated"}[5m])) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: Replicas stay out of sync although their broker is up.
+            description: Follow the steps on the exporter's status page. Run may-stop before you restart another broker.
+            runbook_url: '@runbookUrl@#kafkapartitionsunderreplicated'
+        - alert: KafkaNoBrokerFailureMargin
+          expr: max by (@cluster@) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaNoBrokerFailureMargin"}[5m])) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: No redundancy is left for another broker failure.
+            description: Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.
+            runbook_url: '@runbookUrl@#kafkanobrokerfailuremargin'
+        - alert: KafkaQuorumNoFailureMargin
+          expr: max by (@cluster@, kind) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaQuorumNoFailureMargin"}[5m])) > 0
+          labels:
+            severity: warning
+            component: quorum
+          annotations:
+            summary: One more voter failure would lose the quorum.
+            description: Follow the steps on the exporter's status page. Do not restart another voter until the missing one is back.
+            runbook_url: '@runbookUrl@#kafkaquorumnofailuremargin'
+        - alert: KafkaMigrationStuck
+          expr: max by (@cluster@, problem) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaMigrationStuck"}[5m])) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: The migration to KRaft cannot go on.
+            description: Follow the steps on the exporter's status page.
+            runbook_url: '@runbookUrl@#kafkamigrationstuck'
+        - alert: KafkaControllerUnstable
+          expr: max by (@cluster@) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaControllerUnstable"}[5m])) > 0
+          labels:
+            severity: warning
+            component: quorum
+          annotations:
+            summary: The controller keeps changing.
+            description: Check the controllers for long pauses, slow disks and packet loss.
+            runbook_url: '@runbookUrl@#kafkacontrollerunstable'
+        - alert: KafkaUncleanLeaderElection
+          expr: max by (@cluster@, topic) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaUncleanLeaderElection"}[5m])) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: An unclean leader election took place. Acknowledged records may be lost.
+            description: If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).
+            runbook_url: '@runbookUrl@#kafkauncleanleaderelection'
+        - alert: KafkaControllerDisputed
+          expr: max by (@cluster@) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaControllerDisputed"}[5m])) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: ZooKeeper and the brokers disagree on the controller.
+            description: Follow the steps on the exporter's status page.
+            runbook_url: '@runbookUrl@#kafkacontrollerdisputed'
+        - alert: KafkaAddressWrong
+          expr: max by (@cluster@, address, problem) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaAddressWrong"}[5m])) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: An address does not lead to the expected broker.
+            description: The exporter's status page shows the cause and the fix.
+            runbook_url: '@runbookUrl@#kafkaaddresswrong'
+        - alert: KafkaInternalTopicUnusable
+          expr: max by (@cluster@, topic) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaInternalTopicUnusable"}[5m])) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: An internal topic cannot be created or written, so its clients cannot work.
+            description: The exporter's status page shows the cause and the fix.
+            runbook_url: '@runbookUrl@#kafkainternaltopicunusable'
+        - alert: KafkaTransactionHanging
+          expr: max by (@cluster@) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaTransactionHanging"}[5m])) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: A hanging transaction blocks consumers.
+            description: An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.
+            runbook_url: '@runbookUrl@#kafkatransactionhanging'
+        - alert: KafkaDiskFullSoon
+          expr: max by (@cluster@, broker, log_dir) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaDiskFullSoon"}[5m])) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: A broker's disk will be full within a day.
+            description: Follow the steps on the exporter's status page.
+            runbook_url: '@runbookUrl@#kafkadiskfullsoon'
+        - alert: KafkaCertificateExpiresSoon
+          expr: max by (@cluster@) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaCertificateExpiresSoon"}[5m])) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: A TLS certificate is overdue for renewal.
+            description: The exporter's status page says which certificates to renew.
+            runbook_url: '@runbookUrl@#kafkacertificateexpiressoon'
+        - alert: KafkaHaCannotConnect
+          expr: max by (@cluster@, broker) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaHaCannotConnect"}[5m])) > 0
+          labels:
+            severity: warning
+            component: exporter
+          annotations:
+            summary: A broker is running, but no exporter can connect to it.
+            description: Follow the steps on the exporter's status page.
+            runbook_url: '@runbookUrl@#kafkahacannotconnect'
+        - alert: KafkaHaCanaryNotWorking
+          expr: max by (@cluster@, problem) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaHaCanaryNotWorking"}[5m])) > 0
+          labels:
+            severity: warning
+            component: exporter
+          annotations:
+            summary: The canary is not set up correctly, so writes are not verified.
+            description: The exporter's status page shows the cause and the fix.
+            runbook_url: '@runbookUrl@#kafkahacanarynotworking'
+    - name: kafka-ha-consumers
+      interval: '@interval@'
+      rules:
+        - alert: KafkaConsumerGroupBehind
+          expr: max without (alertname, routing_id, exported_team, @replica@) (@defaults@label_replace(last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaConsumerGroupBehind"}[5m]), "team", "$1", "exported_team", "(.+)")@endDefaults@) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: A consumer group has high lag.
+            description: Check its consumers.
+            runbook_url: '@runbookUrl@#kafkaconsumergroupbehind'
+        - alert: KafkaRecordsLost
+          expr: max without (alertname, routing_id, exported_team, @replica@) (@defaults@label_replace(last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaRecordsLost"}[5m]), "team", "$1", "exported_team", "(.+)")@endDefaults@) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: Records were deleted before a consumer group had read them.
+            description: If the disks have room, raise the topic's retention, then find the cause of the lag.
+            runbook_url: '@runbookUrl@#kafkarecordslost'
+        - alert: KafkaRecordsAboutToBeLost
+          expr: max without (alertname, routing_id, exported_team, @replica@) (@defaults@label_replace(last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaRecordsAboutToBeLost"}[5m]), "team", "$1", "exported_team", "(.+)")@endDefaults@) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: Retention is about to delete records that a consumer group has not read.
+            description: If the disks have room, raise retention.ms or retention.bytes until the group has caught up.
+            runbook_url: '@runbookUrl@#kafkarecordsabouttobelost'
+        - alert: KafkaCommitsBeyondEnd
+          expr: max without (alertname, routing_id, exported_team, @replica@) (@defaults@label_replace(last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaCommitsBeyondEnd"}[5m]), "team", "$1", "exported_team", "(.+)")@endDefaults@) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: A committed offset is beyond the log end. Records were lost.
+            description: Stop its consumers, then reset the offsets as the runbook describes.
+            runbook_url: '@runbookUrl@#kafkacommitsbeyondend'
+        - alert: KafkaPartitionNeverCommitted
+          expr: max without (alertname, routing_id, exported_team, @replica@) (@defaults@label_replace(last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaPartitionNeverCommitted"}[5m]), "team", "$1", "exported_team", "(.+)")@endDefaults@) > 0
+          labels:
+            severity: warning
+            component: kafka
+          annotations:
+            summary: A consumer group has never committed in an assigned partition.
+            description: Check the consumer's log for a failing record.
+            runbook_url: '@runbookUrl@#kafkapartitionnevercommitted'
+    - name: kafka-ha-exporter
+      rules:
+        - alert: KafkaHaExporterDown
+          expr: up@{selector}@ == 0 and on (@exporter@, instance) (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) or up{@selector,@job=~".*kafka-ha.*"})
+          for: 75s
+          labels:
+            severity: warning
+            component: exporter
+          annotations:
+            summary: Prometheus cannot scrape an exporter.
+            description: Check its process, host and network.
+            runbook_url: '@runbookUrl@#kafkahaexporterdown'
+        - alert: KafkaHaNoExporter
+          expr: |-
+            group by (@cluster@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]))
+            unless on (@cluster@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[2m])
+            or (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) and on (@exporter@, instance) kafka_ha_clusters@{selector}@ unless on (@target@) kafka_ha_cluster_configured@{selector}@))
+          for: 1m
+          labels:
+            severity: critical
+            component: exporter
+          annotations:
+            summary: No exporter is watching the cluster.
+            description: Check the exporter and its scrape. The cluster's other alerts will resolve even if their faults last.
+            runbook_url: '@runbookUrl@#kafkahanoexporter'
+        - alert: KafkaHaNoDecisions
+          expr: group by (@cluster@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]) unless present_over_time(kafka_ha_alert_firing_series@{selector}@[2m]))
+          for: 2m
+          labels:
+            severity: critical
+            component: exporter
+          annotations:
+            summary: No exporter of the cluster decides alerts, so an outage would go unnoticed.
+            description: Upgrade the exporter, and check that no relabeling drops kafka_ha_alert_*.
+            runbook_url: '@runbookUrl@#kafkahanodecisions'
+        - alert: KafkaHaNeverScraped
+          expr: absent_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
+          for: 30m
+          labels:
+            severity: warning
+            component: exporter
+          annotations:
+            summary: Prometheus has these alert rules, but scrapes no kafka-ha-exporter.
+            description: No Kafka alert can fire. Add the exporter to the scrape configuration.
+            runbook_url: '@runbookUrl@#kafkahaneverscraped'
+        - alert: KafkaHaStateFileUnusable
+          expr: min by (@cluster@, instance) (last_over_time(kafka_ha_state_file_up@{selector}@[2m])) == 0
+          for: 5m
+          labels:
+            severity: warning
+            component: exporter
+          annotations:
+            summary: An exporter cannot use its state file.
+            description: The exporter's log has the error.
+            runbook_url: '@runbookUrl@#kafkahastatefileunusable'
+        - alert: KafkaHaConfigReloadFailed
+          expr: min by (@cluster@, instance) (last_over_time(kafka_ha_config_last_reload_successful@{selector}@[2m])) == 0
+          for: 5m
+          labels:
+            severity: warning
+            component: exporter
+          annotations:
+            summary: An exporter could not reload its configuration.
+            description: The exporter's log has the error.
+            runbook_url: '@runbookUrl@#kafkahaconfigreloadfailed'
   canary-slo:
     - name: kafka-ha-canary-slo
       interval: 1m
