@@ -2,27 +2,28 @@
  * The table of rules, rendered for one exporter for each cluster. No rule reads the result of another, and no template
  * has a query, so they do not depend on how a ruler stores, labels or delays its own series.
  */
+import { fixedCautionOf } from '../advice/alert-cautions.ts'
 import { lookbackMinutes } from '../alert-lifecycle/held.ts'
-import { adviceWithoutSteps, ownCautionOf } from '../alerts/alert-text.ts'
+import { adviceWithoutSteps } from '../alerts/alert-text.ts'
 import { alertNames, alertRules, isAboutGroup, type AlertName } from '../verdicts/faults/alerts.ts'
 import { undecidable } from './decided.ts'
 import { allAlerts } from './groups.ts'
 import { cluster, exporter, interval, replica, target, withDefaultLabels } from './placeholders.ts'
+import { withEntryLabels } from './routing.ts'
 import type { Alerting, Group } from './rule.ts'
 
 function expressionOf(name: AlertName): string {
   const labels = [cluster, ...(alertRules[name].by ?? [])].join(', ')
   const last = `last_over_time(kafka_ha_alert_firing{alertname="${name}"}[${lookbackMinutes}m])`
   // The names of the labels from group.limits are not known here, so they can pass only through `without`.
-  const ofEntry = `label_replace(${last}, "team", "$1", "exported_team", "(.+)")`
   if (isAboutGroup(name))
-    return `max without (alertname, routing_id, exported_team, ${replica}) (${withDefaultLabels(ofEntry)}) > 0`
+    return `max without (alertname, routing_id, ${replica}) (${withDefaultLabels(withEntryLabels(last))}) > 0`
   return [`max by (${labels}) (${last}) > 0`, undecidable[name] ?? []].flat().join('\nor ')
 }
 
 function decidedRule(name: AlertName): Alerting {
   const { severity, component, summary } = alertRules[name]
-  const description = `${adviceWithoutSteps(name)} ${ownCautionOf(name)}`.trim()
+  const description = `${adviceWithoutSteps(name)} ${fixedCautionOf(name)}`.trim()
   return { alert: name, expr: expressionOf(name), severity, component, summary, description }
 }
 

@@ -258,11 +258,11 @@ it('lost records alert after 75 s', async () => {
 
 describeWithPromtool('promtool', () => {
   it.each([
-    ['no team', 'team="a"'],
-    ['a team of its own', 'team="platform",exported_team="a"'],
+    ['no team', 'team="a"', {}],
+    ['a team of its own', 'team="platform",exported_team="a"', { exported_team: 'a' }],
   ])(
     "the plain rules give the entry's labels on a ruler with a cluster label, if the target has %s",
-    async (_, team) => {
+    async (_, team, more) => {
       const { pass, series } = await exporter(urgent)
       await pass(5, behind)
       const { alertname, ...expected } = labels
@@ -273,7 +273,7 @@ describeWithPromtool('promtool', () => {
           values: String(row.value),
         })),
         alert_rule_test: [
-          { eval_time: '0s', alertname, exp_alerts: [{ exp_labels: { ...expected, cluster: 'ruler' } }] },
+          { eval_time: '0s', alertname, exp_alerts: [{ exp_labels: { ...expected, ...more, cluster: 'ruler' } }] },
         ],
       }
       const rules = withRulerLabel(plainRules).map((rule) => ({ ...rule, annotations: undefined }))

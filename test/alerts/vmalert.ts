@@ -88,7 +88,11 @@ async function fireEveryAlert(): Promise<void> {
     const rule = plainRules.find(({ alert }) => alert === name)
     const alert = firing().find(({ labels }) => labels['alertname'] === name)
     const common = { alertname: name, job: 'kafka', kafka_cluster: 'shop', cluster: 'ruler' }
-    assert.deepEqual(alert?.labels, { ...common, ...rule?.labels, ...(isAboutGroup(name) && entry) })
+    assert.deepEqual(alert?.labels, {
+      ...common,
+      ...rule?.labels,
+      ...(isAboutGroup(name) && { ...entry, exported_team: entry.team }),
+    })
     assert.deepEqual(alert.annotations, rule?.annotations)
   }
   console.log('ok  labels, severities and annotations')

@@ -1239,7 +1239,7 @@ groups:
             severity: critical
             component: quorum
           annotations:
-            summary: The quorum is lost. Nothing fails over. Do not restart running brokers.
+            summary: The quorum is lost. Nothing fails over.
             description: Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.
             runbook_url: '@runbookUrl@#kafkaquorumlost'
         - alert: KafkaBrokerNotAcceptingConnections
@@ -1522,7 +1522,7 @@ groups:
       interval: '@interval@'
       rules:
         - alert: KafkaConsumerGroupBehind
-          expr: max without (alertname, routing_id, exported_team, @replica@) (@defaults@label_replace(last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaConsumerGroupBehind"}[5m]), "team", "$1", "exported_team", "(.+)")@endDefaults@) > 0
+          expr: max without (alertname, routing_id, @replica@) (@defaults@label_replace(label_replace(last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaConsumerGroupBehind"}[5m]), "team", "$1", "exported_team", "(.+)"), "owner", "$1", "exported_owner", "(.+)")@endDefaults@) > 0
           labels:
             severity: warning
             component: kafka
@@ -1531,7 +1531,7 @@ groups:
             description: Check its consumers.
             runbook_url: '@runbookUrl@#kafkaconsumergroupbehind'
         - alert: KafkaRecordsLost
-          expr: max without (alertname, routing_id, exported_team, @replica@) (@defaults@label_replace(last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaRecordsLost"}[5m]), "team", "$1", "exported_team", "(.+)")@endDefaults@) > 0
+          expr: max without (alertname, routing_id, @replica@) (@defaults@label_replace(label_replace(last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaRecordsLost"}[5m]), "team", "$1", "exported_team", "(.+)"), "owner", "$1", "exported_owner", "(.+)")@endDefaults@) > 0
           labels:
             severity: warning
             component: kafka
@@ -1540,7 +1540,7 @@ groups:
             description: If the disks have room, raise the topic's retention, then find the cause of the lag.
             runbook_url: '@runbookUrl@#kafkarecordslost'
         - alert: KafkaRecordsAboutToBeLost
-          expr: max without (alertname, routing_id, exported_team, @replica@) (@defaults@label_replace(last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaRecordsAboutToBeLost"}[5m]), "team", "$1", "exported_team", "(.+)")@endDefaults@) > 0
+          expr: max without (alertname, routing_id, @replica@) (@defaults@label_replace(label_replace(last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaRecordsAboutToBeLost"}[5m]), "team", "$1", "exported_team", "(.+)"), "owner", "$1", "exported_owner", "(.+)")@endDefaults@) > 0
           labels:
             severity: warning
             component: kafka
@@ -1549,7 +1549,7 @@ groups:
             description: If the disks have room, raise retention.ms or retention.bytes until the group has caught up.
             runbook_url: '@runbookUrl@#kafkarecordsabouttobelost'
         - alert: KafkaCommitsBeyondEnd
-          expr: max without (alertname, routing_id, exported_team, @replica@) (@defaults@label_replace(last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaCommitsBeyondEnd"}[5m]), "team", "$1", "exported_team", "(.+)")@endDefaults@) > 0
+          expr: max without (alertname, routing_id, @replica@) (@defaults@label_replace(label_replace(last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaCommitsBeyondEnd"}[5m]), "team", "$1", "exported_team", "(.+)"), "owner", "$1", "exported_owner", "(.+)")@endDefaults@) > 0
           labels:
             severity: warning
             component: kafka
@@ -1558,7 +1558,7 @@ groups:
             description: Stop its consumers, then reset the offsets as the runbook describes.
             runbook_url: '@runbookUrl@#kafkacommitsbeyondend'
         - alert: KafkaPartitionNeverCommitted
-          expr: max without (alertname, routing_id, exported_team, @replica@) (@defaults@label_replace(last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaPartitionNeverCommitted"}[5m]), "team", "$1", "exported_team", "(.+)")@endDefaults@) > 0
+          expr: max without (alertname, routing_id, @replica@) (@defaults@label_replace(label_replace(last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaPartitionNeverCommitted"}[5m]), "team", "$1", "exported_team", "(.+)"), "owner", "$1", "exported_owner", "(.+)")@endDefaults@) > 0
           labels:
             severity: warning
             component: kafka
