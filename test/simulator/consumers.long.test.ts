@@ -11,6 +11,10 @@ describe('the exporter in stories of consumers', () => {
     ['periodic partitions stand beside an unread one', 1_324],
     ['a restart hides a part of the first pause', 1_547],
     ['a partition gets stuck during a restart', 1_734],
+    ['a failover holds up the commits beside a stuck partition', 100_705],
+    ['a hang ends during a restart', 100_750],
+    ['deployments shorten two pauses of a sink', 100_915],
+    ['a group is too slow through a failover', 101_510],
   ])('is right when %s', async (_, seed) => {
     expect((await searchConsumers(seed, 1)).findings).toEqual([])
   })

@@ -5,7 +5,7 @@
  * exporter.ts that fits it.
  */
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -13,16 +13,22 @@ import { build, type Plugin } from 'esbuild'
 
 const here = dirname(fileURLToPath(import.meta.url))
 
+function importingFrom(src: string, text: string): string {
+  // Up to 1.1.0, the life cycle of alerts was in incidents/.
+  const inLayout = existsSync(join(src, 'alert-lifecycle')) ? text : text.replaceAll('/alert-lifecycle/', '/incidents/')
+  return inLayout.replaceAll(/'(?:\.\.\/)+src\//g, `'${resolve(src)}/`)
+}
+
 const otherSource = (src: string | undefined, adapter: string | undefined): Plugin => ({
   name: 'other-source',
   setup(bundler) {
     bundler.onLoad({ filter: /simulator[/\\]exporter\.ts$/ }, ({ path }) => {
       const text = readFileSync(adapter ?? path, 'utf8')
-      return { contents: src === undefined ? text : text.replaceAll("'../../src/", `'${resolve(src)}/`), loader: 'ts' }
+      return { contents: src === undefined ? text : importingFrom(src, text), loader: 'ts' }
     })
     bundler.onLoad({ filter: /consumers[/\\]exporter\.ts$/ }, ({ path }) => {
       if (src === undefined) return undefined
-      return { contents: readFileSync(path, 'utf8').replaceAll("'../../../src/", `'${resolve(src)}/`), loader: 'ts' }
+      return { contents: importingFrom(src, readFileSync(path, 'utf8')), loader: 'ts' }
     })
   },
 })

@@ -8,7 +8,7 @@ import { isUnsettled, type Group, type Groups } from '../../model/groups.ts'
 import type { Observed, View } from '../../model/view.ts'
 import { isAbsent } from './commits.ts'
 import { totalsOf } from './lag-totals.ts'
-import { nextMarks, type LagMarks } from './lag-trend.ts'
+import { nextMarks, overGap, type LagMarks } from './lag-trend.ts'
 import { expectedGroups, limitsOfAll, limitsOfGroup, type LimitOf } from './limits.ts'
 import { measureTopics, type LimitFacts } from './over-limit.ts'
 import { detached } from './pasts.ts'
@@ -150,7 +150,7 @@ function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
   const hasResumed = isUsed && before.isIdle && (before.usedAt === undefined || idleMs >= pausedMs)
   const lost = topics.reduce((sum, { isDropped, totals }) => sum + (isDropped ? 0 : totals.lost), 0)
   // A skip would pass for a fast consumer, and a stall for a slow one.
-  const marks = skips.length > 0 || breaksTrend ? undefined : before.marks
+  const marks = skips.length > 0 || breaksTrend ? undefined : overGap(before.marks, nowMs - before.seenAt)
   return {
     type: group.type,
     coordinator: group.coordinator,
@@ -173,7 +173,8 @@ function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
     skippedTotal: skips.reduce((sum, { records }) => sum + records, before.skippedTotal),
     lost,
     lostAt: lost > before.lost ? nowMs : before.lostAt,
-    marks: hasAdvanced ? withMark(marks, topics, nowMs) : marks,
+    // A commit that is first seen after a failover may be from before it, and so not the low point of the lag.
+    marks: hasAdvanced && facts.excusedMs === 0 ? withMark(marks, topics, nowMs) : marks,
   }
 }
 
@@ -223,7 +224,9 @@ function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll:
     const use = nextTopicUse(earlier, { group, topicId: id, totals, movement, lastSeenAt: before.seenAt }, poll)
     found.topics.push(use)
     // The sum also shows a first commit, and progress in partitions for which the state file had no room.
-    found.hasAdvanced ||= movement.hasAdvanced || use.committed > (earlier?.committed ?? Infinity)
+    found.hasAdvanced ||=
+      movement.hasAdvanced ||
+      use.committed > (earlier?.committed ?? (before.hadMembers && !before.isIdle ? 0 : Infinity))
     found.breaksTrend ||= movement.breaksTrend
     if (!use.isDropped) found.intervalMs = Math.max(found.intervalMs, movement.intervalMs)
     for (const skip of movement.skips) found.skips.push(skip)

@@ -1,5 +1,5 @@
 /** Decides whether a group that commits is catching up or falling behind. */
-import { settledMs } from './times.ts'
+import { pollMs, settledMs } from './times.ts'
 
 /** Taken when the group commits, which is the low point of the sawtooth of its lag. */
 export interface LagMark {
@@ -41,6 +41,12 @@ export function nextMarks(before: LagMarks | undefined, mark: LagMark): LagMarks
   return mark.at - before.middle.at < windowMs
     ? { oldest: before.oldest, middle: before.middle, newest: mark, pauseMs }
     : { oldest: before.middle, middle: mark, newest: mark, pauseMs }
+}
+
+/** A group that was falling behind before a gap in the polls need not have stalled in it. */
+export function overGap(marks: LagMarks | undefined, gapMs: number): LagMarks | undefined {
+  if (marks === undefined || gapMs <= 1.5 * pollMs || marks.newest.lag <= 1.5 * marks.oldest.lag) return marks
+  return { ...marks, pauseMs: marks.pauseMs + gapMs }
 }
 
 const paceOf = (from: LagMark, to: LagMark): number => (to.committed - from.committed) / (to.at - from.at)

@@ -38,8 +38,10 @@ const rules: readonly Rule[] = [
   ['unread_partitions', (p) => p.isLate && p.isLeftBehind && p.isOfUnmovedTopic],
   ['stuck', (p) => p.isLate && p.isLeftBehind],
   ['behind', (_, group) => group.idleMs < pausedMs],
+  ['unknown', (_, group) => group.idleMs - group.excusedMs < pausedMs],
   ['rebalancing', (_, group) => group.rebalancingMs >= pausedMs / 2],
   ['stuck', (p) => p.isLate && p.isBlocked && p.isOnlyOneWithLag],
+  ['behind', (p) => p.isInUsualPause],
   ['not_committing', () => true],
 ]
 
@@ -144,7 +146,7 @@ export class Partition {
 
   get isInUsualPause(): boolean {
     const { usualWaitMs } = this.#past
-    return usualWaitMs >= pausedMs && this.#waitedMs <= 1.5 * usualWaitMs && !this.#isOutOfRhythm
+    return usualWaitMs >= pausedMs && this.#waitedMs <= 2 * usualWaitMs && !this.#isOutOfRhythm
   }
 
   /** Skipping a record cannot be undone, so it needs more than a late commit. */

@@ -229,5 +229,6 @@ function learnRhythm(past: Past, { elapsedMs, excusedMs }: ProgressFacts): void 
   // A time without records does not lengthen the interval.
   const intervalMs = Math.min(past.intervalMs, Math.max(sinceLastMs, kept * past.intervalMs))
   const firstMs = Math.max(shownMs, past.backlogMs < pausedMs ? past.usualWaitMs : 0)
-  past.intervalMs = Math.max(waitMs, Number.isNaN(intervalMs) ? firstMs : intervalMs)
+  // Nor does a time in which Kafka refused commits.
+  past.intervalMs = Math.max(waitMs - excusedMs, Number.isNaN(intervalMs) ? firstMs : intervalMs)
 }

@@ -85,7 +85,8 @@ export function jumpOf(past: Past, step: number, facts: LossFacts): Jump | undef
   const excess = Math.round(step - expected)
   const wasAtLogStart = wasOvertaken || (retentionMs > 0 && past.ageMs >= retentionMs)
   const isJump = excess > Math.max(1, expected * (wasAtLogStart ? 0.5 : 1))
-  return isJump ? jumpFrom(past, excess, step >= past.lag, nowMs) : undefined
+  // The reset may have come just before the last poll, when the log was a little shorter.
+  return isJump ? jumpFrom(past, excess, step >= 0.75 * past.lag, nowMs) : undefined
 }
 
 function jumpFrom({ partition, offset, isLossCertain }: Past, excess: number, isToEnd: boolean, at: number): Jump {

@@ -195,7 +195,7 @@ function diagnoseTopic(
   const worst = mayHaveFault && judge ? worstPartition(verdict, judge) : undefined
   if (use.uncommitted.length === 0 || (worst !== undefined && rankOf[worst.kind] <= rankOf.catching_up)) return worst
   const isLate = (since: number): boolean =>
-    isOverLimit || (totals.known > 0 && isLaterThan(intervalMs, advancedAt - since))
+    isOverLimit || (totals.known > 0 && advancedAt - since >= pausedMs && isLaterThan(intervalMs, nowMs - since))
   const numbers = use.uncommitted.flatMap(({ since, partition }) =>
     since !== undefined && isLate(since) ? [partition] : [],
   )

@@ -46,8 +46,11 @@ function* withLessEvidence(story: Story, calm: readonly Poll[], { second, truth,
   const firstSeenAt = calm.find((poll) => poll.truth.groupId === truth.groupId)?.second ?? 0
   if (isBlind && firstSeenAt >= at) yield 'absent'
   const [expected] = diagnosesIn(calm, second, second)
-  // While a new diagnosis is late by the gap, the exporter may say that it knows no cause yet.
-  const isNew = diagnosesIn(calm, second - seconds - pollSeconds, second).some((earlier) => earlier !== expected)
+  const cycle = story.application.commitEvery + story.traffic.every
+  // Evidence that the gap has hidden comes again only with the next commit. Until then, the exporter may name no cause.
+  const isNew = diagnosesIn(calm, second - seconds - pollSeconds - cycle, second).some(
+    (earlier) => earlier !== expected,
+  )
   const hidesOnset = story.acts.some((act) => act.at >= at - story.limit.maxLag && act.at < until + pollSeconds)
   if (hidesOnset && isNew && expected !== 'keeping_up') yield* ['behind', 'unknown']
   // From outside, an endless rebalance is a hang until several polls have seen its rounds.
@@ -56,12 +59,14 @@ function* withLessEvidence(story: Story, calm: readonly Poll[], { second, truth,
   if (hidesRounds && expected === 'unknown') yield 'keeping_up'
   // From outside, a first long pause shows the rhythm only by its end. If that was in the gap, the next one is a first.
   const ofFirstPause = ['behind', 'not_committing']
-  const cycle = story.application.commitEvery + story.traffic.every
   const inGap = diagnosesIn(calm, at - pollSeconds, until)
   const hidesFirstPause = at < firstSeenAt + cycle || inGap.some((earlier) => ofFirstPause.includes(earlier))
   if (expected === 'periodic' && hidesFirstPause && second < until + 2 * cycle) yield* ofFirstPause
   // A gap can also hide the short pauses that make a usual one look long. The disturbed exporter is then right.
   if (truth.condition === 'working' && ofFirstPause.includes(expected ?? '')) yield 'periodic'
+  // With other samples, the disturbed exporter can be the first to see a stop or a repair.
+  if (truth.condition === 'stopped' && expected === 'keeping_up') yield 'no_consumers'
+  if (truth.condition === 'working' && expected === 'too_slow') yield 'catching_up'
   const trends = ['behind', 'too_slow', 'catching_up']
   if (truth.condition !== 'slow' || story.traffic.every === 1 || !trends.includes(expected ?? '')) return
   // From outside, the trend of a lag that grows in bursts depends on the polls that sample it.
