@@ -1,6 +1,7 @@
 /** Keeps what Prometheus' rules read from the exporter: the decision on each alert, and the texts of those that fire. */
 import { createHash } from 'node:crypto'
 import { steadyAdviceOf } from '../advice/full-advice.ts'
+import { nextSteps } from '../advice/next-steps.ts'
 import { nextDecisions, noDecisions, type Decisions } from '../alert-lifecycle/decisions.ts'
 import { deferralsOf, type Deferral } from '../alert-lifecycle/deferrals.ts'
 import { alertKeyOf, withInherited, type Alert, type InheritedAlert } from '../alert-lifecycle/alerts.ts'
