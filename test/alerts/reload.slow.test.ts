@@ -4,6 +4,7 @@ import type { Config } from '../../src/config/config.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { receiver, serve, textsOf, watched } from './watched.ts'
 
+/** After a minute without an election, the next step changes, and a webhook gets a second message. */
 const leaderless = { topics: { orders: [{ leader: -1, replicas: [1, 2] }] } }
 
 function configOf(labels: string, ...flags: readonly string[]): Config {
@@ -23,6 +24,7 @@ it('an open alert keeps its labels until it has resolved, and the next one has t
   const sent = hook.received.map(({ body }) => body as WebhookMessage)
   expect(sent.map(({ status, commonLabels }) => [status, commonLabels['cluster']])).toEqual([
     ['firing', undefined],
+    ['firing', undefined],
     ['resolved', undefined],
     ['firing', 'ams'],
   ])
@@ -34,7 +36,7 @@ it('only a new webhook is told of an open alert, and a removed one gets no all-c
   const { pass, reconfigure } = watched(flags(kept, removed))
   await pass(30, leaderless)
   reconfigure(configOf('dc=fra', ...flags(added, kept)))
-  await pass(200, leaderless)
+  await pass(20, leaderless)
   await pass(200)
   const kinds = [kept, removed, added].map(({ received }) => textsOf(received).map((text) => /[A-Z]+/.exec(text)?.[0]))
   expect(kinds).toEqual([['CRITICAL', 'RESOLVED'], ['CRITICAL'], ['CRITICAL', 'RESOLVED']])
