@@ -110,7 +110,7 @@ receivers:
           {{ range . }}{{ if and .Annotations.steps (match $urgent .Labels.alertname) (not (match $urgent $lead.Labels.alertname)) }}{{ $lead = . }}{{ end }}{{ end -}}
           {{ $cluster := (reReplaceAll "[[:punct:]]" "\\$0" $name) }}{{ $new := "" }}{{ with $lead -}}
           {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
-          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "(^| )" $cluster "[:;,. ]") .Annotations.description)) -}}
+          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "^" $cluster ": ") .Annotations.description)) -}}
           {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
           {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
           {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}
@@ -126,7 +126,7 @@ receivers:
           {{ with $guide.Annotations.affected }}{{ $longer := print $text " Affected: " . }}{{ if le (len $longer) 995 }}{{ $text = $longer }}{{ end }}{{ end -}}
           {{ $more := gt (len .) 8 }}{{ range $i, $_ := . }}{{ if lt $i 8 -}}
           {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
-          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "(^| )" $cluster "[:;,. ]") .Annotations.description)) -}}
+          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "^" $cluster ": ") .Annotations.description)) -}}
           {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
           {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
           {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}
@@ -165,7 +165,7 @@ receivers:
           {{ range . }}{{ if and .Annotations.steps (match $urgent .Labels.alertname) (not (match $urgent $lead.Labels.alertname)) }}{{ $lead = . }}{{ end }}{{ end -}}
           {{ $cluster := (reReplaceAll "[[:punct:]]" "\\$0" $name) }}{{ $new := "" }}{{ with $lead -}}
           {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
-          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "(^| )" $cluster "[:;,. ]") .Annotations.description)) -}}
+          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "^" $cluster ": ") .Annotations.description)) -}}
           {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
           {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
           {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}
@@ -183,7 +183,7 @@ receivers:
           {{ range . }}{{ if and .Annotations.steps (match $urgent .Labels.alertname) (not (match $urgent $lead.Labels.alertname)) }}{{ $lead = . }}{{ end }}{{ end -}}
           {{ $cluster := (reReplaceAll "[[:punct:]]" "\\$0" $name) }}{{ $new := "" }}{{ with $lead -}}
           {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
-          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "(^| )" $cluster "[:;,. ]") .Annotations.description)) -}}
+          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "^" $cluster ": ") .Annotations.description)) -}}
           {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
           {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
           {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}
@@ -205,7 +205,7 @@ receivers:
           {{ with $guide.Annotations.incident_url }}<{{ . }}|This incident> | {{ end }}<{{ $lead.Annotations.runbook_url }}|Runbook>
           {{ range $i, $_ := . }}{{ if lt $i 8 -}}
           {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
-          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "(^| )" $cluster "[:;,. ]") .Annotations.description)) -}}
+          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "^" $cluster ": ") .Annotations.description)) -}}
           {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
           {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
           {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}

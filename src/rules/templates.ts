@@ -25,10 +25,10 @@ const subject = `{{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = prin
 
 /**
  * Sets `$new` to an alert's description, without the cluster's name and without what the guide's steps replace. That of
- * a plain rule has only advice. It is recognized by naming no cluster, and gets the summary and the subject.
+ * a plain rule has only advice. It does not begin with the cluster, and gets the summary and the subject.
  */
 const describe = `{{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
-{{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "(^| )" $cluster "[:;,. ]") .Annotations.description)) -}}
+{{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "^" $cluster ": ") .Annotations.description)) -}}
 ${subject}
 {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}
 {{ if .Annotations.steps }}{{ $new = reReplaceAll " (Affected|To do): .*" "" $new -}}
