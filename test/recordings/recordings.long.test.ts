@@ -19,7 +19,7 @@ beforeAll(async () => {
 
 it.each(recordingNames())('gives the expected outputs for %s', async (name) => {
   const { timeline } = await replay(name, startExporter)
-  const advice = timeline.match(/(?<=^status\.advice = ).*|(?<=To do: )(?:\\"|[^"\\\n])*/gm) ?? []
+  const advice = timeline.match(/(?<=^status\.advice = ).*|(?<=To do: (?=\S)|"steps":")(?:\\"|[^"\\\n])*/gm) ?? []
   expect(advice.flatMap(cautionFlaws)).toEqual([])
   await expect(timeline).toMatchFileSnapshot(expectedFileOf(name))
 })
