@@ -163,11 +163,8 @@ function problemText({ open: firing, page, repeatedAt, isRelapse }: Content, lea
   // An alert can outlast its fault and hold again during maintenance. The status then says what is wrong.
   const open = firing.filter(({ isPlanned }) => !isPlanned)
   if (open.length === 0) return truncate(page.summary, maxPart)
-  const alerted = open.filter((alert) => isBrokerDown(alert) && alert.holds === true).map(brokerOf)
-  const down = page.isUnreachable ? [] : [...new Set([...page.downBrokers, ...alerted])].sort((a, b) => a - b)
+  const silent = page.isUnreachable ? [] : downBrokersText(open, page)
   const unknown = open.filter(({ holds }) => holds === undefined)
-  const silent =
-    down.length === 0 ? [] : [`${capitalize(brokers(down))} ${down.length === 1 ? 'does' : 'do'} not answer.`]
   const unchecked =
     unknown.length === 0 || page.isUnreachable
       ? []
@@ -182,13 +179,25 @@ function problemText({ open: firing, page, repeatedAt, isRelapse }: Content, lea
   const others = distinct([...ofLead, ...outage, ...open.flatMap(({ words }) => words().texts)]).slice(headline.length)
   const shown = budget === 0 && headline.length > 0 ? [] : within(others, budget - headline.join(' ').length)
   const more = shown.length < others.length ? ['The status page lists more.'] : []
-  const sentences = withoutRepeats([...headline, ...silent, ...shown, ...unchecked, ...more])
+  // Figures come last, because the status and other alerts may have the same text without them.
+  const withExtent = (text: string): string =>
+    open.find(({ words }) => words().texts[0] === text)?.words().withExtent ?? text
+  const sentences = withoutRepeats([...headline, ...silent, ...shown, ...unchecked, ...more].map(withExtent))
   const text = sentences.join(' ') || `${capitalize(titlesOf(open, budget))}.`
   if (repeatedAt === undefined) return text
   if (isRelapse === true) return `${text} The problem has returned.`
   const seconds = Math.round((repeatedAt - Math.min(...open.map(({ startsAt }) => startsAt))) / 1_000)
   // An alert outlasts a short recovery, so its age is not the duration of the problem.
   return seconds > 0 ? `${text} The first alert fired ${durationText(seconds)} ago.` : text
+}
+
+/** Several brokers share a sentence. A single one has its alert's, which says why it is down. */
+function downBrokersText(open: readonly OutgoingAlert[], page: StatusSummary): readonly string[] {
+  const alerts = open.filter((alert) => isBrokerDown(alert) && alert.holds === true)
+  const down = [...new Set([...page.downBrokers, ...alerts.map(brokerOf)])].sort((a, b) => a - b)
+  if (down.length === 0) return []
+  const names = capitalize(brokers(down))
+  return [down.length > 1 ? `${names} do not answer.` : (alerts[0]?.words().problem ?? `${names} does not answer.`)]
 }
 
 /** The cluster's next steps come first, because their order protects records. */

@@ -17,6 +17,7 @@ import { findingsOf, headlineOf } from '../status/findings.ts'
 import { serversInMaintenance } from '../verdicts/turn-phases.ts'
 import { affectedText } from './affected.ts'
 import { alertTextOf, isFixedByNextSteps, savesLostRecords, sharedTextOf, titleOf } from './alert-text.ts'
+import { withExtent } from './extent-text.ts'
 import { groupUrlOf } from './links.ts'
 import { nextActionOf } from './step-changes.ts'
 import { routingIdOf, routingIn } from '../model/routing.ts'
@@ -36,8 +37,12 @@ export interface AlertTexts {
     readonly incident_url?: string
     readonly group_url?: string
   }
+  /** The problem, complete on its own. */
+  readonly problem?: string
   /** The problem, for a message that itself says which brokers are down. */
   readonly texts: readonly string[]
+  /** The first of `texts` with its figures, such as the number of voters that are down. */
+  readonly withExtent?: string
   /** Advice beyond the cluster's next steps. Can be empty. */
   readonly advice: string
   readonly isFixedByNextSteps: boolean
@@ -242,6 +247,7 @@ function wordsOf(alert: Alert, state: State, { runbookUrl, externalUrl, incident
   const clusterId = state.judgement.clusterId
   const groupUrl = groupUrlOf(externalUrl, alert.labels['consumergroup'])
   const hasSteps = todo !== '' || advice !== ''
+  const extended = withExtent(shared[0] ?? '', alert, state, true)
   const isSaid = name === 'KafkaRecordsTruncated' && savesLostRecords(state)
   return {
     annotations: {
@@ -255,7 +261,9 @@ function wordsOf(alert: Alert, state: State, { runbookUrl, externalUrl, incident
       ...(incident !== undefined && { incident_url: `${externalUrl ?? ''}/incidents/${incident}` }),
       ...(groupUrl !== undefined && { group_url: groupUrl }),
     },
+    problem: chatSafe(text),
     texts: shared.map(chatSafe),
+    ...(text.startsWith(extended) && { withExtent: chatSafe(extended) }),
     advice: isSaid
       ? "Then have the producers resend the lost records, and check the consumer groups' offsets."
       : chatSafe(advice),

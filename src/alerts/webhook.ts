@@ -19,6 +19,8 @@ const criticalRepeatMs = 4 * 3_600_000
 const maxHoldBackMs = 180_000
 /** An urgent alert that has been pending for longer is inhibited, or has a wait that the user has set. */
 const maxUrgentWaitMs = 45_000
+/** A restarted exporter has polled every source by then. */
+const firstPollsMs = 15_000
 
 /**
  * A webhook gets a message when an incident begins, worsens, gains an alert, has a new next step or resolves.
@@ -46,6 +48,7 @@ export function webhookNotifier(
       const unannounced = firing.filter((alert) => alert.holds === true && !sent.hasAnnounced(alert))
       const open = firing.filter(({ holds, isInherited }) => holds === true || (holds === undefined && !isInherited))
       const resolved = sent.unreportedResolutions(alerts)
+      if (awaitsFirstPolls(firing, unannounced, now)) return undefined
 
       const sinceLastMs = now.mono - sent.lastAt
       const isNews = unannounced.some((alert) => worsensIncident(alert, ongoing) || sinceLastMs >= minGapMs)
@@ -163,6 +166,22 @@ function worsensIncident(alert: OutgoingAlert, ongoing: readonly OutgoingAlert[]
   const isFirstCritical = [isCritical, isCriticalForCluster].some((is) => is(alert) && !ongoing.some(is))
   const isFirstOfOwner = ongoing.every(({ routingId }) => routingId !== alert.routingId)
   return isFirstOfOwner || alert.rule.isUrgent === true || isFirstCritical
+}
+
+/**
+ * After a restart, the earlier alerts are confirmed one by one. Each would get a message, with steps that rest on a part
+ * of the facts. An alert that has fired since does not wait.
+ */
+function awaitsFirstPolls(
+  firing: readonly OutgoingAlert[],
+  unannounced: readonly OutgoingAlert[],
+  { mono, wall }: Instant,
+): boolean {
+  return firing.some(({ isInherited, holds, since }) => {
+    const ageMs = mono - since
+    if (!isInherited || holds !== undefined || ageMs >= firstPollsMs) return false
+    return unannounced.every(({ startsAt }) => wall - startsAt > ageMs)
+  })
 }
 
 /** Such an alert gets a message at once, which has the new step too. */

@@ -64,7 +64,7 @@ describe('a turn followed by a clean stop', () => {
     await exporter.pass(60, { dead: [1] })
     await exporter.pass(42, { dead: [1, 2] })
     expect(firingIn(exporter.received)).toEqual(['KafkaBrokerDown 2'])
-    expect(textsOf(exporter.received)[0]).toContain('WARNING: Broker 2 does not answer.')
+    expect(textsOf(exporter.received)[0]).toContain('WARNING: Broker 2 does not answer (connection refused).')
   })
 
   it.each([

@@ -43,3 +43,16 @@ it('steps that alternate each minute stop causing messages', () => {
   }
   expect(sentAt).toEqual([10, 70, 160, 220])
 })
+
+it('a restarted exporter sends one message, once it has confirmed its alerts', async () => {
+  const { url, received } = await receiver()
+  const { pass, sender } = watched([`--alert.webhook=${url}`])
+  const alerts = [
+    { name: 'KafkaBrokerDown', labels: { broker: '2' }, startsAt: 0 },
+    { name: 'KafkaPartitionsLeaderless', labels: {}, startsAt: 0 },
+  ]
+  sender.section.read({ alerts }, 0)
+  await pass(7, { dead: [2], isBlind: true, areDeadListed: true })
+  await pass(20, { dead: [2], topics: { orders: [{ leader: -1, replicas: [2] }] } })
+  expect(textsOf(received)).toEqual([expect.stringMatching(/^pay: CRITICAL: Partition orders-0 has no leader/)])
+})
