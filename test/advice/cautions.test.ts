@@ -64,19 +64,22 @@ describe('the facts', () => {
   it('rule out the wait for a session that ended after the last response', () => {
     const { state } = scenes['quorum-lost']()
     const lost = withJudgement(state, { brokers: oneDown.judgement.brokers })
-    const waitIf = (knownFrom: number | undefined, answeredAt: number) => {
+    const waitIf = (knownFrom: number | undefined, answeredAt: number, sawEnd = true) => {
       const end = { broker: 3, session: '0x1', kind: 'expired', at: state.at, announced: undefined } as const
       const sessions = {
         ...state.history.sessions,
         knownFrom,
         brokers: new Map(),
-        ends: { counts: new Map(), newest: [end] },
+        ends: { counts: new Map(), newest: sawEnd ? [end] : [] },
         responseTimes: new Map([[3, { answeredAt, answeredWall: 0, silence: undefined }]]),
       }
       return recoverBrokers({ ...lost, history: { ...state.history, sessions } }, [3], 'down')[0]?.notBefore
     }
     expect(waitIf(0, state.at.mono - 18_000)).toBeUndefined()
     expect(waitIf(0, state.at.mono + 1)).toBe(25)
+    // After a restart of the exporter, the first list of sessions is the evidence.
+    expect(waitIf(state.at.wall - 5_000, state.at.mono - 60_000, false)).toBeUndefined()
+    expect(waitIf(state.at.wall - 5_000, state.at.mono - 1_000, false)).toBe(25)
     expect(waitIf(undefined, state.at.mono - 18_000)).toBe(25)
   })
 

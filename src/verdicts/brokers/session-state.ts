@@ -59,11 +59,13 @@ export function sessionStateOf({ judgement }: Pick<Situation, 'judgement'>, id: 
 }
 
 /** Whether ZooKeeper was seen without a session of this broker, and nothing shows that the broker has run since. */
-export function hasNoSession({ history: { sessions } }: Situation, id: number): boolean {
+export function hasNoSession({ at, history: { sessions } }: Situation, id: number): boolean {
   if (sessions.knownFrom === undefined || sessions.brokers.has(id)) return false
   const ends = sessions.ends.newest.filter(({ broker }) => broker === id)
-  const answeredAt = lastResponseAt(sessions.responseTimes, id)
-  return answeredAt === undefined || ends.some(({ at }) => at.mono > answeredAt)
+  const answeredAt = lastResponseAt(sessions.responseTimes, id) ?? -Infinity
+  // The state file has the last response, but not the end of a session. The first list of sessions then shows it.
+  const firstListAt = at.mono - (at.wall - sessions.knownFrom)
+  return firstListAt > answeredAt || ends.some((end) => end.at.mono > answeredAt)
 }
 
 export function judgeSessionState(evidence: BrokerEvidence, id: number): SessionState {
