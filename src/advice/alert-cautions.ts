@@ -40,8 +40,7 @@ const noRestarts: Row = {
 
 const askFirst: Row = {
   fixed: [caution('stop', 'Run may-stop before you restart another broker.', 'other_stop_unasked')],
-  given: (situation) =>
-    situation.judgement.brokers.size === 1 || !hasBrokerToSpare(situation) ? [] : undefined,
+  given: (situation) => (situation.judgement.brokers.size === 1 || !hasBrokerToSpare(situation) ? [] : undefined),
 }
 
 const askBeforeAnyStop: Row = {
