@@ -15,6 +15,7 @@ describe('the exporter in stories of consumers', () => {
     ['a hang ends during a restart', 100_750],
     ['deployments shorten two pauses of a sink', 100_915],
     ['a group is too slow through a failover', 101_510],
+    ['a restart hides the last rounds of a rebalance', 201_943],
   ])('is right when %s', async (_, seed) => {
     expect((await searchConsumers(seed, 1)).findings).toEqual([])
   })

@@ -16,7 +16,7 @@ import { noProgress, Progress, type Movement } from './progress.ts'
 import type { Skip } from './skips.ts'
 import type { StalledGroup } from './stalled-groups.ts'
 import { linkSuccessors, stemOf } from './succession.ts'
-import { keepSkippedMs, pausedMs, settledMs } from './times.ts'
+import { keepSkippedMs, pausedMs, pollMs, settledMs } from './times.ts'
 import { ifExpired, nextTopicUse, type TopicFacts, type TopicUse } from './topic-use.ts'
 import {
   excusedMsOf,
@@ -26,6 +26,7 @@ import {
   type GroupUse,
   type GroupUses,
   type Period,
+  type Rebalances,
   type Skipped,
 } from './use.ts'
 
@@ -250,13 +251,15 @@ function withBreaches(topics: readonly TopicUse[], facts: LimitFacts): readonly 
 
 /** Between the rounds of an endless rebalance, a group can be Stable for some polls. */
 function nextRebalances(
-  before: Period | undefined,
+  before: Rebalances | undefined,
   group: Group,
   lastSeenAt: number,
   nowMs: number,
-): Period | undefined {
+): Rebalances | undefined {
   if (isUnsettled(group)) return { since: before?.since ?? nowMs, lastAt: nowMs }
-  return before !== undefined && lastSeenAt - before.lastAt < settledMs ? before : undefined
+  const stableMs = before?.stableMs ?? 0
+  if (before === undefined || stableMs >= settledMs) return undefined
+  return { ...before, stableMs: stableMs + Math.min(pollMs, nowMs - lastSeenAt) }
 }
 
 function withMark(marks: LagMarks | undefined, topics: readonly TopicUse[], nowMs: number): LagMarks | undefined {

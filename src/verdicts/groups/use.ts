@@ -20,6 +20,11 @@ export interface Period {
   readonly lastAt: number
 }
 
+export interface Rebalances extends Period {
+  /** For how long polls have shown the group stable since. A gap does not count. */
+  readonly stableMs?: number | undefined
+}
+
 /** Times are in `mono` ms. A group is used while it has members or commits. */
 export interface GroupUse {
   readonly type: GroupType
@@ -41,7 +46,7 @@ export interface GroupUse {
   readonly resumedAt?: number | undefined
   readonly lastIdleMs: number
   /** A run of rebalances during which no offset has advanced. */
-  readonly rebalances?: Period | undefined
+  readonly rebalances?: Rebalances | undefined
   /** For a generated id: what it shares with the ids of the application's other starts, and the one that took over. */
   readonly stem?: string | undefined
   readonly successor?: string | undefined
