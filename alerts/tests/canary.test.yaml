@@ -42,6 +42,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, component: kafka, job: k }
             exp_annotations:
+              steps_at: ''
+              status_url: ''
               summary: Kafka has lost canary records that it had acknowledged.
               description: 'k: Kafka has lost canary records that it had acknowledged. If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).'
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacanaryrecordslost

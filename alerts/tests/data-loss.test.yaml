@@ -32,6 +32,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, component: kafka, job: k, topic: orders }
             exp_annotations:
+              steps_at: ''
+              status_url: ''
               summary: Kafka has lost committed records.
               description: 'k: Kafka has lost committed records. (topic=orders) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).'
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkarecordstruncated
@@ -40,6 +42,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, component: kafka, job: k, topic: orders }
             exp_annotations:
+              steps_at: ''
+              status_url: ''
               summary: An unclean leader election took place. Acknowledged records may be lost.
               description: 'k: An unclean leader election took place. Acknowledged records may be lost. (topic=orders) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).'
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkauncleanleaderelection

@@ -174,7 +174,7 @@ export class AlertsForRules {
     const links = {
       incidentUrl: isFixedByNextSteps(name) ? incidentUrl : '',
       pageUrl:
-        isFixedByNextSteps(name) && clusterUrl !== undefined
+        !isAboutGroup(name) && clusterUrl !== undefined
           ? `${clusterUrl}/`
           : (groupUrlOf(clusterUrl, labels['consumergroup']) ?? ''),
     }

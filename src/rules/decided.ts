@@ -150,13 +150,9 @@ function ruleOf(name: AlertName): Alerting {
     component,
     summary,
     description: descriptionOf(`${withoutLookup} ${caution}`.trim()),
-    ...(isAboutGroup(name) && { moreAnnotations: { group_url: link } }),
-    ...(isFixedByNextSteps(name) && {
-      moreAnnotations: {
-        ...(caution !== '' && { caution: `{{ if not $value }}${caution}{{ end }}` }),
-        ...stepAnnotations,
-      },
-    }),
+    moreAnnotations: isFixedByNextSteps(name)
+      ? { ...(caution !== '' && { caution: `{{ if not $value }}${caution}{{ end }}` }), ...stepAnnotations }
+      : { steps_at: stepAnnotations.steps_at, [isAboutGroup(name) ? 'group_url' : 'status_url']: link },
   }
 }
 

@@ -9,12 +9,12 @@ const maxListed = 8
 const maxPageLength = 995
 
 /**
- * `$guide` has the most recent steps. `$lead` gives the first line: an urgent alert, or else the guide. Without steps,
- * both are the first alert.
+ * `$guide` has the most recent steps. `$lead` gives the first line: an urgent alert, the one about changed steps
+ * (which has an urgent alert's text, if one fires), or else the guide. Without steps, both are the first alert.
  */
 const choose = `{{ $guide := index . 0 }}{{ $newest := "" }}{{ range . }}{{ $time := print .Annotations.steps_at " " (.StartsAt.UTC.Format "20060102150405") -}}
 {{ if and .Annotations.steps (gt $time $newest) }}{{ $guide = . }}{{ $newest = $time }}{{ end }}{{ end -}}
-{{ $lead := $guide }}{{ $urgent := "${urgentOutages.join('|')}" -}}
+{{ $lead := $guide }}{{ $urgent := "${[...urgentOutages, stepsChanged.alert].join('|')}" -}}
 {{ range . }}{{ if and .Annotations.steps (match $urgent .Labels.alertname) (not (match $urgent $lead.Labels.alertname)) }}{{ $lead = . }}{{ end }}{{ end -}}`
 
 const quoted = (text: string): string => `(reReplaceAll "[[:punct:]]" "\\\\$0" ${text})`
@@ -25,14 +25,16 @@ const subject = `{{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = prin
 
 /**
  * Sets `$new` to an alert's description, without the cluster's name and without what the guide's steps replace. That of
- * a plain rule has only advice. It does not begin with the cluster, and gets the summary and the subject.
+ * a plain rule has only advice. It names neither cluster nor exporter, and gets the summary and the subject.
  */
 const describe = `{{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
-{{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "^" $cluster ": ") .Annotations.description)) -}}
+{{ $named := print "^" $cluster ": | (of|for|to) " $cluster "[,. ]" }}{{ with or .Labels.instance .Labels.service }}{{ $named = print $named "|" ${quoted('.')} }}{{ end -}}
+{{ if not (or .Annotations.steps .Annotations.cluster_id (match $named .Annotations.description)) -}}
 ${subject}
 {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}
 {{ if .Annotations.steps }}{{ $new = reReplaceAll " (Affected|To do): .*" "" $new -}}
-{{ else if $guide.Annotations.steps }}{{ $new = reReplaceAll " Follow the steps on .*" "" $new }}{{ end -}}`
+{{ else if $guide.Annotations.steps }}{{ $new = reReplaceAll " Follow the steps on .*" "" $new }}{{ end -}}
+{{ with .Annotations.steps_at }}{{ $new = reReplaceAll " To do: " (reReplaceAll "^[^ ]+ (.+)" " To do (as of $1): " .) $new }}{{ end -}}`
 
 /** Sets `$steps`, and `$said` to the first part of the message. Steps without a time are from 1.1.0, and may lack a caution. */
 const begin = `{{ $steps := $guide.Annotations.steps }}{{ if and $steps (not $guide.Annotations.steps_at) }}{{ range . -}}
@@ -41,9 +43,19 @@ const begin = `{{ $steps := $guide.Annotations.steps }}{{ if and $steps (not $gu
 {{ $said := print $new " " $steps -}}`
 
 /** Removes the sentences in `$said` from `$new`. */
-const dropRepeats = `{{ $known := ${quoted('$said')} | reReplaceAll "[.] +" ".|" -}}
-{{ $new = $new | reReplaceAll "[.] +" ".\\n" | reReplaceAll (print "(?m)^(" $known ")$") "" | reReplaceAll "^\\n+|\\n+$" "" | reReplaceAll "\\n+" " " -}}
+const dropRepeats = `{{ $known := ${quoted('$said')} | reReplaceAll "To do .[(]as of [^)]*[)].: " "" | reReplaceAll "[.] +" ".|" -}}
+{{ $new = $new | reReplaceAll "[.] +" ".\\n" | reReplaceAll (print "(?m)^(To do [(][^)]*[)]: )?(" $known ")$") "" | reReplaceAll "^\\n+|\\n+$" "" | reReplaceAll "\\n+" " " -}}
 {{ $said = print $said " " $new -}}`
+
+/**
+ * Prometheus sends a resolved alert at once, but new annotations only once a minute. Steps from before a repair may
+ * order that very repair. The alert about changed steps resolves when its steps change, so it vouches for them.
+ */
+const checkSteps = `{{ $outdated := false }}{{ with $at := $guide.Annotations.steps_at }}{{ range $.Alerts.Resolved -}}
+{{ if and (not .Labels.consumergroup) (gt (.EndsAt.UTC.Format "2006-01-02 15:04:05") $at) }}{{ $outdated = true }}{{ end }}{{ end }}{{ end -}}
+{{ range . }}{{ if eq .Labels.alertname "${stepsChanged.alert}" }}{{ $outdated = false }}{{ end }}{{ end -}}`
+
+const insteadOfSteps = 'The steps may have changed. Read the current ones on the status page before you act.'
 
 const opening = (name: string): string => `{{ $name := ${name} }}{{ with .Alerts.Firing -}}
 ${choose}
@@ -53,9 +65,11 @@ ${describe}
 
 export const pagerDescription = (name: string): string => `${opening(name)}
 ${begin}
+${checkSteps}
+{{ if $outdated }}{{ $todo = "" }}{{ $steps = and $steps "${insteadOfSteps}" }}{{ end -}}
 {{ if and $steps (gt (len $said) 920) }}{{ $new = reReplaceAll "^(.{40,300}[.]) .*" "$1" $new | printf "%.300s" }}{{ end -}}
 {{ $text := print $name ": " $new }}{{ with $steps }}{{ $text = print $text " " $todo . }}{{ end -}}
-{{ with $guide.Annotations.affected }}{{ $longer := print $text " Affected: " . }}{{ if le (len $longer) ${maxPageLength} }}{{ $text = $longer }}{{ end }}{{ end -}}
+{{ with and (not $outdated) $guide.Annotations.affected }}{{ $longer := print $text " Affected: " . }}{{ if le (len $longer) ${maxPageLength} }}{{ $text = $longer }}{{ end }}{{ end -}}
 {{ $more := gt (len .) ${maxListed} }}{{ range $i, $_ := . }}{{ if lt $i ${maxListed} -}}
 ${describe}
 ${dropRepeats}
@@ -66,22 +80,16 @@ ${dropRepeats}
 const escaped = '| reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;"'
 
 export const slackFallback = (name: string): string => `${opening(name)}
-{{ $name }}: {{ reReplaceAll " To do: .*" "" $new ${escaped} -}}
+{{ $name }}: {{ reReplaceAll " To do(:| [(]as of).*" "" $new ${escaped} -}}
 {{ else }}{{ $name }}: {{ len .Alerts }} resolved, others may still be firing{{ end }}`
 
-/**
- * Prometheus sends a resolved alert at once, but new annotations only once a minute. Steps from before a repair may
- * order that very repair. The alert about changed steps resolves when its steps change, so it vouches for them.
- */
-const checkSteps = `{{ $outdated := false }}{{ with $at := $guide.Annotations.steps_at }}{{ range $.Alerts.Resolved -}}
-{{ if and .Annotations.steps (gt (.EndsAt.UTC.Format "2006-01-02 15:04:05") $at) }}{{ $outdated = true }}{{ end }}{{ end }}{{ end -}}
-{{ range . }}{{ if eq .Labels.alertname "${stepsChanged.alert}" }}{{ $outdated = false }}{{ end }}{{ end -}}`
-
-const resolvedLines = `{{ range $i, $_ := .Alerts.Resolved }}{{ if and (lt $i ${maxListed}) (ne .Labels.alertname "${stepsChanged.alert}") -}}
+/** A template cannot add, so the length of `$count` counts. */
+const resolvedLines = `{{ $count := "" }}{{ range .Alerts.Resolved }}{{ if ne .Labels.alertname "${stepsChanged.alert}" -}}
+{{ $count = print $count "x" }}{{ if le (len $count) ${maxListed} -}}
 ${subject}
 Resolved at {{ .EndsAt.UTC.Format "15:04:05" }} UTC: {{ .Labels.alertname }}{{ $subject ${escaped} -}}
 {{ with .Annotations.group_url }} <{{ . }}|This group>{{ end }}
-{{ end }}{{ end }}{{ if gt (len .Alerts.Resolved) ${maxListed} }}More alerts have resolved. {{ end -}}
+{{ end }}{{ end }}{{ end }}{{ if gt (len $count) ${maxListed} }}More alerts have resolved. {{ end -}}
 {{ if and (not .Alerts.Firing) (eq .CommonLabels.alertname "${stepsChanged.alert}") }}The last steps no longer apply.{{ end }}`
 
 export const slackText = (
@@ -91,7 +99,7 @@ ${opening(name)}
 ${begin}
 ${checkSteps}
 {{ template "kafka.text" $new }}
-{{ if and $steps $outdated }}The steps may have changed. Read the current ones on the status page before you act.
+{{ if and $steps $outdated }}${insteadOfSteps}
 {{ else if $steps }}{{ with $guide.Annotations.affected }}Affected: {{ template "kafka.text" . }}
 {{ end }}{{ $todo }}{{ template "kafka.text" $steps }}
 {{ end }}{{ with $guide.Annotations.status_url }}<{{ . }}|Current steps> | {{ end }}{{ with $lead.Annotations.group_url }}<{{ . }}|This group> | {{ end -}}

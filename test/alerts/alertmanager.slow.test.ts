@@ -176,7 +176,8 @@ describe.skipIf(maySkip && optionalTools.amtool.isMissing)('amtool', () => {
   it('does not order what it reports as resolved, and dates and links the steps that follow', () => {
     const at = (time: string) => ({ steps_at: `1970-01-01 ${time} UTC`, status_url: 'https://s/' })
     const stale = [down(1, 'Start broker 2.', at('00:00:30')), down(2, 'Start broker 2.', at('00:00:55'), 'resolved')]
-    const { text: withheld } = render(stale)
+    const { text: withheld, page } = render(stale)
+    expect(page).toMatch(/^pay: Broker 1 is down. The steps may have changed.[^:]+$/)
     expect(withheld).not.toContain('Start')
     expect(withheld).toContain('<https://s/|Current steps>')
     const changed = { ...down(1, 'Start broker 1.', at('00:00:55')), labels: { alertname: 'KafkaNextStepsChanged' } }
@@ -190,15 +191,24 @@ describe.skipIf(maySkip && optionalTools.amtool.isMissing)('amtool', () => {
 
   it('says no sentence twice, and links to each group', () => {
     const behind = (id: string) =>
-      down(1, '', { description: `pay: ${id} lags (2 h). Check it (a|b).`, group_url: `https://g/${id}` })
+      down(1, '', {
+        description: `pay: ${id} lags (2 h). To do: Check it (a|b).`,
+        steps_at: `1970-01-01 00:00:0${id === 'a' ? 1 : 2} UTC`,
+        group_url: `https://g/${id}`,
+      })
     const { page, text } = render([behind('a'), behind('b')])
-    expect(page).toBe('pay: a lags (2 h). Check it (a|b). Also: b lags (2 h).')
+    expect(page).toBe('pay: a lags (2 h). To do (as of 00:00:01 UTC): Check it (a|b). Also: b lags (2 h).')
     expect(text.match(/g\/.\|This group/g)).toEqual(['g/a|This group', 'g/b|This group'])
   })
 
   it("puts the summary and the subject before a plain rule's advice", () => {
     const { page } = render([1, 2].map((id) => down(id, '', { description: 'Run may-stop.' })))
     expect(page).toBe('pay: A broker is down (broker 1). Run may-stop. Also: A broker is down (broker 2).')
+  })
+
+  it('puts no summary before a description that names its exporter', () => {
+    const alert = { ...down(1, '', { description: 'The exporter at a:1 is down.' }), labels: { instance: 'a:1' } }
+    expect(render([alert]).page).toBe('pay: The exporter at a:1 is down.')
   })
 
   it('shows the description of an alert without steps', () => {

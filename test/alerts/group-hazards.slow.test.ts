@@ -133,6 +133,7 @@ describe.each<[AlertName, OffsetSpec, minutes: number, string]>([
           summary: alertRules[name].summary,
           description: `k: ${text} To do: ${advice}`,
           group_url: '',
+          steps_at: '1970-01-01 00:07:00 UTC',
           runbook_url: `${defaultSettings.runbookUrl}#${name.toLowerCase()}`,
         },
       }

@@ -288,6 +288,7 @@ describeWithPromtool('promtool', () => {
     const annotations = {
       summary: 'A consumer group has high lag.',
       group_url: '',
+      steps_at: '1970-01-01 00:00:00 UTC',
       description: `pay: ${sent()[0]?.annotations.description}`,
       runbook_url: `${defaultSettings.runbookUrl}#kafkaconsumergroupbehind`,
     }
