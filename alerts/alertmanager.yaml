@@ -106,34 +106,42 @@ receivers:
           {{ $name := or .GroupLabels.kafka_cluster .GroupLabels.cluster .GroupLabels.job "Kafka" }}{{ with .Alerts.Firing -}}
           {{ $guide := index . 0 }}{{ $newest := "" }}{{ range . }}{{ $time := print .Annotations.steps_at " " (.StartsAt.UTC.Format "20060102150405") -}}
           {{ if and .Annotations.steps (gt $time $newest) }}{{ $guide = . }}{{ $newest = $time }}{{ end }}{{ end -}}
-          {{ $lead := $guide }}{{ $urgent := "KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless" -}}
+          {{ $lead := $guide }}{{ $urgent := "KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless|KafkaNextStepsChanged" -}}
           {{ range . }}{{ if and .Annotations.steps (match $urgent .Labels.alertname) (not (match $urgent $lead.Labels.alertname)) }}{{ $lead = . }}{{ end }}{{ end -}}
           {{ $cluster := (reReplaceAll "[[:punct:]]" "\\$0" $name) }}{{ $new := "" }}{{ with $lead -}}
           {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
-          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "^" $cluster ": ") .Annotations.description)) -}}
+          {{ $named := print "^" $cluster ": | (of|for|to) " $cluster "[,. ]" }}{{ with or .Labels.instance .Labels.service }}{{ $named = print $named "|" (reReplaceAll "[[:punct:]]" "\\$0" .) }}{{ end -}}
+          {{ if not (or .Annotations.steps .Annotations.cluster_id (match $named .Annotations.description)) -}}
           {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
           {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
           {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}
           {{ if .Annotations.steps }}{{ $new = reReplaceAll " (Affected|To do): .*" "" $new -}}
           {{ else if $guide.Annotations.steps }}{{ $new = reReplaceAll " Follow the steps on .*" "" $new }}{{ end -}}
+          {{ with .Annotations.steps_at }}{{ $new = reReplaceAll " To do: " (reReplaceAll "^[^ ]+ (.+)" " To do (as of $1): " .) $new }}{{ end -}}
           {{ end -}}
           {{ $steps := $guide.Annotations.steps }}{{ if and $steps (not $guide.Annotations.steps_at) }}{{ range . -}}
           {{ if and .Annotations.steps (not (match (reReplaceAll "[[:punct:]]" "\\$0" .Annotations.caution) $steps)) }}{{ $steps = print $steps " " .Annotations.caution }}{{ end }}{{ end }}{{ end -}}
           {{ $todo := print "To do" (reReplaceAll "^[^ ]+ (.+)" " (as of $1)" $guide.Annotations.steps_at) ": " -}}
           {{ $said := print $new " " $steps -}}
+          {{ $outdated := false }}{{ with $at := $guide.Annotations.steps_at }}{{ range $.Alerts.Resolved -}}
+          {{ if and (not .Labels.consumergroup) (gt (.EndsAt.UTC.Format "2006-01-02 15:04:05") $at) }}{{ $outdated = true }}{{ end }}{{ end }}{{ end -}}
+          {{ range . }}{{ if eq .Labels.alertname "KafkaNextStepsChanged" }}{{ $outdated = false }}{{ end }}{{ end -}}
+          {{ if $outdated }}{{ $todo = "" }}{{ $steps = and $steps "The steps may have changed. Read the current ones on the status page before you act." }}{{ end -}}
           {{ if and $steps (gt (len $said) 920) }}{{ $new = reReplaceAll "^(.{40,300}[.]) .*" "$1" $new | printf "%.300s" }}{{ end -}}
           {{ $text := print $name ": " $new }}{{ with $steps }}{{ $text = print $text " " $todo . }}{{ end -}}
-          {{ with $guide.Annotations.affected }}{{ $longer := print $text " Affected: " . }}{{ if le (len $longer) 995 }}{{ $text = $longer }}{{ end }}{{ end -}}
+          {{ with and (not $outdated) $guide.Annotations.affected }}{{ $longer := print $text " Affected: " . }}{{ if le (len $longer) 995 }}{{ $text = $longer }}{{ end }}{{ end -}}
           {{ $more := gt (len .) 8 }}{{ range $i, $_ := . }}{{ if lt $i 8 -}}
           {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
-          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "^" $cluster ": ") .Annotations.description)) -}}
+          {{ $named := print "^" $cluster ": | (of|for|to) " $cluster "[,. ]" }}{{ with or .Labels.instance .Labels.service }}{{ $named = print $named "|" (reReplaceAll "[[:punct:]]" "\\$0" .) }}{{ end -}}
+          {{ if not (or .Annotations.steps .Annotations.cluster_id (match $named .Annotations.description)) -}}
           {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
           {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
           {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}
           {{ if .Annotations.steps }}{{ $new = reReplaceAll " (Affected|To do): .*" "" $new -}}
           {{ else if $guide.Annotations.steps }}{{ $new = reReplaceAll " Follow the steps on .*" "" $new }}{{ end -}}
-          {{ $known := (reReplaceAll "[[:punct:]]" "\\$0" $said) | reReplaceAll "[.] +" ".|" -}}
-          {{ $new = $new | reReplaceAll "[.] +" ".\n" | reReplaceAll (print "(?m)^(" $known ")$") "" | reReplaceAll "^\n+|\n+$" "" | reReplaceAll "\n+" " " -}}
+          {{ with .Annotations.steps_at }}{{ $new = reReplaceAll " To do: " (reReplaceAll "^[^ ]+ (.+)" " To do (as of $1): " .) $new }}{{ end -}}
+          {{ $known := (reReplaceAll "[[:punct:]]" "\\$0" $said) | reReplaceAll "To do .[(]as of [^)]*[)].: " "" | reReplaceAll "[.] +" ".|" -}}
+          {{ $new = $new | reReplaceAll "[.] +" ".\n" | reReplaceAll (print "(?m)^(To do [(][^)]*[)]: )?(" $known ")$") "" | reReplaceAll "^\n+|\n+$" "" | reReplaceAll "\n+" " " -}}
           {{ $said = print $said " " $new -}}
           {{ with $new }}{{ $longer := print $text " Also: " . }}{{ if le (len $longer) 995 }}{{ $text = $longer }}{{ else }}{{ $more = true }}{{ end }}{{ end -}}
           {{ end }}{{ end }}{{ $text }}{{ if $more }} More alerts are firing.{{ end -}}
@@ -161,41 +169,45 @@ receivers:
           {{ $name := or .GroupLabels.kafka_cluster .GroupLabels.cluster .GroupLabels.job "Kafka" }}{{ with .Alerts.Firing -}}
           {{ $guide := index . 0 }}{{ $newest := "" }}{{ range . }}{{ $time := print .Annotations.steps_at " " (.StartsAt.UTC.Format "20060102150405") -}}
           {{ if and .Annotations.steps (gt $time $newest) }}{{ $guide = . }}{{ $newest = $time }}{{ end }}{{ end -}}
-          {{ $lead := $guide }}{{ $urgent := "KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless" -}}
+          {{ $lead := $guide }}{{ $urgent := "KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless|KafkaNextStepsChanged" -}}
           {{ range . }}{{ if and .Annotations.steps (match $urgent .Labels.alertname) (not (match $urgent $lead.Labels.alertname)) }}{{ $lead = . }}{{ end }}{{ end -}}
           {{ $cluster := (reReplaceAll "[[:punct:]]" "\\$0" $name) }}{{ $new := "" }}{{ with $lead -}}
           {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
-          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "^" $cluster ": ") .Annotations.description)) -}}
+          {{ $named := print "^" $cluster ": | (of|for|to) " $cluster "[,. ]" }}{{ with or .Labels.instance .Labels.service }}{{ $named = print $named "|" (reReplaceAll "[[:punct:]]" "\\$0" .) }}{{ end -}}
+          {{ if not (or .Annotations.steps .Annotations.cluster_id (match $named .Annotations.description)) -}}
           {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
           {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
           {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}
           {{ if .Annotations.steps }}{{ $new = reReplaceAll " (Affected|To do): .*" "" $new -}}
           {{ else if $guide.Annotations.steps }}{{ $new = reReplaceAll " Follow the steps on .*" "" $new }}{{ end -}}
+          {{ with .Annotations.steps_at }}{{ $new = reReplaceAll " To do: " (reReplaceAll "^[^ ]+ (.+)" " To do (as of $1): " .) $new }}{{ end -}}
           {{ end -}}
-          {{ $name }}: {{ reReplaceAll " To do: .*" "" $new | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" -}}
+          {{ $name }}: {{ reReplaceAll " To do(:| [(]as of).*" "" $new | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" -}}
           {{ else }}{{ $name }}: {{ len .Alerts }} resolved, others may still be firing{{ end }}
         text: |-
           {{ define "kafka.text" }}{{ reReplaceAll "[[:cntrl:]]" " " . | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" }}{{ end -}}
           {{ $name := or .GroupLabels.kafka_cluster .GroupLabels.cluster .GroupLabels.job "Kafka" }}{{ with .Alerts.Firing -}}
           {{ $guide := index . 0 }}{{ $newest := "" }}{{ range . }}{{ $time := print .Annotations.steps_at " " (.StartsAt.UTC.Format "20060102150405") -}}
           {{ if and .Annotations.steps (gt $time $newest) }}{{ $guide = . }}{{ $newest = $time }}{{ end }}{{ end -}}
-          {{ $lead := $guide }}{{ $urgent := "KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless" -}}
+          {{ $lead := $guide }}{{ $urgent := "KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless|KafkaNextStepsChanged" -}}
           {{ range . }}{{ if and .Annotations.steps (match $urgent .Labels.alertname) (not (match $urgent $lead.Labels.alertname)) }}{{ $lead = . }}{{ end }}{{ end -}}
           {{ $cluster := (reReplaceAll "[[:punct:]]" "\\$0" $name) }}{{ $new := "" }}{{ with $lead -}}
           {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
-          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "^" $cluster ": ") .Annotations.description)) -}}
+          {{ $named := print "^" $cluster ": | (of|for|to) " $cluster "[,. ]" }}{{ with or .Labels.instance .Labels.service }}{{ $named = print $named "|" (reReplaceAll "[[:punct:]]" "\\$0" .) }}{{ end -}}
+          {{ if not (or .Annotations.steps .Annotations.cluster_id (match $named .Annotations.description)) -}}
           {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
           {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
           {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}
           {{ if .Annotations.steps }}{{ $new = reReplaceAll " (Affected|To do): .*" "" $new -}}
           {{ else if $guide.Annotations.steps }}{{ $new = reReplaceAll " Follow the steps on .*" "" $new }}{{ end -}}
+          {{ with .Annotations.steps_at }}{{ $new = reReplaceAll " To do: " (reReplaceAll "^[^ ]+ (.+)" " To do (as of $1): " .) $new }}{{ end -}}
           {{ end -}}
           {{ $steps := $guide.Annotations.steps }}{{ if and $steps (not $guide.Annotations.steps_at) }}{{ range . -}}
           {{ if and .Annotations.steps (not (match (reReplaceAll "[[:punct:]]" "\\$0" .Annotations.caution) $steps)) }}{{ $steps = print $steps " " .Annotations.caution }}{{ end }}{{ end }}{{ end -}}
           {{ $todo := print "To do" (reReplaceAll "^[^ ]+ (.+)" " (as of $1)" $guide.Annotations.steps_at) ": " -}}
           {{ $said := print $new " " $steps -}}
           {{ $outdated := false }}{{ with $at := $guide.Annotations.steps_at }}{{ range $.Alerts.Resolved -}}
-          {{ if and .Annotations.steps (gt (.EndsAt.UTC.Format "2006-01-02 15:04:05") $at) }}{{ $outdated = true }}{{ end }}{{ end }}{{ end -}}
+          {{ if and (not .Labels.consumergroup) (gt (.EndsAt.UTC.Format "2006-01-02 15:04:05") $at) }}{{ $outdated = true }}{{ end }}{{ end }}{{ end -}}
           {{ range . }}{{ if eq .Labels.alertname "KafkaNextStepsChanged" }}{{ $outdated = false }}{{ end }}{{ end -}}
           {{ template "kafka.text" $new }}
           {{ if and $steps $outdated }}The steps may have changed. Read the current ones on the status page before you act.
@@ -205,23 +217,26 @@ receivers:
           {{ with $guide.Annotations.incident_url }}<{{ . }}|This incident> | {{ end }}<{{ $lead.Annotations.runbook_url }}|Runbook>
           {{ range $i, $_ := . }}{{ if lt $i 8 -}}
           {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
-          {{ if not (or .Annotations.steps .Annotations.cluster_id (match (print "^" $cluster ": ") .Annotations.description)) -}}
+          {{ $named := print "^" $cluster ": | (of|for|to) " $cluster "[,. ]" }}{{ with or .Labels.instance .Labels.service }}{{ $named = print $named "|" (reReplaceAll "[[:punct:]]" "\\$0" .) }}{{ end -}}
+          {{ if not (or .Annotations.steps .Annotations.cluster_id (match $named .Annotations.description)) -}}
           {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
           {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
           {{ $new = print (reReplaceAll "[.]$" "" .Annotations.summary) $subject ". " $new }}{{ end -}}
           {{ if .Annotations.steps }}{{ $new = reReplaceAll " (Affected|To do): .*" "" $new -}}
           {{ else if $guide.Annotations.steps }}{{ $new = reReplaceAll " Follow the steps on .*" "" $new }}{{ end -}}
-          {{ $known := (reReplaceAll "[[:punct:]]" "\\$0" $said) | reReplaceAll "[.] +" ".|" -}}
-          {{ $new = $new | reReplaceAll "[.] +" ".\n" | reReplaceAll (print "(?m)^(" $known ")$") "" | reReplaceAll "^\n+|\n+$" "" | reReplaceAll "\n+" " " -}}
+          {{ with .Annotations.steps_at }}{{ $new = reReplaceAll " To do: " (reReplaceAll "^[^ ]+ (.+)" " To do (as of $1): " .) $new }}{{ end -}}
+          {{ $known := (reReplaceAll "[[:punct:]]" "\\$0" $said) | reReplaceAll "To do .[(]as of [^)]*[)].: " "" | reReplaceAll "[.] +" ".|" -}}
+          {{ $new = $new | reReplaceAll "[.] +" ".\n" | reReplaceAll (print "(?m)^(To do [(][^)]*[)]: )?(" $known ")$") "" | reReplaceAll "^\n+|\n+$" "" | reReplaceAll "\n+" " " -}}
           {{ $said = print $said " " $new -}}
           {{ if $new }}Also: {{ template "kafka.text" $new }}{{ with .Annotations.group_url }} <{{ . }}|This group>{{ end -}}
           {{ if ne .Labels.alertname $lead.Labels.alertname }} <{{ .Annotations.runbook_url }}|Its runbook>{{ end }}
           {{ end }}{{ end }}{{ end }}{{ if gt (len .) 8 }}More alerts are firing.
           {{ end }}{{ end -}}
-          {{ range $i, $_ := .Alerts.Resolved }}{{ if and (lt $i 8) (ne .Labels.alertname "KafkaNextStepsChanged") -}}
+          {{ $count := "" }}{{ range .Alerts.Resolved }}{{ if ne .Labels.alertname "KafkaNextStepsChanged" -}}
+          {{ $count = print $count "x" }}{{ if le (len $count) 8 -}}
           {{ $subject := "" }}{{ with .Labels.broker }}{{ $subject = printf " (broker %s)" . }}{{ end -}}
           {{ with or .Labels.consumergroup .Labels.topic .Labels.log_dir .Labels.address .Labels.kind .Labels.instance }}{{ $subject = printf "%s (%.60q)" $subject . }}{{ end -}}
           Resolved at {{ .EndsAt.UTC.Format "15:04:05" }} UTC: {{ .Labels.alertname }}{{ $subject | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" -}}
           {{ with .Annotations.group_url }} <{{ . }}|This group>{{ end }}
-          {{ end }}{{ end }}{{ if gt (len .Alerts.Resolved) 8 }}More alerts have resolved. {{ end -}}
+          {{ end }}{{ end }}{{ end }}{{ if gt (len $count) 8 }}More alerts have resolved. {{ end -}}
           {{ if and (not .Alerts.Firing) (eq .CommonLabels.alertname "KafkaNextStepsChanged") }}The last steps no longer apply.{{ end }}

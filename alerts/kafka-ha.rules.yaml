@@ -241,6 +241,8 @@ groups:
           summary: Kafka has lost committed records.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Kafka has lost committed records. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}
+          steps_at: *steps_at
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkarecordstruncated
 
       - alert: KafkaCanaryRecordsLost
@@ -252,6 +254,8 @@ groups:
           summary: Kafka has lost canary records that it had acknowledged.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Kafka has lost canary records that it had acknowledged. If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}
+          steps_at: *steps_at
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacanaryrecordslost
 
       - alert: KafkaLogDirOffline
@@ -281,6 +285,7 @@ groups:
           summary: A consumer group has high lag.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. Check its consumers.{{ end }}
+          steps_at: *steps_at
           group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaconsumergroupbehind
 
@@ -296,6 +301,7 @@ groups:
           summary: Records were deleted before a consumer group had read them.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Records were deleted before a consumer group had read them. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic's retention, then find the cause of the lag.{{ end }}
+          steps_at: *steps_at
           group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkarecordslost
 
@@ -309,6 +315,8 @@ groups:
           summary: Brokers respond, but no exporter can read the cluster's state.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Brokers respond, but no exporter can read the cluster's state. (source={{ $labels.source }}) This may be out of date: no exporter has details now. Check the exporter's log and its ACLs.{{ end }}
+          steps_at: *steps_at
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahablind
 
   # The warnings that the exporter decides, the alerts about a migration to KRaft, and the follow-ups.
@@ -367,6 +375,8 @@ groups:
           summary: A broker fails again and again.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker fails again and again. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Look for the cause in the logs of the broker and its host. Run may-stop before you restart another broker.{{ end }}
+          steps_at: *steps_at
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokercrashlooping
 
       - alert: KafkaPartitionsUnderReplicated
@@ -435,6 +445,8 @@ groups:
           summary: The controller keeps changing.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The controller keeps changing. This may be out of date: no exporter has details now. Check the controllers for long pauses, slow disks and packet loss.{{ end }}
+          steps_at: *steps_at
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacontrollerunstable
 
       - alert: KafkaUncleanLeaderElection
@@ -446,6 +458,8 @@ groups:
           summary: An unclean leader election took place. Acknowledged records may be lost.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An unclean leader election took place. Acknowledged records may be lost. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}
+          steps_at: *steps_at
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkauncleanleaderelection
 
       - alert: KafkaControllerDisputed
@@ -469,6 +483,8 @@ groups:
           summary: An address does not lead to the expected broker.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An address does not lead to the expected broker. (address={{ $labels.address }}, problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
+          steps_at: *steps_at
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaaddresswrong
 
       - alert: KafkaInternalTopicUnusable
@@ -478,6 +494,8 @@ groups:
           summary: An internal topic cannot be created or written, so its clients cannot work.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An internal topic cannot be created or written, so its clients cannot work. (topic={{ $labels.topic }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
+          steps_at: *steps_at
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkainternaltopicunusable
 
       - alert: KafkaTransactionHanging
@@ -487,6 +505,8 @@ groups:
           summary: A hanging transaction blocks consumers.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A hanging transaction blocks consumers. This may be out of date: no exporter has details now. An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.{{ end }}
+          steps_at: *steps_at
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkatransactionhanging
 
       - alert: KafkaCertificateExpiresSoon
@@ -496,6 +516,8 @@ groups:
           summary: A TLS certificate is overdue for renewal.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A TLS certificate is overdue for renewal. This may be out of date: no exporter has details now. The exporter's status page says which certificates to renew.{{ end }}
+          steps_at: *steps_at
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacertificateexpiressoon
 
       - alert: KafkaHaCannotConnect
@@ -519,6 +541,8 @@ groups:
           summary: The canary is not set up correctly, so writes are not verified.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The canary is not set up correctly, so writes are not verified. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
+          steps_at: *steps_at
+          status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahacanarynotworking
 
       - alert: KafkaMigrationUnsafe
@@ -635,6 +659,7 @@ groups:
           summary: Retention is about to delete records that a consumer group has not read.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}
+          steps_at: *steps_at
           group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkarecordsabouttobelost
 
@@ -650,6 +675,7 @@ groups:
           summary: A committed offset is beyond the log end. Records were lost.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}
+          steps_at: *steps_at
           group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacommitsbeyondend
 
@@ -665,6 +691,7 @@ groups:
           summary: A consumer group has never committed in an assigned partition.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer's log for a failing record.{{ end }}
+          steps_at: *steps_at
           group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionnevercommitted
 

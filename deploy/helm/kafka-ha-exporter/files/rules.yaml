@@ -310,6 +310,8 @@ groups:
           annotations:
             summary: Kafka has lost committed records.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Kafka has lost committed records. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkarecordstruncated'
         - alert: KafkaCanaryRecordsLost
           expr: |-
@@ -321,6 +323,8 @@ groups:
           annotations:
             summary: Kafka has lost canary records that it had acknowledged.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Kafka has lost canary records that it had acknowledged. If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacanaryrecordslost'
         - alert: KafkaLogDirOffline
           expr: max by (@cluster@, broker, log_dir) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaLogDirOffline"})
@@ -350,6 +354,7 @@ groups:
           annotations:
             summary: A consumer group has high lag.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. Check its consumers.{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaconsumergroupbehind'
         - alert: KafkaRecordsLost
@@ -365,6 +370,7 @@ groups:
           annotations:
             summary: Records were deleted before a consumer group had read them.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Records were deleted before a consumer group had read them. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic''s retention, then find the cause of the lag.{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkarecordslost'
         - alert: KafkaHaBlind
@@ -378,6 +384,8 @@ groups:
           annotations:
             summary: Brokers respond, but no exporter can read the cluster's state.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Brokers respond, but no exporter can read the cluster''s state. (source={{ $labels.source }}) This may be out of date: no exporter has details now. Check the exporter''s log and its ACLs.{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahablind'
     - name: kafka-ha-kafka
       interval: '@interval@'
@@ -435,6 +443,8 @@ groups:
           annotations:
             summary: A broker fails again and again.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker fails again and again. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Look for the cause in the logs of the broker and its host. Run may-stop before you restart another broker.{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkabrokercrashlooping'
         - alert: KafkaPartitionsUnderReplicated
           expr: max by (@cluster@, broker) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaPartitionsUnderReplicated"})
@@ -503,6 +513,8 @@ groups:
           annotations:
             summary: The controller keeps changing.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The controller keeps changing. This may be out of date: no exporter has details now. Check the controllers for long pauses, slow disks and packet loss.{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacontrollerunstable'
         - alert: KafkaUncleanLeaderElection
           expr: |-
@@ -514,6 +526,8 @@ groups:
           annotations:
             summary: An unclean leader election took place. Acknowledged records may be lost.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An unclean leader election took place. Acknowledged records may be lost. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkauncleanleaderelection'
         - alert: KafkaControllerDisputed
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaControllerDisputed"})
@@ -537,6 +551,8 @@ groups:
           annotations:
             summary: An address does not lead to the expected broker.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An address does not lead to the expected broker. (address={{ $labels.address }}, problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaaddresswrong'
         - alert: KafkaInternalTopicUnusable
           expr: max by (@cluster@, topic) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaInternalTopicUnusable"})
@@ -546,6 +562,8 @@ groups:
           annotations:
             summary: An internal topic cannot be created or written, so its clients cannot work.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An internal topic cannot be created or written, so its clients cannot work. (topic={{ $labels.topic }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkainternaltopicunusable'
         - alert: KafkaTransactionHanging
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaTransactionHanging"})
@@ -555,6 +573,8 @@ groups:
           annotations:
             summary: A hanging transaction blocks consumers.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A hanging transaction blocks consumers. This may be out of date: no exporter has details now. An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkatransactionhanging'
         - alert: KafkaCertificateExpiresSoon
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaCertificateExpiresSoon"})
@@ -564,6 +584,8 @@ groups:
           annotations:
             summary: A TLS certificate is overdue for renewal.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A TLS certificate is overdue for renewal. This may be out of date: no exporter has details now. The exporter''s status page says which certificates to renew.{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacertificateexpiressoon'
         - alert: KafkaHaCannotConnect
           expr: max by (@cluster@, broker) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaHaCannotConnect"})
@@ -587,6 +609,8 @@ groups:
           annotations:
             summary: The canary is not set up correctly, so writes are not verified.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The canary is not set up correctly, so writes are not verified. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahacanarynotworking'
         - alert: KafkaMigrationUnsafe
           expr: max by (@cluster@, problem) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaMigrationUnsafe"})
@@ -692,6 +716,7 @@ groups:
           annotations:
             summary: Retention is about to delete records that a consumer group has not read.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkarecordsabouttobelost'
         - alert: KafkaCommitsBeyondEnd
@@ -707,6 +732,7 @@ groups:
           annotations:
             summary: A committed offset is beyond the log end. Records were lost.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacommitsbeyondend'
         - alert: KafkaPartitionNeverCommitted
@@ -722,6 +748,7 @@ groups:
           annotations:
             summary: A consumer group has never committed in an assigned partition.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer''s log for a failing record.{{ end }}'
+            steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
             group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionnevercommitted'
     - name: kafka-ha-disks
