@@ -77,7 +77,8 @@ async function playRecording(recording: string): Promise<void> {
 }
 
 async function fireEveryAlert(): Promise<void> {
-  const entry = { consumergroup: 'a "{{ b }}"', team: 'payments', severity: 'critical' }
+  // The target has a team too, but no owner.
+  const entry = { consumergroup: 'a "{{ b }}"', team: 'payments', owner: 'ann', severity: 'critical' }
   const lines = alertNames.map((alertname) => {
     const labels = { kafka_cluster: 'shop', alertname, ...(isAboutGroup(alertname) && { ...entry, routing_id: 'a' }) }
     return `kafka_ha_alert_firing{${labelText(labels)}} 1\n`

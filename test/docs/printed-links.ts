@@ -45,6 +45,7 @@ export const printedLinks: Readonly<Record<string, string>> = {
   'docs/alerts.md': 'inhibit_rules',
   'docs/alerts.md#adapting-the-rules': '--selector',
   'docs/alerts.md#error-budget': 'canary-slo.rules.yaml',
+  'docs/alerts.md#plain-rules': '--plain',
   'docs/analyze.md': 'api.md#analyze',
   'docs/api.md': '## analyze',
   'docs/canary.md': '--canary.',
