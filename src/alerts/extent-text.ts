@@ -68,7 +68,11 @@ const extentsWithoutFinding: typeof extents = {
   KafkaPartitionsLeaderless: ofPartitions(health.leaderless),
   KafkaPartitionLeadersUnreachable: ofPartitions(health.unreachableLeader),
   KafkaPartitionsUnderMinIsr: ofPartitions(health.underMinIsr),
-  KafkaAcksAllWritesStalled: ofPartitions(health.unreachableIsr),
+  KafkaAcksAllWritesStalled: ({ judgement }) => {
+    // The two sets can overlap.
+    const stalled = Math.max(judgement.health?.unreachableIsr ?? 0, judgement.stalls?.rows.length ?? 0)
+    return stalled === 0 ? undefined : `at least ${count(stalled, 'partition')}`
+  },
   KafkaControllerUnableToAct: ({ judgement: { lostQuorums, coordinator, controller, brokers: all } }) => {
     if (coordinator !== undefined && lostQuorums.has(coordinator))
       return `the ${coordinator === 'kraft' ? 'KRaft' : 'ZooKeeper'} quorum is lost`
