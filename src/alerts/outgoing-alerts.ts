@@ -235,7 +235,7 @@ function statusOf({ startsAt, endsAt, holds }: Alert): OutgoingAlert['status'] {
 const hasClusterSteps = ({ name, holds }: Alert): boolean => holds !== false && isFixedByNextSteps(name)
 
 function wordsOf(alert: Alert, state: State, { runbookUrl, externalUrl, incidentOf }: AlertContext): AlertTexts {
-  const { name, holds } = alert
+  const { name } = alert
   const incident = externalUrl === undefined ? undefined : incidentOf?.(alert)
   const { text, shared, advice } = alertTextOf(alert, state)
   // The steps are not narrowed to the alert's broker: that would drop the brokers that have to start before it.
