@@ -22,8 +22,11 @@ export interface Applications {
 }
 
 /** Resolves when every group is consuming, or the process has failed. It exits when the cluster is destroyed. */
-export async function startApplications(cluster: Cluster): Promise<Applications> {
-  await cluster.createTopic({ name: ORDERS_TOPIC, replicaAssignment: '3:1:2,1:3:2,2:3:1' })
+export async function startApplications(
+  cluster: Cluster,
+  replicaAssignment = '3:1:2,1:3:2,2:3:1',
+): Promise<Applications> {
+  await cluster.createTopic({ name: ORDERS_TOPIC, replicaAssignment })
   const distribution = await getDistribution(cluster.kafka)
   const jvm = [...SMALL_JVM, ...loggingOf(distribution, 'tools'), '-cp', join(distribution.libs, '*')]
   const groups = GROUP_NAMES.map((group) => `${group}=${GROUPS[group].defect}`)

@@ -1,5 +1,10 @@
-/** `npm run trial -- alerts`: runs drills on real clusters, and compares the alerts and notifications with `outages.ts`. */
-import { join } from 'node:path'
+/**
+ * `npm run trial -- alerts`: runs drills on real clusters, and compares the alerts and notifications with `outages.ts`.
+ * For a story, transcripts/ judges the messages themselves.
+ */
+import { mkdtempSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
@@ -18,6 +23,8 @@ import type { Monitoring } from './monitoring.ts'
 import { outagesOf, type Outage } from './outages.ts'
 import { keepPages } from './pages.ts'
 import { DIRECT, startSite, type Site } from './site.ts'
+import { STORIES } from './transcripts/stories.ts'
+import { judgeStories, playStories } from './transcripts/trial.ts'
 import { redundantNotifications, type Delivery, type Webhook } from './webhook.ts'
 
 const HELP = `npm run trial -- alerts [options] SCENARIO... | all
@@ -34,7 +41,21 @@ Needs root on Linux.
 
 Scenarios: ${outagesOf('zookeeper')
   .map(({ scenario }) => scenario)
-  .join(', ')}. Exit code: 0 if all was as expected, 1 if not, 2 for wrong usage.`
+  .join(', ')}.
+
+npm run trial -- alerts [--beside DIR]... [--out DIR] STORY... | stories
+npm run trial -- alerts --judge DIR
+
+Plays an outage until five minutes after its repair. Prints and judges the messages that PagerDuty, Slack and the direct
+webhook would show. Needs no root.
+
+  --beside DIR  Let this built checkout watch the same cluster. Its result does not change the exit code.
+  --out DIR     Where the logs, deliveries and transcripts go. Default: a new temporary directory.
+  --judge DIR   Only judge the stories that were saved there.
+
+Stories: ${STORIES.map(({ name }) => name).join(', ')}.
+
+Exit code: 0 if all was as expected, 1 if not, 2 for wrong usage.`
 
 /** The rule group for outages has its own evaluation interval, independent of Prometheus' global one. */
 const OUTAGE_RULES_EVERY_S = 5
@@ -401,12 +422,23 @@ async function main(argv: readonly string[]): Promise<number> {
       kraft: { type: 'boolean', default: false },
       minutes: { type: 'string', default: '30' },
       pages: { type: 'string' },
+      beside: { type: 'string', multiple: true, default: [] },
+      out: { type: 'string' },
+      judge: { type: 'string' },
       help: { type: 'boolean' },
     },
   })
   if (values.help === true) {
     console.log(HELP)
     return 0
+  }
+  if (values.judge !== undefined) return judgeStories(values.judge) ? 0 : 1
+  const stories = STORIES.filter(({ name }) => positionals[0] === 'stories' || positionals.includes(name))
+  if (stories.length > 0 && stories.length >= positionals.length) {
+    const builds = [join(import.meta.dirname, '../..'), ...values.beside].map((build) => resolve(build))
+    const directory = resolve(values.out ?? mkdtempSync(join(tmpdir(), 'kafka-ha-alerts-')))
+    await playStories(stories, builds, directory)
+    return judgeStories(directory, stories) ? 0 : 1
   }
   const { kafka, pages } = values
   const mode = modeOf({ kafka, ...(values.kraft && { mode: 'kraft' }) })

@@ -13,6 +13,7 @@ const ANSWER_DEADLINE_MS = 2_000
 export interface Monitoring {
   /** `http://127.0.0.1:port`. */
   readonly prometheus: string
+  readonly prometheusProcess: ServerProcess
   /** Undefined: not installed. */
   readonly alertmanager: string | undefined
   stop(): Promise<void>
@@ -21,12 +22,16 @@ export interface Monitoring {
 export interface MonitoringOptions {
   /** The directory of a testbed cluster. The processes are recorded there, so that they are cleaned up with the cluster. */
   readonly directory: string
+  /** Where the servers keep their files. Default: `directory`. */
+  readonly files?: string
   /** `host:port` of each exporter. */
   readonly exporters: readonly string[]
   /** Further scrape jobs, as in prometheus.yml. */
   readonly jobs?: readonly object[]
   /** Where Alertmanager sends its notifications. */
   readonly webhook?: string
+  /** Alertmanager's whole configuration. Default: the shipped routes, with `webhook` as each receiver. */
+  readonly routing?: string
   /** The scrape and evaluation interval; default 1 s. */
   readonly every?: `${number}s`
   /** Default: the shipped rules. */
@@ -38,14 +43,15 @@ interface Server {
   readonly name: string
   readonly program: string
   readonly directory: string
+  readonly files: string | undefined
   readonly config: string
   /** `DATA` in a flag is replaced with the server's data directory. */
   readonly flags: readonly string[]
   readonly port: number
 }
 
-async function startServer({ name, program, directory, config, flags, port }: Server): Promise<ServerProcess> {
-  const serverDirectory = join(directory, name)
+async function startServer({ name, program, directory, files, config, flags, port }: Server): Promise<ServerProcess> {
+  const serverDirectory = join(files ?? directory, name)
   mkdirSync(serverDirectory, { recursive: true })
   const configFile = join(serverDirectory, `${name}.yml`)
   writeFileSync(configFile, config)
@@ -71,15 +77,15 @@ async function startServer({ name, program, directory, config, flags, port }: Se
  * installed.
  */
 export async function startAlertmanager(
-  { directory, webhook, programs = findPrograms() }: Pick<MonitoringOptions, 'directory' | 'webhook' | 'programs'>,
+  { directory, files, webhook, routing, programs = findPrograms() }: Omit<MonitoringOptions, 'exporters'>,
   name = 'alertmanager',
 ): Promise<{ readonly address: string; readonly stop: () => Promise<void> } | undefined> {
   if (programs.alertmanager === undefined) return undefined
   const [port = 0] = await freePorts(1)
   // An empty cluster address disables gossip and its port.
   const flags = ['--storage.path=DATA', '--cluster.listen-address=']
-  const config = alertmanagerConfig(webhook)
-  const server = await startServer({ name, program: programs.alertmanager, directory, config, flags, port })
+  const config = routing ?? alertmanagerConfig(webhook)
+  const server = await startServer({ name, program: programs.alertmanager, directory, files, config, flags, port })
   return { address: `127.0.0.1:${port}`, stop: () => server.stop() }
 }
 
@@ -88,7 +94,7 @@ export async function startAlertmanager(
  * first scrape follows within 6 s. Returns undefined without Prometheus, and rejects if a server exits during start-up.
  */
 export async function startMonitoring(options: MonitoringOptions): Promise<Monitoring | undefined> {
-  const { directory, exporters, jobs, every, ruleFile = RULES, programs = findPrograms() } = options
+  const { directory, files, exporters, jobs, every, ruleFile = RULES, programs = findPrograms() } = options
   if (programs.prometheus === undefined) return undefined
   const alertmanager = await startAlertmanager(options)
   try {
@@ -97,6 +103,7 @@ export async function startMonitoring(options: MonitoringOptions): Promise<Monit
       name: 'prometheus',
       program: programs.prometheus,
       directory,
+      files,
       config: prometheusConfig({
         exporters,
         jobs,
@@ -109,6 +116,7 @@ export async function startMonitoring(options: MonitoringOptions): Promise<Monit
     })
     return {
       prometheus: `http://127.0.0.1:${port}`,
+      prometheusProcess: prometheus,
       alertmanager: alertmanager && `http://${alertmanager.address}`,
       stop: async () => {
         await Promise.all([prometheus.stop(), alertmanager?.stop()])

@@ -1,0 +1,116 @@
+/** The outages whose messages are judged, with the facts that the judge needs. */
+import type { Group } from '../../demo/groups.ts'
+import type { ClusterOptions, Unit } from '../../types.ts'
+
+/** The name that every message must give as the place. */
+export const CLUSTER_NAME = 'shop'
+
+export type Act =
+  /** `pages`: the act takes partitions or the quorum away, so it is a cause for the pager. */
+  | { readonly do: 'kill'; readonly units: readonly Unit[]; readonly pages?: true }
+  | { readonly do: 'start'; readonly units: readonly Unit[] }
+  | { readonly do: 'break' | 'repair'; readonly group: Group }
+  | { readonly do: 'restart the exporter' | 'stop Prometheus' | 'start Prometheus' }
+
+/** An entry of `group.limits`. Every story harms each group that has one. */
+export interface Owner {
+  readonly group: Group
+  readonly severity: 'critical' | 'warning'
+  /** The label, and the receiver that it is routed to. Without a team, the shipped routes apply. */
+  readonly team?: string
+}
+
+export interface Story {
+  readonly name: string
+  readonly cluster: ClusterOptions
+  /** The replicas of the topic that the demo's applications use, in the format of kafka-topics. */
+  readonly orders: string
+  readonly owners: readonly Owner[]
+  /** The target has a label `team`, and Alertmanager has kube-prometheus-stack's default inhibitions. */
+  readonly isOnSharedStack?: true
+  /** A number is a pause in seconds. */
+  readonly script: readonly (Act | number)[]
+}
+
+const REPLICATED = '3:1:2,1:3:2,2:3:1'
+
+export const STORIES: readonly Story[] = [
+  {
+    name: 'long-zookeeper',
+    cluster: { kafka: '3.9.1', mode: 'zookeeper' },
+    orders: REPLICATED,
+    owners: [{ group: 'checkout', severity: 'critical' }],
+    script: [
+      { do: 'break', group: 'checkout' },
+      { do: 'kill', units: ['kafka1'] },
+      90,
+      { do: 'kill', units: ['kafka2'], pages: true },
+      55,
+      { do: 'restart the exporter' },
+      10,
+      { do: 'kill', units: ['zk1', 'zk2'], pages: true },
+      60,
+      { do: 'start', units: ['zk1'] },
+      20,
+      { do: 'start', units: ['kafka2'] },
+      // Long enough for the alerts about margins, and for the next step to arrive.
+      180,
+      { do: 'repair', group: 'checkout' },
+      { do: 'start', units: ['zk2', 'kafka1'] },
+    ],
+  },
+  {
+    name: 'long-kraft',
+    cluster: { kafka: '4.4.0', mode: 'kraft' },
+    orders: REPLICATED,
+    owners: [{ group: 'checkout', severity: 'critical' }],
+    script: [
+      { do: 'break', group: 'checkout' },
+      { do: 'kill', units: ['kafka1'] },
+      90,
+      // The nodes are controllers too, so this also takes the quorum.
+      { do: 'kill', units: ['kafka2'], pages: true },
+      70,
+      { do: 'restart the exporter' },
+      30,
+      // The steps change while Prometheus is down.
+      { do: 'stop Prometheus' },
+      { do: 'start', units: ['kafka2'] },
+      10,
+      { do: 'start Prometheus' },
+      180,
+      { do: 'repair', group: 'checkout' },
+      { do: 'start', units: ['kafka1'] },
+    ],
+  },
+  {
+    name: 'single-node',
+    cluster: { kafka: '4.4.0', mode: 'kraft', nodes: 1 },
+    orders: '1,1,1',
+    owners: [],
+    script: [{ do: 'kill', units: ['kafka1'], pages: true }, 90, { do: 'start', units: ['kafka1'] }],
+  },
+  {
+    name: 'teams',
+    cluster: { kafka: '4.4.0', mode: 'kraft' },
+    // The last partition goes offline with broker 2, which stalls the healthy group `reports`.
+    orders: '3:1:2,1:3:2,2',
+    owners: [
+      { group: 'checkout', severity: 'critical', team: 'payments' },
+      { group: 'shipping', severity: 'warning', team: 'logistics' },
+      { group: 'reports', severity: 'critical', team: 'analytics' },
+    ],
+    isOnSharedStack: true,
+    script: [
+      { do: 'break', group: 'checkout' },
+      // The critical alert comes first, so that it could mute the other team's warning.
+      30,
+      { do: 'break', group: 'shipping' },
+      { do: 'kill', units: ['kafka2'], pages: true },
+      130,
+      { do: 'repair', group: 'shipping' },
+      { do: 'start', units: ['kafka2'] },
+      { do: 'repair', group: 'checkout' },
+    ],
+  },
+]
