@@ -16,12 +16,6 @@ import { CLUSTER_NAME, type Story } from './stories.ts'
 
 const DEADLINE_MS = 90_000
 
-/** The only default inhibition of kube-prometheus-stack that applies to our severities. The others mute `info`. */
-const STACK_INHIBITION = {
-  source_matchers: ['severity = critical'],
-  target_matchers: ['severity =~ warning|info'],
-  equal: ['namespace', 'alertname'],
-}
 const STACK_TARGET_LABELS = { namespace: 'kafka', team: 'platform' }
 
 export interface ChainOptions {
@@ -36,6 +30,20 @@ export interface ChainOptions {
 export interface Chain {
   readonly prometheus: ServerProcess
   restartExporter(): Promise<void>
+}
+
+/**
+ * The only default inhibition of kube-prometheus-stack that applies to our severities; the others mute `info`. Like a
+ * user, the trial adds the labels to `equal` that the build's manual asks for.
+ */
+function stackInhibitionOf(build: string): object {
+  const manual = readFileSync(join(build, 'docs/alerts.md'), 'utf8')
+  const added = /equal: \[namespace, alertname, (.+?)\]/.exec(manual)?.[1]?.split(', ') ?? []
+  return {
+    source_matchers: ['severity = critical'],
+    target_matchers: ['severity =~ warning|info'],
+    equal: ['namespace', 'alertname', ...added],
+  }
 }
 
 /** Adds the manual's route for each team. A critical group's team has a pager, any other a chat. */
@@ -53,7 +61,7 @@ function alertmanagerConfigOf({ owners, isOnSharedStack }: Story, { build, recei
   return stringify({
     ...shipped,
     route: { ...shipped.route, routes: [...routes, ...shipped.route.routes] },
-    inhibit_rules: [...shipped.inhibit_rules, ...(isOnSharedStack ? [STACK_INHIBITION] : [])],
+    inhibit_rules: [...shipped.inhibit_rules, ...(isOnSharedStack ? [stackInhibitionOf(build)] : [])],
     receivers: [...shipped.receivers, ...teams].map((receiver) => redirected(receiver, receivers)),
   })
 }
