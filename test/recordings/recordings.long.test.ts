@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
 import { recordingNames } from '../../testbed/recordings/recording.ts'
+import { directMessagesIn, faultsOf } from '../alerts/rendered-messages.ts'
 import { cautionFlaws } from '../support/cautions.ts'
 import { bundleProduct, loadProduct, thisCheckout } from './bundle.ts'
 import type { StartExporter } from './exporter.ts'
@@ -21,5 +22,6 @@ it.each(recordingNames())('gives the expected outputs for %s', async (name) => {
   const { timeline } = await replay(name, startExporter)
   const advice = timeline.match(/(?<=^status\.advice = ).*|(?<=To do: (?=\S)|"steps":")(?:\\"|[^"\\\n])*/gm) ?? []
   expect(advice.flatMap(cautionFlaws)).toEqual([])
+  expect.soft(faultsOf(directMessagesIn(timeline), 'Kafka')).toEqual([])
   await expect(timeline).toMatchFileSnapshot(expectedFileOf(name))
 })

@@ -38,7 +38,7 @@ function describes(line: string, { alertname = '', consumergroup, topic, broker 
   const name = consumergroup ?? topic
   if (name !== undefined) return line.includes(name) && hasFigure
   if (broker !== undefined) return brokersAfter('', line).includes(broker)
-  if (alertname.includes('Partition')) return /\d partitions?\b/.test(line)
+  if (alertname.includes('Partition')) return /\d partitions?\b|\bpartition \S+-\d/i.test(line)
   if (alertname.includes('Quorum')) return /quorum|ZooKeeper|controller/i.test(line) && hasFigure
   return hasFigure
 }

@@ -94,7 +94,7 @@ export const STORIES: readonly Story[] = [
     name: 'teams',
     cluster: { kafka: '4.4.0', mode: 'kraft' },
     // The last partition goes offline with broker 2, which stalls the healthy group `reports`.
-    orders: '3:1:2,1:3:2,2',
+    orders: '3,1,2',
     owners: [
       { group: 'checkout', severity: 'critical', team: 'payments' },
       { group: 'shipping', severity: 'warning', team: 'logistics' },
