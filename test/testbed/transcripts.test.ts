@@ -50,6 +50,13 @@ describe('one message', () => {
     expect(checkMessage(sent(2, 'page', outage.replace(right, wrong), [offline]), 'shop')).toMatchObject([{ check }])
   })
 
+  it('must not put the quorum first once it is back', () => {
+    const text = outage.replace('Start', 'Start ZooKeeper on zk1:2181 first, then start')
+    expect(checkMessage(sent(2, 'page', text, [offline], [{ alertname: 'KafkaQuorumLost' }]), 'shop')).toMatchObject([
+      { check: 'done' },
+    ])
+  })
+
   it('may resolve another broker than the one to start, but not the same', () => {
     const resolving = (broker: string) =>
       checkMessage(sent(2, 'page', outage, [offline], [{ ...down, broker }]), 'shop')

@@ -71,7 +71,11 @@ function* contradictions(message: Message): Iterable<string> {
     if (down(resolved).includes(broker) && !down(firing).includes(broker))
       yield `it says to start broker ${broker}, whose alert it resolves`
   const hasLostQuorum = (alerts: readonly Labels[]) => alerts.some(({ alertname }) => alertname === 'KafkaQuorumLost')
-  if (hasLostQuorum(resolved) && !hasLostQuorum(firing) && /without a quorum/i.test(text))
+  if (
+    hasLostQuorum(resolved) &&
+    !hasLostQuorum(firing) &&
+    /without a quorum|start (?:ZooKeeper|controller).{1,100} first/i.test(text)
+  )
     yield 'it says to restore the quorum, whose alert it resolves'
   const forbidden = brokersAfter('not restart ', text)
   for (const broker of brokersAfter(String.raw`(?<!not )\brestart `, text))

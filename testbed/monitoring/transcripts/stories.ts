@@ -53,9 +53,10 @@ export const STORIES: readonly Story[] = [
       { do: 'start', units: ['zk1'] },
       20,
       { do: 'start', units: ['kafka2'] },
-      // Long enough for the alerts about margins, and for the next step to arrive.
-      180,
+      // Three minutes suffice for the alerts about margins, and for the next step to arrive.
+      90,
       { do: 'repair', group: 'checkout' },
+      90,
       { do: 'start', units: ['zk2', 'kafka1'] },
     ],
   },
@@ -78,8 +79,9 @@ export const STORIES: readonly Story[] = [
       { do: 'start', units: ['kafka2'] },
       10,
       { do: 'start Prometheus' },
-      180,
+      90,
       { do: 'repair', group: 'checkout' },
+      90,
       { do: 'start', units: ['kafka1'] },
     ],
   },
