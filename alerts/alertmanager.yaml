@@ -108,6 +108,7 @@ receivers:
           {{ if and .Annotations.steps (gt $time $newest) }}{{ $guide = . }}{{ $newest = $time }}{{ end }}{{ end -}}
           {{ $lead := $guide }}{{ $urgent := "KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless|KafkaNextStepsChanged" -}}
           {{ range . }}{{ if and .Annotations.steps (match $urgent .Labels.alertname) (not (match $urgent $lead.Labels.alertname)) }}{{ $lead = . }}{{ end }}{{ end -}}
+          {{ range . }}{{ if and (eq $lead.Labels.alertname "KafkaNextStepsChanged") (eq (reReplaceAll " (Affected|To do): .*" "" .Annotations.description) (reReplaceAll " (Affected|To do): .*" "" $lead.Annotations.description)) }}{{ $lead = . }}{{ end }}{{ end -}}
           {{ $cluster := (reReplaceAll "[[:punct:]]" "\\$0" $name) }}{{ $new := "" }}{{ with $lead -}}
           {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
           {{ $named := print "^" $cluster ": | (of|for|to) " $cluster "[,. ]" }}{{ with or .Labels.instance .Labels.service }}{{ $named = print $named "|" (reReplaceAll "[[:punct:]]" "\\$0" .) }}{{ end -}}
@@ -126,7 +127,7 @@ receivers:
           {{ $outdated := false }}{{ with $at := $guide.Annotations.steps_at }}{{ range $.Alerts.Resolved -}}
           {{ if and (not .Labels.consumergroup) (gt (.EndsAt.UTC.Format "2006-01-02 15:04:05") $at) }}{{ $outdated = true }}{{ end }}{{ end }}{{ end -}}
           {{ range . }}{{ if eq .Labels.alertname "KafkaNextStepsChanged" }}{{ $outdated = false }}{{ end }}{{ end -}}
-          {{ if $outdated }}{{ $todo = "" }}{{ $steps = and $steps "The steps may have changed. Read the current ones on the status page before you act." }}{{ end -}}
+          {{ if $outdated }}{{ $todo = "" }}{{ $steps = and $steps "This may be out of date, because an alert has resolved since. Read the status page before you act." }}{{ end -}}
           {{ if and $steps (gt (len $said) 920) }}{{ $new = reReplaceAll "^(.{40,300}[.]) .*" "$1" $new | printf "%.300s" }}{{ end -}}
           {{ $text := print $name ": " $new }}{{ with $steps }}{{ $text = print $text " " $todo . }}{{ end -}}
           {{ with and (not $outdated) $guide.Annotations.affected }}{{ $longer := print $text " Affected: " . }}{{ if le (len $longer) 995 }}{{ $text = $longer }}{{ end }}{{ end -}}
@@ -163,7 +164,7 @@ receivers:
         mrkdwn_in: [pretext]
         title: >-
           {{ or .GroupLabels.kafka_cluster .GroupLabels.cluster .GroupLabels.job "Kafka" }}:
-          {{ with .Alerts.Firing }}{{ len . }} firing{{ else }}{{ len .Alerts }} resolved, others may still be firing{{ end }}
+          {{ $listed := "" }}{{ range or .Alerts.Firing .Alerts }}{{ if ne .Labels.alertname "KafkaNextStepsChanged" }}{{ $listed = print $listed "x" }}{{ end }}{{ end -}}{{ if not $listed }}the steps have changed{{ else if .Alerts.Firing }}{{ len $listed }} firing{{ else }}{{ len $listed }} resolved, others may still be firing{{ end }}
         # The text of the push notification. The default is a list of label values.
         fallback: |-
           {{ $name := or .GroupLabels.kafka_cluster .GroupLabels.cluster .GroupLabels.job "Kafka" }}{{ with .Alerts.Firing -}}
@@ -171,6 +172,7 @@ receivers:
           {{ if and .Annotations.steps (gt $time $newest) }}{{ $guide = . }}{{ $newest = $time }}{{ end }}{{ end -}}
           {{ $lead := $guide }}{{ $urgent := "KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless|KafkaNextStepsChanged" -}}
           {{ range . }}{{ if and .Annotations.steps (match $urgent .Labels.alertname) (not (match $urgent $lead.Labels.alertname)) }}{{ $lead = . }}{{ end }}{{ end -}}
+          {{ range . }}{{ if and (eq $lead.Labels.alertname "KafkaNextStepsChanged") (eq (reReplaceAll " (Affected|To do): .*" "" .Annotations.description) (reReplaceAll " (Affected|To do): .*" "" $lead.Annotations.description)) }}{{ $lead = . }}{{ end }}{{ end -}}
           {{ $cluster := (reReplaceAll "[[:punct:]]" "\\$0" $name) }}{{ $new := "" }}{{ with $lead -}}
           {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
           {{ $named := print "^" $cluster ": | (of|for|to) " $cluster "[,. ]" }}{{ with or .Labels.instance .Labels.service }}{{ $named = print $named "|" (reReplaceAll "[[:punct:]]" "\\$0" .) }}{{ end -}}
@@ -183,7 +185,8 @@ receivers:
           {{ with .Annotations.steps_at }}{{ $new = reReplaceAll " To do: " (reReplaceAll "^[^ ]+ (.+)" " To do (as of $1): " .) $new }}{{ end -}}
           {{ end -}}
           {{ $name }}: {{ reReplaceAll " To do(:| [(]as of).*" "" $new | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" -}}
-          {{ else }}{{ $name }}: {{ len .Alerts }} resolved, others may still be firing{{ end }}
+          {{ else }}{{ $name }}: {{ $listed := "" }}{{ range or .Alerts.Firing .Alerts }}{{ if ne .Labels.alertname "KafkaNextStepsChanged" }}{{ $listed = print $listed "x" }}{{ end }}{{ end -}}
+          {{ if not $listed }}the steps have changed{{ else if .Alerts.Firing }}{{ len $listed }} firing{{ else }}{{ len $listed }} resolved, others may still be firing{{ end }}{{ end }}
         text: |-
           {{ define "kafka.text" }}{{ reReplaceAll "[[:cntrl:]]" " " . | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" }}{{ end -}}
           {{ $name := or .GroupLabels.kafka_cluster .GroupLabels.cluster .GroupLabels.job "Kafka" }}{{ with .Alerts.Firing -}}
@@ -191,6 +194,7 @@ receivers:
           {{ if and .Annotations.steps (gt $time $newest) }}{{ $guide = . }}{{ $newest = $time }}{{ end }}{{ end -}}
           {{ $lead := $guide }}{{ $urgent := "KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless|KafkaNextStepsChanged" -}}
           {{ range . }}{{ if and .Annotations.steps (match $urgent .Labels.alertname) (not (match $urgent $lead.Labels.alertname)) }}{{ $lead = . }}{{ end }}{{ end -}}
+          {{ range . }}{{ if and (eq $lead.Labels.alertname "KafkaNextStepsChanged") (eq (reReplaceAll " (Affected|To do): .*" "" .Annotations.description) (reReplaceAll " (Affected|To do): .*" "" $lead.Annotations.description)) }}{{ $lead = . }}{{ end }}{{ end -}}
           {{ $cluster := (reReplaceAll "[[:punct:]]" "\\$0" $name) }}{{ $new := "" }}{{ with $lead -}}
           {{ $new = .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll (print "^" $cluster ": ") "" -}}
           {{ $named := print "^" $cluster ": | (of|for|to) " $cluster "[,. ]" }}{{ with or .Labels.instance .Labels.service }}{{ $named = print $named "|" (reReplaceAll "[[:punct:]]" "\\$0" .) }}{{ end -}}
@@ -210,7 +214,7 @@ receivers:
           {{ if and (not .Labels.consumergroup) (gt (.EndsAt.UTC.Format "2006-01-02 15:04:05") $at) }}{{ $outdated = true }}{{ end }}{{ end }}{{ end -}}
           {{ range . }}{{ if eq .Labels.alertname "KafkaNextStepsChanged" }}{{ $outdated = false }}{{ end }}{{ end -}}
           {{ template "kafka.text" $new }}
-          {{ if and $steps $outdated }}The steps may have changed. Read the current ones on the status page before you act.
+          {{ if and $steps $outdated }}This may be out of date, because an alert has resolved since. Read the status page before you act.
           {{ else if $steps }}{{ with $guide.Annotations.affected }}Affected: {{ template "kafka.text" . }}
           {{ end }}{{ $todo }}{{ template "kafka.text" $steps }}
           {{ end }}{{ with $guide.Annotations.status_url }}<{{ . }}|Current steps> | {{ end }}{{ with $lead.Annotations.group_url }}<{{ . }}|This group> | {{ end -}}

@@ -65,7 +65,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
           ? 'a partition needs a majority of its replicas'
           : step.detail === undefined
             ? 'no other broker has an in-sync replica'
-            : `${step.detail} of these partitions ${step.detail === '1' ? 'has' : 'have'} no other in-sync replica`,
+            : `${step.detail} ${step.detail === '1' ? 'partition has' : 'partitions have'} no other in-sync replica`,
     }),
   },
   quorum: {

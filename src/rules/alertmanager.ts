@@ -8,7 +8,7 @@ import { allAlerts } from './groups.ts'
 import { cluster, filled, namingLabels } from './placeholders.ts'
 import { printOptions } from './rule-file.ts'
 import type { Settings } from './settings.ts'
-import { pagerDescription, slackFallback, slackText } from './templates.ts'
+import { pagerDescription, slackCount, slackFallback, slackText } from './templates.ts'
 
 export interface Inhibition {
   readonly source_matchers: readonly string[]
@@ -127,7 +127,7 @@ receivers:
         mrkdwn_in: [pretext]
         title: >-
           {{ ${name} }}:
-          {{ with .Alerts.Firing }}{{ len . }} firing{{ else }}{{ len .Alerts }} resolved, others may still be firing{{ end }}
+          ${slackCount.replace('\n', '')}
         # The text of the push notification. The default is a list of label values.
         fallback: |-
           ${indented(slackFallback(name))}

@@ -8,14 +8,19 @@ const maxListed = 8
 /** PagerDuty shows 1,024 characters. The rest is for "More alerts are firing". */
 const maxPageLength = 995
 
+const problemOf = (alert: string): string =>
+  `(reReplaceAll " (Affected|To do): .*" "" ${alert}.Annotations.description)`
+
 /**
  * `$guide` has the most recent steps. `$lead` gives the first line: an urgent alert, the one about changed steps
  * (which has an urgent alert's text, if one fires), or else the guide. Without steps, both are the first alert.
+ * The alert whose text that is leads in its place, because its runbook is about the problem.
  */
 const choose = `{{ $guide := index . 0 }}{{ $newest := "" }}{{ range . }}{{ $time := print .Annotations.steps_at " " (.StartsAt.UTC.Format "20060102150405") -}}
 {{ if and .Annotations.steps (gt $time $newest) }}{{ $guide = . }}{{ $newest = $time }}{{ end }}{{ end -}}
 {{ $lead := $guide }}{{ $urgent := "${[...urgentOutages, stepsChanged.alert].join('|')}" -}}
-{{ range . }}{{ if and .Annotations.steps (match $urgent .Labels.alertname) (not (match $urgent $lead.Labels.alertname)) }}{{ $lead = . }}{{ end }}{{ end -}}`
+{{ range . }}{{ if and .Annotations.steps (match $urgent .Labels.alertname) (not (match $urgent $lead.Labels.alertname)) }}{{ $lead = . }}{{ end }}{{ end -}}
+{{ range . }}{{ if and (eq $lead.Labels.alertname "${stepsChanged.alert}") (eq ${problemOf('')} ${problemOf('$lead')}) }}{{ $lead = . }}{{ end }}{{ end -}}`
 
 const quoted = (text: string): string => `(reReplaceAll "[[:punct:]]" "\\\\$0" ${text})`
 
@@ -55,7 +60,8 @@ const checkSteps = `{{ $outdated := false }}{{ with $at := $guide.Annotations.st
 {{ if and (not .Labels.consumergroup) (gt (.EndsAt.UTC.Format "2006-01-02 15:04:05") $at) }}{{ $outdated = true }}{{ end }}{{ end }}{{ end -}}
 {{ range . }}{{ if eq .Labels.alertname "${stepsChanged.alert}" }}{{ $outdated = false }}{{ end }}{{ end -}}`
 
-const insteadOfSteps = 'The steps may have changed. Read the current ones on the status page before you act.'
+const insteadOfSteps =
+  'This may be out of date, because an alert has resolved since. Read the status page before you act.'
 
 const opening = (name: string): string => `{{ $name := ${name} }}{{ with .Alerts.Firing -}}
 ${choose}
@@ -79,9 +85,13 @@ ${dropRepeats}
 
 const escaped = '| reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;"'
 
+/** The alerts about changed steps are not listed, so they are not counted. The length of `$listed` counts. */
+export const slackCount = `{{ $listed := "" }}{{ range or .Alerts.Firing .Alerts }}{{ if ne .Labels.alertname "${stepsChanged.alert}" }}{{ $listed = print $listed "x" }}{{ end }}{{ end -}}
+{{ if not $listed }}the steps have changed{{ else if .Alerts.Firing }}{{ len $listed }} firing{{ else }}{{ len $listed }} resolved, others may still be firing{{ end }}`
+
 export const slackFallback = (name: string): string => `${opening(name)}
 {{ $name }}: {{ reReplaceAll " To do(:| [(]as of).*" "" $new ${escaped} -}}
-{{ else }}{{ $name }}: {{ len .Alerts }} resolved, others may still be firing{{ end }}`
+{{ else }}{{ $name }}: ${slackCount}{{ end }}`
 
 /** A template cannot add, so the length of `$count` counts. */
 const resolvedLines = `{{ $count := "" }}{{ range .Alerts.Resolved }}{{ if ne .Labels.alertname "${stepsChanged.alert}" -}}

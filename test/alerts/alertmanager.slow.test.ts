@@ -177,7 +177,7 @@ describe.skipIf(maySkip && optionalTools.amtool.isMissing)('amtool', () => {
     const at = (time: string) => ({ steps_at: `1970-01-01 ${time} UTC`, status_url: 'https://s/' })
     const stale = [down(1, 'Start broker 2.', at('00:00:30')), down(2, 'Start broker 2.', at('00:00:55'), 'resolved')]
     const { text: withheld, page } = render(stale)
-    expect(page).toMatch(/^pay: Broker 1 is down. The steps may have changed.[^:]+$/)
+    expect(page).toMatch(/^pay: Broker 1 is down. This may be out of date[^:]+$/)
     expect(withheld).not.toContain('Start')
     expect(withheld).toContain('<https://s/|Current steps>')
     const changed = { ...down(1, 'Start broker 1.', at('00:00:55')), labels: { alertname: 'KafkaNextStepsChanged' } }
@@ -187,6 +187,21 @@ describe.skipIf(maySkip && optionalTools.amtool.isMissing)('amtool', () => {
       '<https://s/|Current steps> | <https://i/1|This incident> | <https://r|Runbook>',
       'Resolved at 00:01:00 UTC: KafkaBrokerDown (broker 2)',
     ])
+  })
+
+  it('does not count the alert about changed steps, and links to the runbook of the problem', () => {
+    const changed = {
+      ...down(1, 'Start broker 1.', { runbook_url: 'https://c' }),
+      labels: { alertname: 'KafkaNextStepsChanged' },
+    }
+    const alerts = [down(1, 'Start broker 2.'), changed]
+    const { heading, text } = render(alerts)
+    expect(heading).toContain('pay: 1 firing')
+    expect(text).toContain('<https://r|Runbook>')
+    expect(render(alerts.map((alert) => ({ ...alert, status: 'resolved' }))).heading).toMatch(
+      /^(pay: 1 resolved.*\n){2}/,
+    )
+    expect(render([changed]).heading).toContain('pay: the steps have changed')
   })
 
   it('says no sentence twice, and links to each group', () => {
