@@ -32,6 +32,11 @@ route:
         # A consumer group's page must not absorb an outage of Kafka, or the page of another team.
         - matchers: ['consumergroup!=""']
           group_by: [job, namespace, cluster, kafka_cluster, consumergroup]
+        # Only the full rules have KafkaOutageWorsened. Without it, an urgent alert must not join an acknowledged incident.
+        # That concerns the plain rules, and the exporter's direct alerts, which have no job.
+        - matchers: ['alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless"', 'job=""']
+          group_by: [job, namespace, cluster, kafka_cluster, alertname]
+          group_interval: 15s
         # One outage opens one incident, however many alerts it causes. An urgent alert cannot wait for 80 s, so this group can
         # repeat a notification while some of its alerts have resolved. The pager merges those by the group's key.
         - matchers: ['component=~"kafka|quorum"']
@@ -127,7 +132,7 @@ receivers:
           {{ $outdated := false }}{{ with $at := $guide.Annotations.steps_at }}{{ range $.Alerts.Resolved -}}
           {{ if and (not .Labels.consumergroup) (gt (.EndsAt.UTC.Format "2006-01-02 15:04:05") $at) }}{{ $outdated = true }}{{ end }}{{ end }}{{ end -}}
           {{ range . }}{{ if eq .Labels.alertname "KafkaNextStepsChanged" }}{{ $outdated = false }}{{ end }}{{ end -}}
-          {{ if $outdated }}{{ $todo = "" }}{{ $steps = and $steps "This may be out of date, because an alert has resolved since. Read the status page before you act." }}{{ end -}}
+          {{ if $outdated }}{{ $todo = "" }}{{ $steps = and $steps (print "This may be out of date, because an alert has resolved since. Read the status page before you act." (reReplaceAll "^." " $0" $lead.Annotations.caution)) }}{{ end -}}
           {{ if and $steps (gt (len $said) 920) }}{{ $new = reReplaceAll "^(.{40,300}[.]) .*" "$1" $new | printf "%.300s" }}{{ end -}}
           {{ $text := print $name ": " $new }}{{ with $steps }}{{ $text = print $text " " $todo . }}{{ end -}}
           {{ with and (not $outdated) $guide.Annotations.affected }}{{ $longer := print $text " Affected: " . }}{{ if le (len $longer) 995 }}{{ $text = $longer }}{{ end }}{{ end -}}
@@ -214,7 +219,7 @@ receivers:
           {{ if and (not .Labels.consumergroup) (gt (.EndsAt.UTC.Format "2006-01-02 15:04:05") $at) }}{{ $outdated = true }}{{ end }}{{ end }}{{ end -}}
           {{ range . }}{{ if eq .Labels.alertname "KafkaNextStepsChanged" }}{{ $outdated = false }}{{ end }}{{ end -}}
           {{ template "kafka.text" $new }}
-          {{ if and $steps $outdated }}This may be out of date, because an alert has resolved since. Read the status page before you act.
+          {{ if and $steps $outdated }}{{ template "kafka.text" (print "This may be out of date, because an alert has resolved since. Read the status page before you act." (reReplaceAll "^." " $0" $lead.Annotations.caution)) }}
           {{ else if $steps }}{{ with $guide.Annotations.affected }}Affected: {{ template "kafka.text" . }}
           {{ end }}{{ $todo }}{{ template "kafka.text" $steps }}
           {{ end }}{{ with $guide.Annotations.status_url }}<{{ . }}|Current steps> | {{ end }}{{ with $lead.Annotations.group_url }}<{{ . }}|This group> | {{ end -}}
@@ -243,4 +248,4 @@ receivers:
           Resolved at {{ .EndsAt.UTC.Format "15:04:05" }} UTC: {{ .Labels.alertname }}{{ $subject | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;" -}}
           {{ with .Annotations.group_url }} <{{ . }}|This group>{{ end }}
           {{ end }}{{ end }}{{ end }}{{ if gt (len $count) 8 }}More alerts have resolved. {{ end -}}
-          {{ if and (not .Alerts.Firing) (eq .CommonLabels.alertname "KafkaNextStepsChanged") }}The last steps no longer apply.{{ end }}
+          {{ if and (not .Alerts.Firing) (eq .CommonLabels.alertname "KafkaNextStepsChanged") }}The status page has the current steps, if any are left.{{ end }}

@@ -104,7 +104,7 @@ groups:
           summary: No exporter can reach any broker.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No exporter can reach any broker. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks.{{ end }}
-          caution: "{{ if not $value }}Keep the brokers' disks.{{ end }}"
+          caution: Keep the brokers' disks.
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -119,7 +119,7 @@ groups:
           summary: The quorum is lost. Nothing fails over.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The quorum is lost. Nothing fails over. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
-          caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
+          caution: Do not restart running brokers unless a step says so.
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -134,7 +134,7 @@ groups:
           summary: A running broker takes no new connections.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A running broker takes no new connections. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
-          caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
+          caution: Run may-stop before you restart another broker.
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -149,7 +149,7 @@ groups:
           summary: Partitions have no leader and are offline.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}
-          caution: "{{ if not $value }}Keep the brokers' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}"
+          caution: Keep the brokers' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -164,7 +164,7 @@ groups:
           summary: Partition leaders are unreachable and have not failed over.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partition leaders are unreachable and have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
-          caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
+          caution: Do not restart running brokers unless a step says so.
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -179,7 +179,7 @@ groups:
           summary: Writes with acks=all are stalled.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Writes with acks=all are stalled. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
-          caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
+          caution: Do not restart running brokers unless a step says so.
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -194,7 +194,7 @@ groups:
           summary: Partitions are under min ISR and reject writes with acks=all.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}
-          caution: '{{ if not $value }}On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}'
+          caution: On Kafka 4, do not change min.insync.replicas while partitions are offline.
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -209,7 +209,7 @@ groups:
           summary: Consumer groups are stalled and can neither commit nor rebalance.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Consumer groups are stalled and can neither commit nor rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart consumers: that would prolong the stall.{{ end }}
-          caution: '{{ if not $value }}Do not restart consumers: that would prolong the stall.{{ end }}'
+          caution: 'Do not restart consumers: that would prolong the stall.'
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -224,7 +224,7 @@ groups:
           summary: No controller is able to act. Nothing fails over.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
-          caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
+          caution: Do not restart running brokers unless a step says so.
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -265,7 +265,7 @@ groups:
           summary: A broker has an offline log directory.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
-          caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
+          caution: Run may-stop before you restart another broker.
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -330,7 +330,7 @@ groups:
           summary: A broker is down.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is down. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
-          caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
+          caution: Run may-stop before you restart another broker.
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -345,7 +345,7 @@ groups:
           summary: A broker is running but not registered.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but not registered. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
-          caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
+          caution: Run may-stop before you restart another broker.
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -360,7 +360,7 @@ groups:
           summary: A broker is running but does not work properly.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but does not work properly. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you stop a broker: it may have the only complete copy of a partition.{{ end }}
-          caution: '{{ if not $value }}Run may-stop before you stop a broker: it may have the only complete copy of a partition.{{ end }}'
+          caution: 'Run may-stop before you stop a broker: it may have the only complete copy of a partition.'
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -386,7 +386,7 @@ groups:
           summary: Replicas stay out of sync although their broker is up.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Replicas stay out of sync although their broker is up. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
-          caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
+          caution: Run may-stop before you restart another broker.
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -401,7 +401,7 @@ groups:
           summary: No redundancy is left for another broker failure.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No redundancy is left for another broker failure. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
-          caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
+          caution: Do not restart running brokers unless a step says so.
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -416,7 +416,7 @@ groups:
           summary: One more voter failure would lose the quorum.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart another voter until the missing one is back.{{ end }}
-          caution: '{{ if not $value }}Do not restart another voter until the missing one is back.{{ end }}'
+          caution: Do not restart another voter until the missing one is back.
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -552,7 +552,7 @@ groups:
           summary: The migration to KRaft has put failover or the metadata at risk.
           description: |-
             {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
-          caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
+          caution: Do not restart running brokers unless a step says so.
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -592,18 +592,23 @@ groups:
 
       # An urgent alert has joined a page that is over 10 minutes old, and probably acknowledged. The shipped routes page
       # for this warning. Routes that give each urgent alert a page of its own need not.
+      # Offline partitions after a lost quorum, and anything after an unreachable cluster, are a partial repair.
       - alert: KafkaOutageWorsened
         expr: |-
           max by (job, namespace, cluster, kafka_cluster) (
             kafka_ha:alert:firing and on (job, namespace, cluster, kafka_cluster, alertname) ALERTS{alertstate="firing",severity="critical",alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless"}
             unless present_over_time(kafka_ha:alert:firing{alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless"}[10m] offset 2m)
+            unless (
+              kafka_ha:alert:firing{alertname="KafkaPartitionsLeaderless"}
+              and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha:alert:firing{alertname="KafkaQuorumLost"}[10m] offset 2m)
+            )
           )
           and on (job, namespace, cluster, kafka_cluster) (
             ALERTS{alertstate="firing",severity="critical",component=~"kafka|quorum",consumergroup="",alertname!~"KafkaRecordsTruncated|KafkaCanaryRecordsLost|KafkaUncleanLeaderElection"}
             and ALERTS{alertstate="firing",severity="critical",component=~"kafka|quorum"} offset 10m
           )
           unless on (job, namespace, cluster, kafka_cluster)
-          present_over_time(kafka_ha:alert:firing{alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost"}[10m] offset 2m)
+          present_over_time(kafka_ha:alert:firing{alertname="KafkaHaClusterUnreachable"}[10m] offset 2m)
           or
           max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless"})
           and on (job, namespace, cluster, kafka_cluster) ALERTS{alertname="KafkaOutageWorsened"}

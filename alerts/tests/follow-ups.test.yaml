@@ -49,6 +49,10 @@ tests:
         values: '2x16 0x23'
       - series: 'kafka_ha_alert_state{job="repair",alertname="KafkaPartitionsLeaderless",agreement="any"}'
         values: '0x14 2x25'
+      - series: 'kafka_ha_alert_state{job="total",alertname="KafkaQuorumLost",agreement="any"}'
+        values: '2x40'
+      - series: 'kafka_ha_alert_state{job="total",alertname="KafkaHaClusterUnreachable",agreement="any"}'
+        values: '0x35 2x5'
     promql_expr_test:
       - expr: count by (job) (ALERTS{alertname="KafkaOutageWorsened"})
         eval_time: 14m
@@ -61,4 +65,4 @@ tests:
         exp_samples: [{ labels: '{job="later"}', value: 1 }]
       - expr: count by (job) (ALERTS{alertname="KafkaOutageWorsened"})
         eval_time: 37m
-        exp_samples: []
+        exp_samples: [{ labels: '{job="total"}', value: 1 }]

@@ -146,12 +146,10 @@ export function cautionsOfAlert(situation: Situation, name: AlertName): readonly
 }
 
 /** The cautions of all alerts whose faults hold, because a message shows the steps of only one of its alerts. */
-export const cautionsOfAlerts = memoize((situation: Watched): readonly (Caution & { readonly alert: AlertName })[] => {
+export const cautionsOfAlerts = memoize((situation: Watched): readonly Caution[] => {
   const holding = (Object.keys(rows) as AlertName[]).filter((name) => {
     const kinds = alertingKinds.filter((kind) => faultKinds[kind].alert.name === name)
     return faultsOf(situation, kinds).some(({ holds }) => holds === true)
   })
-  return withEachCautionOnce(
-    holding.flatMap((alert) => cautionsOfAlert(situation, alert).map((each) => ({ ...each, alert }))),
-  )
+  return withEachCautionOnce(holding.flatMap((alert) => cautionsOfAlert(situation, alert)))
 })

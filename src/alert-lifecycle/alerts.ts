@@ -92,13 +92,17 @@ export function nextAlerts(
   return endedWithCauses(alertsAfter(before, conditions, situation, now, { waits, causes, minSeverity }), now)
 }
 
-/** An alert whose fault is over resolves with its cause. Alertmanager would otherwise unmute it, and send it as new. */
+/** A warning whose fault is over resolves with its cause. Alertmanager would otherwise unmute it, and send it as new. */
 function endedWithCauses(alerts: readonly Alert[], now: Instant): readonly Alert[] {
   const ended = alerts.filter(({ name, endsAt }) => endsAt === now.wall && !isAboutGroup(name))
   if (ended.length === 0) return alerts
   return alerts.map((alert) => {
     const { startsAt, holds } = alert
-    const ends = holds === false && isFiring(alert) && ended.some((cause) => inhibits(cause, alert))
+    const ends =
+      holds === false &&
+      severityOf(alert) === 'warning' &&
+      isFiring(alert) &&
+      ended.some((cause) => inhibits(cause, alert))
     return ends && startsAt !== undefined ? resolved({ ...alert, startsAt }, now) : alert
   })
 }

@@ -16,8 +16,9 @@ import { runbookOf } from '../verdicts/faults/kinds.ts'
 import { providerAdvice } from '../advice/managed-steps.ts'
 import { withExtent } from './extent-text.ts'
 import { groupTextOf, hazardAdvice } from './group-text.ts'
+import { withEachCautionOnce } from '../advice/shared-cautions.ts'
 import { cautionsOfAlert, cautionsOfAlerts } from '../advice/alert-cautions.ts'
-import { hasClusterAdvice } from '../advice/full-advice.ts'
+import { cautionsBeside, hasClusterAdvice } from '../advice/full-advice.ts'
 import { textOf, type Caution } from '../advice/sentences.ts'
 
 export interface AlertText {
@@ -137,10 +138,14 @@ export function alertTextOf(alert: Alert, state: State): AlertText {
   return { ...words, advice: textOf([words.advice, ...ownCautionsOf(alert, state)]).trim() }
 }
 
-/** If the cluster has advice, that has the cautions of all alerts. */
+/** If the cluster has advice, that has the cautions of all alerts whose faults are known to hold. */
 function ownCautionsOf({ name, holds }: Alert, state: State): readonly Caution[] {
-  if (holds === false || hasClusterAdvice(state)) return []
-  return holds === true ? cautionsOfAlerts(state).filter(({ alert }) => alert === name) : cautionsOfAlert(state, name)
+  if (holds === false) return []
+  const own = cautionsOfAlert(state, name)
+  if (!isFixedByNextSteps(name)) return own
+  if (!hasClusterAdvice(state)) return holds === true ? cautionsOfAlerts(state) : own
+  if (holds === true) return []
+  return withEachCautionOnce([...cautionsBeside(state, []), ...own]).filter((each) => own.includes(each))
 }
 
 function wordsOf(alert: Alert, state: State): AlertText {

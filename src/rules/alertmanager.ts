@@ -3,7 +3,7 @@ import { stringify } from 'yaml'
 import { groupBy } from '../model/group-by.ts'
 import { subjectLabels } from '../verdicts/faults/alerts.ts'
 import { causesInTableOfFaults } from './decided.ts'
-import { dataLossAlerts, outageWorsened } from './follow-ups.ts'
+import { dataLossAlerts, outageWorsened, urgentOutages } from './follow-ups.ts'
 import { allAlerts } from './groups.ts'
 import { cluster, filled, namingLabels } from './placeholders.ts'
 import { printOptions } from './rule-file.ts'
@@ -53,7 +53,8 @@ function inhibitionText(inhibition: Inhibition): string {
 
 const indented = (template: string): string => template.replaceAll('\n', `\n${' '.repeat(10)}`)
 
-export function alertmanagerFileOf(settings: Settings, header: string): string {
+export function alertmanagerFileOf(settings: Settings, header: string, isPlain = false): string {
+  const unescalated = [named(urgentOutages), ...(isPlain ? [] : ['job=""'])].map((matcher) => `'${matcher}'`)
   const labels = filled(cluster, settings)
   const names = namingLabels(settings).map((label) => `.GroupLabels.${label}`)
   const name = `or ${names.join(' ')} "Kafka"`
@@ -89,6 +90,11 @@ route:
         # A consumer group's page must not absorb an outage of Kafka, or the page of another team.
         - matchers: ['consumergroup!=""']
           group_by: [${labels}, consumergroup]
+        # Only the full rules have ${outageWorsened.alert}. Without it, an urgent alert must not join an acknowledged incident.
+        # That concerns the plain rules, and the exporter's direct alerts, which have no job.
+        - matchers: [${unescalated.join(', ')}]
+          group_by: [${labels}, alertname]
+          group_interval: 15s
         # One outage opens one incident, however many alerts it causes. An urgent alert cannot wait for 80 s, so this group can
         # repeat a notification while some of its alerts have resolved. The pager merges those by the group's key.
         - matchers: ['component=~"kafka|quorum"']

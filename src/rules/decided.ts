@@ -151,7 +151,7 @@ function ruleOf(name: AlertName): Alerting {
     summary,
     description: descriptionOf(`${withoutLookup} ${caution}`.trim()),
     moreAnnotations: isFixedByNextSteps(name)
-      ? { ...(caution !== '' && { caution: `{{ if not $value }}${caution}{{ end }}` }), ...stepAnnotations }
+      ? { ...(caution !== '' && { caution }), ...stepAnnotations }
       : { steps_at: stepAnnotations.steps_at, [isAboutGroup(name) ? 'group_url' : 'status_url']: link },
   }
 }

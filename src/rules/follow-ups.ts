@@ -10,8 +10,8 @@ import type { Alerting } from './rule.ts'
 /** They last for an hour after the outage, and must not keep its incident open. */
 export const dataLossAlerts = alertNames.filter((name) => alertRules[name].isAboutDataLoss === true)
 export const urgentOutages = alertNames.filter((name) => alertRules[name].isUrgent && !dataLossAlerts.includes(name))
-/** What follows these is their effect or their partial repair. */
-const worstOutages: readonly AlertName[] = ['KafkaHaClusterUnreachable', 'KafkaQuorumLost']
+const wasFiring = (name: AlertName): string =>
+  `present_over_time(kafka_ha:alert:firing{alertname="${name}"}[10m] offset 2m)`
 
 const withNewSteps = `topk by (${cluster}) (1,
         kafka_ha_alert_new_steps_id > 0
@@ -46,18 +46,23 @@ export const outageWorsened: Alerting = {
   alert: 'KafkaOutageWorsened',
   comment: `
     An urgent alert has joined a page that is over 10 minutes old, and probably acknowledged. The shipped routes page
-    for this warning. Routes that give each urgent alert a page of its own need not.`,
+    for this warning. Routes that give each urgent alert a page of its own need not.
+    Offline partitions after a lost quorum, and anything after an unreachable cluster, are a partial repair.`,
   expr: `
     max by (${cluster}) (
       kafka_ha:alert:firing and on (${cluster}, alertname) ${paging(isUrgent)}
       unless present_over_time(kafka_ha:alert:firing{${isUrgent}}[10m] offset 2m)
+      unless (
+        kafka_ha:alert:firing{alertname="KafkaPartitionsLeaderless"}
+        and on (${cluster}) ${wasFiring('KafkaQuorumLost')}
+      )
     )
     and on (${cluster}) (
       ${ofOutage}
       and ${paging('component=~"kafka|quorum"')} offset 10m
     )
     unless on (${cluster})
-    present_over_time(kafka_ha:alert:firing{alertname=~"${worstOutages.join('|')}"}[10m] offset 2m)
+    ${wasFiring('KafkaHaClusterUnreachable')}
     or
     max by (${cluster}) (kafka_ha:alert:firing{${isUrgent}})
     and on (${cluster}) ALERTS{alertname="KafkaOutageWorsened"}`,

@@ -60,8 +60,8 @@ const checkSteps = `{{ $outdated := false }}{{ with $at := $guide.Annotations.st
 {{ if and (not .Labels.consumergroup) (gt (.EndsAt.UTC.Format "2006-01-02 15:04:05") $at) }}{{ $outdated = true }}{{ end }}{{ end }}{{ end -}}
 {{ range . }}{{ if eq .Labels.alertname "${stepsChanged.alert}" }}{{ $outdated = false }}{{ end }}{{ end -}}`
 
-const insteadOfSteps =
-  'This may be out of date, because an alert has resolved since. Read the status page before you act.'
+/** The fixed caution holds beside any step. */
+const insteadOfSteps = `(print "This may be out of date, because an alert has resolved since. Read the status page before you act." (reReplaceAll "^." " $0" $lead.Annotations.caution))`
 
 const opening = (name: string): string => `{{ $name := ${name} }}{{ with .Alerts.Firing -}}
 ${choose}
@@ -72,7 +72,7 @@ ${describe}
 export const pagerDescription = (name: string): string => `${opening(name)}
 ${begin}
 ${checkSteps}
-{{ if $outdated }}{{ $todo = "" }}{{ $steps = and $steps "${insteadOfSteps}" }}{{ end -}}
+{{ if $outdated }}{{ $todo = "" }}{{ $steps = and $steps ${insteadOfSteps} }}{{ end -}}
 {{ if and $steps (gt (len $said) 920) }}{{ $new = reReplaceAll "^(.{40,300}[.]) .*" "$1" $new | printf "%.300s" }}{{ end -}}
 {{ $text := print $name ": " $new }}{{ with $steps }}{{ $text = print $text " " $todo . }}{{ end -}}
 {{ with and (not $outdated) $guide.Annotations.affected }}{{ $longer := print $text " Affected: " . }}{{ if le (len $longer) ${maxPageLength} }}{{ $text = $longer }}{{ end }}{{ end -}}
@@ -100,7 +100,7 @@ ${subject}
 Resolved at {{ .EndsAt.UTC.Format "15:04:05" }} UTC: {{ .Labels.alertname }}{{ $subject ${escaped} -}}
 {{ with .Annotations.group_url }} <{{ . }}|This group>{{ end }}
 {{ end }}{{ end }}{{ end }}{{ if gt (len $count) ${maxListed} }}More alerts have resolved. {{ end -}}
-{{ if and (not .Alerts.Firing) (eq .CommonLabels.alertname "${stepsChanged.alert}") }}The last steps no longer apply.{{ end }}`
+{{ if and (not .Alerts.Firing) (eq .CommonLabels.alertname "${stepsChanged.alert}") }}The status page has the current steps, if any are left.{{ end }}`
 
 export const slackText = (
   name: string,
@@ -109,7 +109,7 @@ ${opening(name)}
 ${begin}
 ${checkSteps}
 {{ template "kafka.text" $new }}
-{{ if and $steps $outdated }}${insteadOfSteps}
+{{ if and $steps $outdated }}{{ template "kafka.text" ${insteadOfSteps} }}
 {{ else if $steps }}{{ with $guide.Annotations.affected }}Affected: {{ template "kafka.text" . }}
 {{ end }}{{ $todo }}{{ template "kafka.text" $steps }}
 {{ end }}{{ with $guide.Annotations.status_url }}<{{ . }}|Current steps> | {{ end }}{{ with $lead.Annotations.group_url }}<{{ . }}|This group> | {{ end -}}

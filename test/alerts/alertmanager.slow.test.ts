@@ -49,7 +49,7 @@ it('critical alerts are repeated every 4 hours, on the nested route too, and war
     repeat_interval: '12h',
     routes: [
       { repeat_interval: '4h' },
-      { matchers: ['severity="critical"'], repeat_interval: '4h', routes: [inherits, inherits, inherits] },
+      { matchers: ['severity="critical"'], repeat_interval: '4h', routes: [inherits, inherits, inherits, inherits] },
     ],
   })
 })
@@ -96,6 +96,22 @@ describe.skipIf(maySkip && optionalTools.amtool.isMissing)('amtool', () => {
     ['warning', 'chat'],
   ])('routes %s to %s', (severity, receiver) => {
     expect(amtool('config', 'routes', 'test', `--config.file=${file}`, `severity=${severity}`, 'job=a')).toBe(receiver)
+  })
+
+  it('gives an urgent direct alert its own incident, because no rule would page again for it', () => {
+    const routeOf = (...labels: readonly string[]): string =>
+      amtool(
+        'config',
+        'routes',
+        'test',
+        '--tree',
+        `--config.file=${file}`,
+        'severity=critical',
+        'component=quorum',
+        ...labels,
+      )
+    expect(routeOf('alertname=KafkaQuorumLost')).toContain('job=""')
+    expect(routeOf('alertname=KafkaQuorumLost', 'job=a')).toContain('component=~"kafka|quorum"')
   })
 
   it("the manual's route takes a team's alerts, and no others", () => {

@@ -173,7 +173,7 @@ groups:
           annotations:
             summary: No exporter can reach any broker.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No exporter can reach any broker. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Keep the brokers'' disks.{{ end }}'
-            caution: "{{ if not $value }}Keep the brokers' disks.{{ end }}"
+            caution: Keep the brokers' disks.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -188,7 +188,7 @@ groups:
           annotations:
             summary: The quorum is lost. Nothing fails over.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The quorum is lost. Nothing fails over. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
+            caution: Do not restart running brokers unless a step says so.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -203,7 +203,7 @@ groups:
           annotations:
             summary: A running broker takes no new connections.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A running broker takes no new connections. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
-            caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
+            caution: Run may-stop before you restart another broker.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -218,7 +218,7 @@ groups:
           annotations:
             summary: Partitions have no leader and are offline.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Keep the brokers'' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}'
-            caution: "{{ if not $value }}Keep the brokers' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}"
+            caution: Keep the brokers' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -233,7 +233,7 @@ groups:
           annotations:
             summary: Partition leaders are unreachable and have not failed over.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partition leaders are unreachable and have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
+            caution: Do not restart running brokers unless a step says so.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -248,7 +248,7 @@ groups:
           annotations:
             summary: Writes with acks=all are stalled.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Writes with acks=all are stalled. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
+            caution: Do not restart running brokers unless a step says so.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -263,7 +263,7 @@ groups:
           annotations:
             summary: Partitions are under min ISR and reject writes with acks=all.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}'
-            caution: '{{ if not $value }}On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}'
+            caution: On Kafka 4, do not change min.insync.replicas while partitions are offline.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -278,7 +278,7 @@ groups:
           annotations:
             summary: Consumer groups are stalled and can neither commit nor rebalance.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Consumer groups are stalled and can neither commit nor rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart consumers: that would prolong the stall.{{ end }}'
-            caution: '{{ if not $value }}Do not restart consumers: that would prolong the stall.{{ end }}'
+            caution: 'Do not restart consumers: that would prolong the stall.'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -293,7 +293,7 @@ groups:
           annotations:
             summary: No controller is able to act. Nothing fails over.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
+            caution: Do not restart running brokers unless a step says so.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -334,7 +334,7 @@ groups:
           annotations:
             summary: A broker has an offline log directory.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
-            caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
+            caution: Run may-stop before you restart another broker.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -398,7 +398,7 @@ groups:
           annotations:
             summary: A broker is down.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is down. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
-            caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
+            caution: Run may-stop before you restart another broker.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -413,7 +413,7 @@ groups:
           annotations:
             summary: A broker is running but not registered.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but not registered. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
-            caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
+            caution: Run may-stop before you restart another broker.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -428,7 +428,7 @@ groups:
           annotations:
             summary: A broker is running but does not work properly.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but does not work properly. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you stop a broker: it may have the only complete copy of a partition.{{ end }}'
-            caution: '{{ if not $value }}Run may-stop before you stop a broker: it may have the only complete copy of a partition.{{ end }}'
+            caution: 'Run may-stop before you stop a broker: it may have the only complete copy of a partition.'
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -454,7 +454,7 @@ groups:
           annotations:
             summary: Replicas stay out of sync although their broker is up.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Replicas stay out of sync although their broker is up. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
-            caution: '{{ if not $value }}Run may-stop before you restart another broker.{{ end }}'
+            caution: Run may-stop before you restart another broker.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -469,7 +469,7 @@ groups:
           annotations:
             summary: No redundancy is left for another broker failure.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No redundancy is left for another broker failure. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
+            caution: Do not restart running brokers unless a step says so.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -484,7 +484,7 @@ groups:
           annotations:
             summary: One more voter failure would lose the quorum.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart another voter until the missing one is back.{{ end }}'
-            caution: '{{ if not $value }}Do not restart another voter until the missing one is back.{{ end }}'
+            caution: Do not restart another voter until the missing one is back.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -620,7 +620,7 @@ groups:
           annotations:
             summary: The migration to KRaft has put failover or the metadata at risk.
             description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            caution: '{{ if not $value }}Do not restart running brokers unless a step says so.{{ end }}'
+            caution: Do not restart running brokers unless a step says so.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -660,13 +660,17 @@ groups:
             max by (@cluster@) (
               kafka_ha:alert:firing@{clusterSelector}@ and on (@cluster@, alertname) ALERTS{@clusterSelector,@alertstate="firing",severity="critical",alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless"}
               unless present_over_time(kafka_ha:alert:firing{@clusterSelector,@alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless"}[10m] offset 2m)
+              unless (
+                kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaPartitionsLeaderless"}
+                and on (@cluster@) present_over_time(kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaQuorumLost"}[10m] offset 2m)
+              )
             )
             and on (@cluster@) (
               ALERTS{@clusterSelector,@alertstate="firing",severity="critical",component=~"kafka|quorum",consumergroup="",alertname!~"KafkaRecordsTruncated|KafkaCanaryRecordsLost|KafkaUncleanLeaderElection"}
               and ALERTS{@clusterSelector,@alertstate="firing",severity="critical",component=~"kafka|quorum"} offset 10m
             )
             unless on (@cluster@)
-            present_over_time(kafka_ha:alert:firing{@clusterSelector,@alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost"}[10m] offset 2m)
+            present_over_time(kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaHaClusterUnreachable"}[10m] offset 2m)
             or
             max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless"})
             and on (@cluster@) ALERTS{@clusterSelector,@alertname="KafkaOutageWorsened"}
