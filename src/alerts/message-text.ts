@@ -56,7 +56,8 @@ function linesOf(content: Content, budget: number): readonly string[] {
   const [worst] = open
   const { kafka_cluster: name, cluster, job } = (worst ?? resolved[0])?.labels ?? {}
   const where = truncate(name ?? cluster ?? job ?? 'Kafka', 80)
-  const affected = budget === 0 ? [] : line('Affected', page.affected)
+  const affectedAfter = (problem: string): readonly string[] =>
+    budget === 0 ? [] : line('Affected', withoutRepeats([problem, page.affected])[1])
   const todoLabel = page.at === undefined ? 'To do' : `To do (as of ${timeOfDay(new Date(page.at).toISOString())} UTC)`
   const groups = groupLinks([...open, ...resolved], content.statusUrl, budget)
   if (worst === undefined) {
@@ -67,7 +68,7 @@ function linesOf(content: Content, budget: number): readonly string[] {
     const todo = page.todo || page.advice
     return [
       `${where}: ${page.level.toUpperCase()}: ${summary}`,
-      ...(page.level === 'critical' ? affected : []),
+      ...(page.level === 'critical' ? affectedAfter(summary) : []),
       ...line(todoLabel, todo),
       `Resolved: ${titles}.`,
       ...line('Current steps', todo && content.statusUrl),
@@ -85,12 +86,13 @@ function linesOf(content: Content, budget: number): readonly string[] {
     page.level === 'critical' ||
     open.some(({ words, rule }) => words().isFixedByNextSteps || rule.isAboutDataLoss === true)
   const lead = leadOf(worst, page)
+  const problem = problemText({ ...content, open }, lead, budget)
   const todo = todoText(open, page, budget)
   const isOnlyAboutGroups =
     page.todo === '' && !isAboutServers && open.every((alert) => groupUrlOf(alert) !== undefined)
   return [
-    `${where}: ${lead.isCritical ? 'CRITICAL' : 'WARNING'}: ${problemText({ ...content, open }, lead, budget)}`,
-    ...(isAboutServers ? affected : []),
+    `${where}: ${lead.isCritical ? 'CRITICAL' : 'WARNING'}: ${problem}`,
+    ...(isAboutServers ? affectedAfter(problem) : []),
     ...line(todoLabel, todo),
     ...listed(
       'Resolved',
