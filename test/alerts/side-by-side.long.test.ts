@@ -5,7 +5,9 @@
 import { readdirSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { RECORDINGS } from '../../testbed/recordings/recording.ts'
+import { maySkip, optionalTools } from '../support/optional-tools.ts'
 import { describeWithPromtool } from '../support/promtool.ts'
+import { faultsOf, ruleMessagesOf } from './rendered-messages.ts'
 import { plainRules, releasedRuleFiles, ruleFile, rulesIn, withRulerLabel } from './rules.ts'
 import { firingsOf, intervalSeconds, seriesOf, watch, type Firing, type Series, type Watched } from './side-by-side.ts'
 
@@ -84,6 +86,11 @@ describeWithPromtool('side by side', () => {
       const late = rows.filter(({ before, now }) => before && (now?.from ?? Infinity) > before.from + intervalSeconds)
       expect(late).toEqual([])
       expect(watched.longestLabel).toBeLessThanOrEqual(200)
+      if (maySkip && optionalTools.amtool.isMissing) return
+      // The messages are checked here, because the replay costs more than their rendering.
+      const messages = ruleMessagesOf(watched.first, 'shop')
+      expect(messages.length > 0).toBe(current?.has('one'))
+      expect(faultsOf(messages, 'shop')).toEqual([])
     },
     300_000,
   )

@@ -11,7 +11,11 @@ export interface Finding {
 const LINK = /https?:\/\/[^\s|>]+/g
 const BROKERS = String.raw`brokers? (\d+(?:(?:, | and | or )\d+)*)`
 /** Different wordings of one caution. */
-const CAUTIONS = [/not restart (?:the |any )?running brokers/gi, /\bkeep [^.]*\bdisks?\b/gi, /\bnot [^.]*\bunclean\b/gi]
+const CAUTIONS = [
+  /not restart (?:the |any )?running brokers/gi,
+  /\bkeep [^.]*\bdisks?\b/gi,
+  /\bdo not \w+ (?:an )?unclean\b/gi,
+]
 
 /** The ids in "start brokers 1 and 2", if `before` is "start ". */
 function brokersAfter(before: string, text: string): readonly string[] {
@@ -34,9 +38,10 @@ export function linksToGroup(message: Message, group: string): boolean {
 
 /** Whether the line names the alert's subject and its extent. */
 function describes(line: string, { alertname = '', consumergroup, topic, broker }: Labels): boolean {
-  const hasFigure = /\d|\b(?:one|all|none|only|no broker)\b/i.test(line)
+  const hasFigure = /\d|\b(?:one|all|none|only|no controller)\b/i.test(line)
   const name = consumergroup ?? topic
   if (name !== undefined) return line.includes(name) && hasFigure
+  if (line.includes('No broker answers')) return true
   if (broker !== undefined) return brokersAfter('', line).includes(broker)
   if (alertname.includes('Partition')) return /\d partitions?\b|\bpartition \S+-\d/i.test(line)
   if (alertname.includes('Quorum')) return /quorum|ZooKeeper|controller/i.test(line) && hasFigure

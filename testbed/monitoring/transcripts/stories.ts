@@ -109,7 +109,8 @@ export const STORIES: readonly Story[] = [
       30,
       { do: 'break', group: 'shipping' },
       { do: 'kill', units: ['kafka2'], pages: true },
-      130,
+      // An offline partition with a single replica pages after 2 minutes.
+      160,
       { do: 'repair', group: 'shipping' },
       { do: 'start', units: ['kafka2'] },
       { do: 'repair', group: 'checkout' },
