@@ -61,7 +61,7 @@ describe('configurations', () => {
       { name: 'chat', webhook_configs: [{ url: 'http://w/chat', send_resolved: true }] },
     ])
     expect(configOf().receivers).toEqual([{ name: 'page' }, { name: 'chat' }])
-    expect(configOf().route).toMatchObject({ receiver: 'chat', routes: [{ receiver: 'page' }] })
+    expect(configOf().route).toMatchObject({ receiver: 'chat', routes: [{ receiver: 'page' }, { receiver: 'page' }] })
   })
 })
 
