@@ -13,7 +13,7 @@ export const rulesHelp = `usage: kafka-ha-exporter rules [<flags>]
 Prints the Prometheus alert rules for your settings. It needs no cluster and no running exporter.
 
   --plain                   Short rules with fixed texts and no recording rules, for one exporter for each cluster.
-                            Use them with Thanos, Mimir and vmalert.
+                            Use them with Thanos, Mimir and vmalert. They lack some alerts, and need --state.file.
   --no-deprecated           Leave out the recording rules that no alert reads.
   --runbook-url=URL         Your copy of docs/runbooks.md, or an exporter's /runbook. Each alert links to it.
                             Without it, the links lead to example.com.
@@ -22,7 +22,8 @@ Prints the Prometheus alert rules for your settings. It needs no cluster and no 
                             Default: ${defaultSettings.clusterLabels.join(',')}.
   --labels=NAME=VALUE     + Add this label to every alert.
   --severity=ALERT=VALUE  + Change an alert's severity. The value off leaves the alert out.
-  --interval=TIME           How often the rules for outages run: from 5s (default) to 60s.
+  --interval=TIME           How often the rules for outages, or all plain rules about Kafka, run:
+                            from 5s (default) to 60s.
   --canary-slo              Print the optional rules for the canary's error budget instead.
   --canary-objective=RATIO  Their objective. Default: ${defaultSettings.canaryObjective}.
   --format=FORMAT           rules (default), prometheusrule, or alertmanager for the matching routes and inhibitions.
@@ -40,6 +41,7 @@ Examples:
   kafka-ha-exporter rules --runbook-url=https://ops.example.com/kafka/runbook > kafka-ha.rules.yaml
   kafka-ha-exporter rules --labels=team=streaming --severity=KafkaBrokerDown=critical,KafkaHaLogsBehind=off
   kafka-ha-exporter rules --format=prometheusrule --metadata-labels=release=kube-prometheus-stack --interval=30s
+  kafka-ha-exporter rules --plain --format=alertmanager > alertmanager.yaml
 `
 
 const formats = ['rules', 'prometheusrule', 'alertmanager'] as const
