@@ -36,8 +36,9 @@ function inputOf({ first, plain, restarted }: Watched): readonly Series[] {
 const firingText = (firing: Firing | undefined): string =>
   firing === undefined ? '-' : `${firing.from}-${firing.until} s${firing.times > 1 ? ` (${firing.times}x)` : ''}`
 
-/** Why the plain rules may differ from the full ones. With one exporter that keeps running, they may not. */
-function reasonFor(job: string, full: Firing | undefined, plain: Firing | undefined): string {
+/** Why the plain rules may differ from the full ones. With one exporter that keeps running, no alert about Kafka may. */
+function reasonFor(job: string, name: string, full: Firing | undefined, plain: Firing | undefined): string {
+  if (name.startsWith('KafkaHaLogNotRead ')) return 'the plain rules have no warnings about log files'
   const covers = plain !== undefined && (full === undefined || (plain.from <= full.from && plain.until >= full.until))
   if (job === 'two' && covers) return 'one exporter is enough'
   if (job === 'restart' && covers && plain.from === full?.from) return 'no state file, so the last sample has to expire'
@@ -52,7 +53,7 @@ function comparePlain(full: Firings | undefined, plain: Firings): readonly strin
     const differences = [...names].sort().flatMap((name) => {
       const [a, b] = [full?.get(job)?.get(name), plain.get(job)?.get(name)]
       if (firingText(a) === firingText(b)) return []
-      return `  ${name}: full ${firingText(a)}, plain ${firingText(b)}: ${reasonFor(job, a, b)}`
+      return `  ${name}: full ${firingText(a)}, plain ${firingText(b)}: ${reasonFor(job, name, a, b)}`
     })
     return [`plain rules, ${job}: ${names.size - differences.length} of ${names.size} the same`, ...differences]
   })
