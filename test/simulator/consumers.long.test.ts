@@ -16,6 +16,8 @@ describe('the exporter in stories of consumers', () => {
     ['deployments shorten two pauses of a sink', 100_915],
     ['a group is too slow through a failover', 101_510],
     ['a restart hides the last rounds of a rebalance', 201_943],
+    ['a sink resumes one partition at a time', 300_762],
+    ['a slow sink stays too slow through a restart', 301_266],
   ])('is right when %s', async (_, seed) => {
     expect((await searchConsumers(seed, 1)).findings).toEqual([])
   })

@@ -45,8 +45,9 @@ export function nextMarks(before: LagMarks | undefined, mark: LagMark): LagMarks
 
 /** A group that was falling behind before a gap in the polls need not have stalled in it. */
 export function overGap(marks: LagMarks | undefined, gapMs: number): LagMarks | undefined {
-  if (marks === undefined || gapMs <= 1.5 * pollMs || marks.newest.lag <= 1.5 * marks.oldest.lag) return marks
-  return { ...marks, pauseMs: marks.pauseMs + gapMs }
+  if (marks === undefined || gapMs <= 1.5 * pollMs) return marks
+  const wasFallingBehind = lagTrendOf(marks)?.direction === 'growing' || marks.newest.lag > 1.5 * marks.oldest.lag
+  return wasFallingBehind ? { ...marks, pauseMs: marks.pauseMs + gapMs } : marks
 }
 
 const paceOf = (from: LagMark, to: LagMark): number => (to.committed - from.committed) / (to.at - from.at)

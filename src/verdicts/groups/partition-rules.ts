@@ -209,7 +209,7 @@ export class Partition {
 }
 
 interface Moving {
-  /** The members that advance in a partition with a backlog. */
+  /** The members that advance in a partition with a backlog, or that have just resumed. */
   readonly members: ReadonlySet<Member | undefined>
   /** The topics with a partition that has not stopped. */
   readonly topics: ReadonlySet<string>
@@ -245,7 +245,7 @@ export class PartitionJudge {
       for (let row = topic.totals.firstRow; row < topic.totals.endRow; row++) {
         const { isPaused, isInUsualPause, past } = partition.at(row)
         if (!isPaused || isInUsualPause) moving.topics.add(topic.topic)
-        if (!isPaused && past.backlogMs >= pausedMs) moving.members.add(this.memberAt(row))
+        if (!isPaused && (past.wasLate || past.backlogMs >= pausedMs)) moving.members.add(this.memberAt(row))
       }
     }
     return moving
