@@ -148,8 +148,8 @@ groups:
         annotations:
           summary: Partitions have no leader and are offline.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}
-          caution: Keep the brokers' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks. Do not change min.insync.replicas unless a step says so.{{ end }}
+          caution: Keep the brokers' disks. Do not change min.insync.replicas unless a step says so.
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -193,8 +193,8 @@ groups:
         annotations:
           summary: Partitions are under min ISR and reject writes with acks=all.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}
-          caution: On Kafka 4, do not change min.insync.replicas while partitions are offline.
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not change min.insync.replicas unless a step says so.{{ end }}
+          caution: Do not change min.insync.replicas unless a step says so.
           affected: *affected
           steps: *steps
           steps_at: *steps_at

@@ -84,7 +84,7 @@ const keepData: Row = {
 }
 
 const keepMinIsr: Row = {
-  fixed: [caution('change', 'On Kafka 4, do not change min.insync.replicas while partitions are offline.')],
+  fixed: [caution('change', 'Do not change min.insync.replicas unless a step says so.')],
   given: (situation) => {
     const { mode, hasMetadata, health } = situation.judgement
     // The ISR of an offline partition shows whether Kafka uses eligible leader replicas, even in old metadata.

@@ -21,7 +21,7 @@ import { canaryFailures } from '../verdicts/partitions/stalled-writes.ts'
 import { lostQuorum } from '../verdicts/quorum/proof.ts'
 import { serversInMaintenance } from '../verdicts/turn-phases.ts'
 import type { QuorumKind } from '../verdicts/quorum/quorum.ts'
-import { combinedVoters } from '../verdicts/servers/controllers.ts'
+import { combinedVoters, controllerIdAt } from '../verdicts/servers/controllers.ts'
 import {
   brokerFailure,
   hasLastedAMinute,
@@ -93,7 +93,10 @@ export function nextSteps(situation: Situation): readonly Step[] {
     all.filter(({ action }) => action === 'wait'),
   ]
   return forService(situation.judgement.service, [...actions, ...waits]).flatMap((step) => {
-    const keyOf = ({ id }: Target): string => `${step.kind} ${id}${step.action === 'wait' ? '' : ` ${step.action}`}`
+    // Some steps name a controller by its address, and others by its id.
+    const serverOf = ({ id }: Target): string =>
+      `${step.kind} ${(step.kind === 'controller' ? controllerIdAt(situation, id) : undefined) ?? id}`
+    const keyOf = (target: Target): string => `${serverOf(target)}${step.action === 'wait' ? '' : ` ${step.action}`}`
     // A "do not start it yet" step is kept even if the broker has another action.
     const isHold = step.action === 'wait' && step.reason === 'unclean_election' && !done.has('hold')
     // A link needs both of its ends, even if one of them also belongs to another link.
@@ -101,7 +104,7 @@ export function nextSteps(situation: Situation): readonly Step[] {
     const targets = step.targets.filter((target) => isHold || isNewLink || !done.has(keyOf(target)))
     if (isNewLink) done.add(`link ${idsOf(step).join()}`)
     if (isHold) done.add('hold')
-    for (const target of step.targets) done.add(keyOf(target)).add(`${step.kind} ${target.id}`)
+    for (const target of step.targets) done.add(keyOf(target)).add(serverOf(target))
     return targets.length === 0 ? [] : [{ ...step, targets, needed: Math.min(step.needed, targets.length) }]
   })
 }

@@ -217,8 +217,8 @@ groups:
             component: kafka
           annotations:
             summary: Partitions have no leader and are offline.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Keep the brokers'' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}'
-            caution: Keep the brokers' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Keep the brokers'' disks. Do not change min.insync.replicas unless a step says so.{{ end }}'
+            caution: Keep the brokers' disks. Do not change min.insync.replicas unless a step says so.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -262,8 +262,8 @@ groups:
             component: kafka
           annotations:
             summary: Partitions are under min ISR and reject writes with acks=all.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. On Kafka 4, do not change min.insync.replicas while partitions are offline.{{ end }}'
-            caution: On Kafka 4, do not change min.insync.replicas while partitions are offline.
+            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not change min.insync.replicas unless a step says so.{{ end }}'
+            caution: Do not change min.insync.replicas unless a step says so.
             affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             steps_at: '{{ if $value }}{{ range "vector(time())" | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}{{ end }}'
@@ -1289,7 +1289,7 @@ groups:
             component: kafka
           annotations:
             summary: Partitions have no leader and are offline.
-            description: Follow the steps on the exporter's status page. Keep the brokers' disks. On Kafka 4, do not change min.insync.replicas while partitions are offline.
+            description: Follow the steps on the exporter's status page. Keep the brokers' disks. Do not change min.insync.replicas unless a step says so.
             runbook_url: '@runbookUrl@#kafkapartitionsleaderless'
         - alert: KafkaPartitionLeadersUnreachable
           expr: max by (@cluster@) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaPartitionLeadersUnreachable"}[5m])) > 0
@@ -1316,7 +1316,7 @@ groups:
             component: kafka
           annotations:
             summary: Partitions are under min ISR and reject writes with acks=all.
-            description: Follow the steps on the exporter's status page. On Kafka 4, do not change min.insync.replicas while partitions are offline.
+            description: Follow the steps on the exporter's status page. Do not change min.insync.replicas unless a step says so.
             runbook_url: '@runbookUrl@#kafkapartitionsunderminisr'
         - alert: KafkaConsumerGroupsStalled
           expr: max by (@cluster@) (last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaConsumerGroupsStalled"}[5m])) > 0
