@@ -39,7 +39,7 @@ const mayImport = {
   'status/': [...judged, ...answers, 'state/', 'journal/'],
   'failover-test/': [...judged, 'state/', 'may-stop/', 'status/'],
   'alerts/': [...judged, 'state/', 'status/', 'config/', 'net/'],
-  'rules/': ['verdicts/faults/', 'alerts/alert-text.ts'],
+  'rules/': ['verdicts/faults/', 'alerts/alert-text.ts', 'advice/alert-cautions.ts', 'alert-lifecycle/held.ts'],
   // Renders model/incident.ts for both the web server and analyze, so it depends on neither.
   'report/': [],
   // The kinds of cause are enumerated values of the public JSON.

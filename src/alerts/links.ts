@@ -3,6 +3,7 @@ import { hostname } from 'node:os'
 import type { Config } from '../config/config.ts'
 import type { Alert } from '../alert-lifecycle/alerts.ts'
 import { clusterPath } from '../model/fleet.ts'
+import { maxLinkedIdLength } from '../model/groups.ts'
 import type { IncidentLog } from '../state/incident-log.ts'
 import { alertRules } from '../verdicts/faults/alerts.ts'
 import { isFixedByNextSteps } from './alert-text.ts'
@@ -16,9 +17,6 @@ export function rootUrlOf({ web }: Site): string {
 export function clusterUrlOf(site: Site): string {
   return `${rootUrlOf(site)}${site.name === undefined ? '' : clusterPath(site.name)}`
 }
-
-/** A longer id gets no link, because a proxy would reject the URL. */
-export const maxLinkedIdLength = 255
 
 /** The page of a consumer group. undefined without a base or a group. */
 export function groupUrlOf(clusterUrl: string | undefined, id: string | undefined): string | undefined {

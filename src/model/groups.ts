@@ -6,6 +6,9 @@ import type { Layout } from './topology.ts'
 /** The group types of ListGroups: `classic` uses the original rebalance protocol, `consumer` uses that of KIP-848. */
 export type GroupType = 'classic' | 'consumer' | 'streams' | 'share'
 
+/** A longer id gets no link, because a proxy would reject the URL. */
+export const maxLinkedIdLength = 255
+
 /** Topic -> assigned partitions. */
 export type Assignment = ReadonlyMap<string, readonly number[]>
 

@@ -59,7 +59,7 @@ async function expectFiring(what: string, names: readonly string[], deadlineMs =
     return true
   }
   await waitUntil(what, check, deadlineMs)
-  console.log(`ok  ${what}: ${names.length > 6 ? `${names.length} alerts` : names.join(', ') || 'no alert'}`)
+  process.stdout.write(`ok  ${what}: ${names.length > 6 ? `${names.length} alerts` : names.join(', ') || 'no alert'}\n`)
 }
 
 /** Serves each scrape that changes the alerts. */
@@ -96,7 +96,7 @@ async function fireEveryAlert(): Promise<void> {
     })
     assert.deepEqual(alert.annotations, rule?.annotations)
   }
-  console.log('ok  labels, severities and annotations')
+  process.stdout.write('ok  labels, severities and annotations\n')
 }
 
 const target = { targets: [`127.0.0.1:${ownPort}`], labels: { team: 'platform' } }

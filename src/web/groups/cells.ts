@@ -1,5 +1,5 @@
 /** The cells that the list of consumer groups and the page of one group share. */
-import { maxLinkedIdLength } from '../../alerts/links.ts'
+import { maxLinkedIdLength } from '../../model/groups.ts'
 import type { GroupLimit } from '../../model/group-limits.ts'
 import { markup, type Html, type HtmlValue } from '../../model/html.ts'
 import { durationText, truncate } from '../../model/text.ts'
