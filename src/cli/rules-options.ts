@@ -13,7 +13,7 @@ export const rulesHelp = `usage: kafka-ha-exporter rules [<flags>]
 Prints the Prometheus alert rules for your settings. It needs no cluster and no running exporter.
 
   --plain                   Short rules with fixed texts and no recording rules, for one exporter for each cluster.
-                            Use them with Thanos, Mimir and vmalert. They lack some alerts, and need --state.file.
+                            Use them with Thanos, Mimir and vmalert. They lack some alerts, and need a state file.
   --no-deprecated           Leave out the recording rules that no alert reads.
   --runbook-url=URL         Your copy of docs/runbooks.md, or an exporter's /runbook. Each alert links to it.
                             Without it, the links lead to example.com.
