@@ -18,6 +18,7 @@ describe('the exporter in stories of consumers', () => {
     ['a restart hides the last rounds of a rebalance', 201_943],
     ['a sink resumes one partition at a time', 300_762],
     ['a slow sink stays too slow through a restart', 301_266],
+    ['a job without members passes its limit in a failover', 400_774],
   ])('is right when %s', async (_, seed) => {
     expect((await searchConsumers(seed, 1)).findings).toEqual([])
   })

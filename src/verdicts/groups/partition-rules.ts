@@ -33,6 +33,7 @@ const rules: readonly Rule[] = [
   ['behind', (p) => !p.isPaused],
 
   // Its offset does not advance. Until the commit is late, the consumer may be between two checkpoints.
+  ['unknown', (p, group) => group.isSilent && p.isLimitInDoubt],
   ['consumers_gone', (p, group) => group.isSilent && (p.isOverLimit || !group.hasAdvanced)],
   ['not_committing', (_, group) => group.isSilent],
   ['unread_partitions', (p) => p.isLate && p.isLeftBehind && p.isOfUnmovedTopic],
@@ -87,6 +88,10 @@ export class Partition {
 
   get isUnwritable(): boolean {
     return this.#judge.poll.isUnwritable?.(this.#row) === true
+  }
+
+  get isLimitInDoubt(): boolean {
+    return this.#topic.isAgeInDoubt && this.#judge.activity.excusedMs > 0
   }
 
   get isOverLimit(): boolean {

@@ -45,11 +45,12 @@ function* leavesAlone(moment: Moment): Iterable<string> {
 }
 
 /** From outside, a first pause looks like a hang. After two commits of steady traffic, the rhythm has shown. */
-function* seesRhythm({ story, second, truth, answer, isBlind }: Moment): Iterable<string> {
+function* seesRhythm({ story, second, truth, answer, isBlind, gapSeconds }: Moment): Iterable<string> {
   if (isBlind || story.traffic.every > 1 || truth.condition !== 'working' || truth.unassignedTopic !== undefined) return
   const changes = story.acts.filter(({ at }) => at <= second)
   const steadySince = Math.max(0, ...changes.map((act) => act.at + (act.do === 'pause_traffic' ? act.seconds : 0)))
-  if (second - steadySince < 2 * (story.application.commitEvery + pollSeconds)) return
+  // Commits within a gap show nothing.
+  if (second - steadySince - gapSeconds < 2 * (story.application.commitEvery + pollSeconds)) return
   if (!['keeping_up', 'periodic', 'unknown'].includes(answer.diagnosis)) yield `healthy: is ${answer.diagnosis}`
 }
 

@@ -133,6 +133,8 @@ export class World {
         this.#resetOffsets('end')
         return
       case 'delete_group':
+        // Kafka refuses to delete a group that has expired.
+        if (!this.#group.exists) return
         this.#condition = 'retired'
         this.#group.commits.clear()
         return
