@@ -97,7 +97,8 @@ export const sources = {
     help: "Read each partition's oldest and newest offset, and detect stalled partitions.",
   }),
   groups: source<Groups>({
-    pace: { calmMs: 15_000, alertMs: 2_000, deadlineMs: 12_000, maxAgeMs: 45_000 },
+    // Updating the groups' memory and judging them costs as much again as the poll.
+    pace: { calmMs: 15_000, alertMs: 2_000, deadlineMs: 12_000, maxAgeMs: 45_000, busyShare: 20 },
     // A new leader of a partition of __consumer_offsets is the new coordinator of its groups.
     triggeredBy: ['topology'],
     readsFrom: 'Kafka',

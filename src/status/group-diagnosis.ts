@@ -110,7 +110,7 @@ function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): Diagnosis
   switch (kind) {
     case 'waiting_for_kafka':
       return said(
-        `${names} ${partitions === 1 ? 'is offline or accepts' : 'are offline or accept'} no writes with acks=all.`,
+        `${names} ${partitions === 1 ? 'is offline or accepts' : 'are offline or accept'} no writes with acks=all.${alsoStuckText(diagnosis)}`,
         forCluster,
       )
     case 'beyond_log_end':
@@ -161,6 +161,12 @@ function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): Diagnosis
     case 'periodic':
       return said('The group has come back from such a pause before, like a batch job or a job with checkpoints.')
   }
+}
+
+function alsoStuckText({ topic, alsoStuck }: OfPartition): string {
+  return alsoStuck === undefined
+    ? ''
+    : ` The group is also stuck in ${topicText(topic)}-${alsoStuck}, which is available, so that can have a cause of its own.`
 }
 
 function rateText(perSecond: number): string {

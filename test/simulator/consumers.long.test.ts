@@ -19,6 +19,8 @@ describe('the exporter in stories of consumers', () => {
     ['a sink resumes one partition at a time', 300_762],
     ['a slow sink stays too slow through a restart', 301_266],
     ['a job without members passes its limit in a failover', 400_774],
+    ['the last commit before a hang is first seen after a failover', 500_105],
+    ['a hang and a purge fall into a restart', 501_333],
   ])('is right when %s', async (_, seed) => {
     expect((await searchConsumers(seed, 1)).findings).toEqual([])
   })

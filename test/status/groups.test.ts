@@ -114,6 +114,7 @@ describe('the state of a group', () => {
       label: 'waiting for Kafka',
       text: expect.stringMatching(/^orders-1 is offline/) as string,
     })
+    expect(statusOf({ offsets: [unmoved, { lag: Number.NaN }] }, store)?.text).toContain('also stuck in orders-0')
     expect(statusOf({ offsets: [{ lag: 0 }] }, store)?.label).toBe('keeping up')
     expect(statusOf({ offsets, members: 0, advancedAt: longAgo }, store)?.label).not.toBe('waiting for Kafka')
   })

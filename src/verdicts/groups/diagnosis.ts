@@ -3,7 +3,7 @@ import type { Commits } from '../../model/groups.ts'
 import type { BlockedPartition } from '../../model/transactions.ts'
 import { lagTrendOf, type LagTrend } from './lag-trend.ts'
 import type { StalledGroup } from './stalled-groups.ts'
-import { pausedMs } from './times.ts'
+import { pausedMs, pollMs } from './times.ts'
 import { excusedMsOf, hasNoConsumers, idleMsOf, type GroupUse } from './use.ts'
 
 /** Worst first. An `idle` group has no consumers and is not missed, or is ignored. */
@@ -65,6 +65,8 @@ export interface OfPartition {
   readonly isBlocked: boolean
   readonly isInBacklog: boolean
   readonly beganAtFailover: boolean
+  /** With `waiting_for_kafka`: an available partition of the topic that is stuck, which Kafka's repair may not end. */
+  readonly alsoStuck?: number | undefined
 }
 
 export type UnknownReason =
@@ -115,6 +117,8 @@ export interface Activity {
   readonly excusedMs: number
   readonly hadMembers: boolean
   readonly hasAdvanced: boolean
+  /** An advance that was first seen after a gap counts from the gap's start. -Infinity: none was seen. */
+  readonly advancedAt: number
   /** The group has neither members nor recent commits. It may still be between two checkpoints. */
   readonly isSilent: boolean
   readonly hasNoConsumers: boolean
@@ -126,12 +130,14 @@ export interface Activity {
 export function activityOf(use: GroupUse): Activity {
   const { resumedAt = -Infinity, usedAt = -Infinity, lastIdleMs, rebalances, seenAt: nowMs } = use
   const idleMs = idleMsOf(use, nowMs)
+  const movedAfter = use.topics.reduce((last, topic) => Math.max(last, topic.movedAfter ?? last), -Infinity)
   return {
     idleMs,
     rebalancingMs: rebalances === undefined ? 0 : rebalances.lastAt - rebalances.since,
     excusedMs: excusedMsOf(use.gap, nowMs),
     hadMembers: use.hadMembers,
     hasAdvanced: use.advancedAt !== undefined,
+    advancedAt: Math.min(use.advancedAt ?? -Infinity, movedAfter === -Infinity ? Infinity : movedAfter + pollMs),
     isSilent: use.isIdle && idleMs >= pausedMs,
     hasNoConsumers: hasNoConsumers(use, nowMs),
     isBetweenRuns: usedAt - resumedAt < lastIdleMs / 3 && nowMs - usedAt <= 1.5 * lastIdleMs,

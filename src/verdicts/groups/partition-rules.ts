@@ -29,6 +29,7 @@ const rules: readonly Rule[] = [
   ['catching_up', (p, group) => group.trend?.direction === 'shrinking' && p.isInBacklog],
   ['unknown', (p) => p.isNew && !p.isOverLimit],
   ['behind', (p) => p.isInBacklog],
+  ['unknown', (p) => p.isInUsualPause && p.isProlongedByGap],
   ['periodic', (p) => p.isInUsualPause && !p.isItselfOverLimit],
   ['behind', (p) => !p.isPaused],
 
@@ -42,7 +43,7 @@ const rules: readonly Rule[] = [
   ['unknown', (_, group) => group.idleMs - group.excusedMs < pausedMs],
   ['rebalancing', (_, group) => group.rebalancingMs >= pausedMs / 2],
   ['stuck', (p) => p.isLate && p.isBlocked && p.isOnlyOneWithLag],
-  ['behind', (p) => p.isInUsualPause],
+  ['behind', (p) => p.isInUsualPause && !p.isTooOld],
   ['not_committing', () => true],
 ]
 
@@ -100,7 +101,11 @@ export class Partition {
 
   /** Otherwise, only other partitions put the topic over its limit. */
   get isItselfOverLimit(): boolean {
-    return this.isOverLimit && (this.ageMs > this.#topic.limit.maxLagMs || this.#hasTooManyRecords)
+    return this.isOverLimit && (this.isTooOld || this.#hasTooManyRecords)
+  }
+
+  get isTooOld(): boolean {
+    return this.ageMs > this.#topic.limit.maxLagMs
   }
 
   /** Records after the commit are deleted, and only the next commit shows whether they were read. */
@@ -154,6 +159,10 @@ export class Partition {
     return usualWaitMs >= pausedMs && this.#waitedMs <= 2 * usualWaitMs && !this.#isOutOfRhythm
   }
 
+  get isProlongedByGap(): boolean {
+    return this.#past.waitedMs > 2 * this.#past.usualWaitMs
+  }
+
   /** Skipping a record cannot be undone, so it needs more than a late commit. */
   get isBlocked(): boolean {
     return this.isOverLimit || (this.#past.intervalMs < pausedMs && this.#waitedMs >= maxBatchMs)
@@ -178,8 +187,11 @@ export class Partition {
 
   /** Other partitions have advanced long after this one stopped. Otherwise, the whole group may have stopped. */
   get isLeftBehind(): boolean {
-    const { use, poll } = this.#judge
-    return (use.advancedAt ?? -Infinity) - (poll.nowMs - this.#past.waitedMs) >= pausedMs
+    const { activity, poll } = this.#judge
+    const { waitedMs, usualWaitMs, intervalMs } = this.#past
+    // The partitions of a sink commit in turn, so they also stop in turn.
+    const turnMs = Math.min(usualWaitMs, intervalMs) + pollMs || 0
+    return activity.advancedAt - (poll.nowMs - waitedMs) >= Math.max(pausedMs, turnMs)
   }
 
   get isOnlyOneWithLag(): boolean {

@@ -54,7 +54,12 @@ function hasStopped(past: Past, waitedMs: number, { groupIntervalMs, excusedMs, 
   // group that has shown no rhythm gets less time.
   const isTooOld = Number.isNaN(expectedMs) && past.ageMs > brieflyMs && isLaterThan(past.usualWaitMs || 0, past.ageMs)
   const usualMs = isTooOld || (past.ageMs > maxLagMs && !past.hasRhythm) ? 0 : expectedMs
-  return isLaterThan(Math.min(usualMs, maxLagMs), waitedMs - excusedMs)
+  // If a commit is missed after a gap, too, the age of the waiting records shows when the pause began.
+  const unseenMs =
+    past.unmovedMs >= 0.9 * Math.max(pollMs, past.intervalMs)
+      ? Math.min(past.unseenMs, past.ageMs - past.waitedMs || 0)
+      : 0
+  return isLaterThan(Math.min(usualMs, maxLagMs), waitedMs + unseenMs - excusedMs)
 }
 
 /** A consumer whose last commit left no old records behind keeps up, however rarely it commits. */

@@ -207,9 +207,11 @@ function worstPartition(verdict: TopicVerdict, judge: PartitionJudge): Diagnosis
   const partition = new Partition(judge, verdict)
   let kind = 'keeping_up' as PartitionKind
   let rows: number[] = []
+  let stuck: number | undefined
   for (let row = totals.firstRow; row < totals.endRow; row++) {
     const found = partition.at(row).kind
     if (found === 'keeping_up' || (Number.isNaN(partition.past.offset) && found === 'unknown')) continue
+    if (found === 'stuck') stuck ??= partition.past.partition
     if (rankOf[found] > rankOf[kind]) continue
     if (found !== kind) rows = []
     kind = found
@@ -235,6 +237,7 @@ function worstPartition(verdict: TopicVerdict, judge: PartitionJudge): Diagnosis
     isBlocked,
     isInBacklog,
     beganAtFailover,
+    alsoStuck: kind === 'waiting_for_kafka' ? stuck : undefined,
   }
 }
 

@@ -381,7 +381,7 @@ const stories: readonly (readonly [string, string, () => Story])[] = [
   [
     'an endless rebalance is Stable for a moment',
     'rebalancing, silent',
-    () => rebalancing().with({ group: {} }).run(30),
+    () => rebalancing().with({ group: {} }).run(15),
   ],
   ['a rebalance has ended long ago', 'not_committing, silent', () => rebalancing().with({ group: {} }).run(90)],
   [
