@@ -21,31 +21,40 @@ const maxMarks = 16
  */
 const markSize = 3
 
+/** A typed array takes over 200 bytes of heap besides its content, so this many partitions share one. */
+const partitionsPerArray = 16
+let shared = { marks: new Float64Array(), used: 0 }
+
 export class RecordTimes {
-  #marks = new Float64Array(2 * markSize)
+  readonly #marks: Float64Array
+  /** Where this partition's marks begin. */
+  readonly #base: number
   #count = 0
+
+  constructor() {
+    if (shared.used === shared.marks.length)
+      shared = { marks: new Float64Array(partitionsPerArray * maxMarks * markSize), used: 0 }
+    this.#marks = shared.marks
+    this.#base = shared.used
+    shared.used += maxMarks * markSize
+  }
 
   /** Records that the high watermark is `offset` at time `at`. Returns false if the log has shrunk. */
   observe(offset: number, at: number): boolean {
     const last = (this.#count - 1) * markSize
-    const known = this.#count === 0 ? -1 : (this.#marks[last] ?? -1)
+    const known = this.#count === 0 ? -1 : (this.#marks[this.#base + last] ?? -1)
     if (offset === known) {
-      this.#marks[last + 2] = at
+      this.#marks[this.#base + last + 2] = at
       return true
     }
     // A log that has shrunk was truncated, or its topic was recreated.
     const isIntact = offset > known
     if (!isIntact) this.#count = 0
     if (this.#count === maxMarks) this.#dropOne(at)
-    if (this.#marks.length === this.#count * markSize) {
-      const larger = new Float64Array(Math.min(maxMarks, 2 * this.#count) * markSize)
-      larger.set(this.#marks)
-      this.#marks = larger
-    }
     const first = this.#count * markSize
-    this.#marks[first] = offset
-    this.#marks[first + 1] = at
-    this.#marks[first + 2] = at
+    this.#marks[this.#base + first] = offset
+    this.#marks[this.#base + first + 1] = at
+    this.#marks[this.#base + first + 2] = at
     this.#count++
     return isIntact
   }
@@ -54,8 +63,8 @@ export class RecordTimes {
   spanOf(offset: number): Span | undefined {
     const next = this.#firstAbove(offset)
     if (next === this.#count) return undefined
-    const before = this.#marks[next * markSize + 1] ?? 0
-    return { after: next === 0 ? undefined : this.#marks[(next - 1) * markSize + 2], before }
+    const before = this.#marks[this.#base + next * markSize + 1] ?? 0
+    return { after: next === 0 ? undefined : this.#marks[this.#base + (next - 1) * markSize + 2], before }
   }
 
   /**
@@ -66,14 +75,14 @@ export class RecordTimes {
     const next = this.#firstAbove(offset)
     if (next === 0 || next === this.#count) return undefined
     // Index the array directly: creating a subarray would cost more than the rest of this function.
-    const mark = (at: number): number => this.#marks[(next - 1) * markSize + at] ?? 0
+    const mark = (at: number): number => this.#marks[this.#base + (next - 1) * markSize + at] ?? 0
     const [from, after, to, before] = [mark(0), mark(2), mark(3), mark(4)]
     return after + ((offset - from + 1) / (to - from)) * (before - after)
   }
 
   #firstAbove(offset: number): number {
     let next = this.#count
-    while (next > 0 && (this.#marks[(next - 1) * markSize] ?? 0) > offset) next--
+    while (next > 0 && (this.#marks[this.#base + (next - 1) * markSize] ?? 0) > offset) next--
     return next
   }
 
@@ -84,12 +93,13 @@ export class RecordTimes {
   #dropOne(now: number): void {
     let [minError, victim] = [Infinity, 1]
     for (let i = 1; i < this.#count - 1; i++) {
-      const after = this.#marks[(i - 1) * markSize + 2] ?? 0
-      const before = this.#marks[(i + 1) * markSize + 1] ?? 0
+      const after = this.#marks[this.#base + (i - 1) * markSize + 2] ?? 0
+      const before = this.#marks[this.#base + (i + 1) * markSize + 1] ?? 0
       const error = (before - after) / (now - after)
       if (error < minError) [minError, victim] = [error, i]
     }
-    this.#marks.copyWithin(victim * markSize, (victim + 1) * markSize, this.#count * markSize)
+    const at = this.#base + victim * markSize
+    this.#marks.copyWithin(at, at + markSize, this.#base + this.#count * markSize)
     this.#count--
   }
 }

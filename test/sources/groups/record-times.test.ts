@@ -24,6 +24,12 @@ describe('the write time of a record', () => {
     expect(new RecordTimes().spanOf(0)).toBeUndefined()
   })
 
+  it('does not depend on other partitions', () => {
+    const all = Array.from({ length: 40 }, () => new RecordTimes())
+    for (let poll = 0; poll < 50; poll++) for (const [i, times] of all.entries()) times.observe(poll, 100 * poll + i)
+    expect(all.map((times) => times.spanOf(48))).toEqual(all.map((_, i) => ({ after: 4_800 + i, before: 4_900 + i })))
+  })
+
   it('is forgotten when the log shrinks', () => {
     const times = seen([100, 10], [200, 20], [50, 30], [60, 40])
     expect(times.spanOf(10)).toEqual({ after: undefined, before: 30 })
