@@ -140,7 +140,10 @@ describe('a constant label that collides with a family’s label', () => {
 
   it('is reported to disable rules exactly if they select series by its value', () => {
     const accepted = labelNames.filter((name) => loadConfig([`--kafka.labels=${name}=x`], {}).ok)
-    const expressions = [ruleFile, lagExportersFile].flatMap((file) => rulesIn(file)).map(({ expr }) => expr)
+    // ALERTS is Prometheus' own series, and has no constant labels.
+    const expressions = [ruleFile, lagExportersFile]
+      .flatMap((file) => rulesIn(file))
+      .map(({ expr }) => expr.replaceAll(/ALERTS\{[^}]*\}/g, ''))
     const selected = accepted.filter((name) => expressions.some((expr) => new RegExp(`\\b${name}[=!]`).test(expr)))
     const silencing = collisionsOf(families, constantFor(accepted)).filter(({ todo }) => todo.includes('never fire'))
     expect(silencing.map(({ label }) => label)).toEqual(selected)
