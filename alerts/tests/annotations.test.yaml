@@ -44,7 +44,7 @@ tests:
             exp_annotations:
               summary: The quorum is lost. Nothing fails over.
               description: 'k: No quorum. Affected: orders. To do: Start controller 2.'
-              caution: ''
+              caution: Do not restart running brokers unless a step says so.
               steps_at: '1970-01-01 00:01:00 UTC'
               status_url: https://s/
               affected: orders.

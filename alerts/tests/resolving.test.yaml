@@ -125,6 +125,8 @@ tests:
               consumergroup: g
             exp_annotations:
               summary: A consumer group has high lag.
+              group_url: ''
+              steps_at: ''
               description: 'k: A consumer group has high lag. ("g") This may be out of date: no exporter has details now. Check its consumers.'
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaconsumergroupbehind
 
