@@ -240,6 +240,7 @@ export class Coordinator {
     }
     await Promise.all(Array.from({ length: maxConcurrentRequests }, worker))
     this.#nextRequestIndex = sent < requests.length ? first + sent : 0
+    this.deleted = await this.#stillUnlisted(deleted)
     // While a share coordinator is down or loading, the broker holds back this response, and with it all later ones on
     // the connection. So share groups come last, and the other groups' commits do not grow old over the wait.
     await described
@@ -252,10 +253,20 @@ export class Coordinator {
       if (response === undefined) break
       take(response)
     }
-    this.deleted = deleted
     this.notCoordinated = notCoordinated
     this.loading = loading
     return found
+  }
+
+  /**
+   * A new coordinator may have loaded these groups between its list and its response for them. Only a list from after
+   * that response shows that they were deleted.
+   */
+  async #stillUnlisted(ids: readonly string[]): Promise<readonly string[]> {
+    const response = ids.length === 0 ? undefined : await this.#request(listGroupsCall)
+    if (response?.errorCode !== 0) return []
+    const listed = new Set(response.groups.map(({ id }) => id))
+    return ids.filter((id) => !listed.has(id))
   }
 
   /**

@@ -537,3 +537,17 @@ it('with __consumer_offsets hidden, a group is deleted only once every broker ha
   fake.listError = 0
   expect([(await poll())?.knownIds, (await poll())?.knownIds]).toEqual([['b'], []])
 })
+
+it('a group that its coordinator loads in the middle of a poll is not taken for deleted', async () => {
+  const fake = { listed: [{ id: 'b' }], commits: [committed('b', 40)] }
+  const broker = await coordinator(fake)
+  const setup = new Setup([broker])
+  await setup.poll()
+  fake.listed = []
+  const { bodyOf } = broker
+  broker.bodyOf = (request, connection) => {
+    if (request.api === 'OffsetFetch') fake.listed = [{ id: 'b' }]
+    return bodyOf(request, connection)
+  }
+  expect(await setup.poll()).toMatchObject({ groups: [], knownIds: ['b'] })
+})
