@@ -48,8 +48,9 @@ describe('brokers 1 and 2 stopped, with the shipped rules and routes', () => {
       await new Promise((resolve) => setTimeout(resolve, 4_000))
       empty = await emptyPanels(prometheus)
     }
-    report = await tryOutage({ ...whole, lastsS: 25 }, { everyS: 1, whenHealthy })
-  }, 540_000)
+    // A message about new steps can come first, and the chat's next one follows 80 s later.
+    report = await tryOutage({ ...whole, lastsS: 110 }, { everyS: 1, whenHealthy })
+  }, 660_000)
 
   it('every dashboard panel other than the tables has data on a healthy cluster', () => {
     expect(empty).toEqual([])

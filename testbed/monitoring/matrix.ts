@@ -348,6 +348,8 @@ function differences({ expected }: Outage, fired: readonly FiredAlert[]): readon
   return [
     ...missing.map((name) => `${name} did not fire`),
     ...fired.flatMap(({ alert, firedS, notifiedS }) => {
+      // Any outage whose steps change has this follow-up. The stories judge its messages.
+      if (alert.startsWith('KafkaNextStepsChanged ')) return notifiedS.has('page') ? [`${alert} paged`] : []
       const wanted = expected[alert]
       if (wanted === undefined) return [`${alert} fired`]
       const to = [...notifiedS.keys()].join(' and ') || 'muted'
