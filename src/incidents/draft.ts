@@ -84,6 +84,12 @@ function isRejectingWrites({ conditions, at }: Observed): boolean {
   )
 }
 
+/** Whether a leader stalls or rejects writes. No orderly leader change looks like either. */
+function failsAtLeader({ conditions, judgement }: Observed): boolean {
+  const isRejecting = conditions.some(({ condition, holds }) => condition === 'under_min_isr' && holds === true)
+  return isRejecting || (judgement.stalls?.rows.length ?? 0) > 0
+}
+
 /** A failed disk moves leaders and shrinks ISRs, as the loss of its server does. */
 function haveServersChangedSince(gap: Period, { losses, faults = [] }: DraftFacts, state: Observed): boolean {
   const disks = faults.filter(({ kind }) => originKinds[kind].about === 'disk')
@@ -229,7 +235,7 @@ export class Draft {
     }
     this.observeAftermath(state, before)
     const refuted = this.#followOverlap(sample, state) ?? this.#followDoubt(sample, state)
-    if (!this.#facts.isListed && this.#isWorthListing(state)) this.change({ isListed: true })
+    if (!this.#facts.isListed && this.#isWorthListing(state, before)) this.change({ isListed: true })
     return refuted
   }
 
@@ -358,7 +364,8 @@ export class Draft {
   }
 
   /** Leaves out what a healthy cluster does, such as electing the leaders of a new topic. */
-  #isWorthListing({ at: { wall: now }, judgement }: Observed): boolean {
+  #isWorthListing(state: Observed, before: Observed): boolean {
+    const now = state.at.wall
     const { from, losses, degraded, gaps } = this.#facts
     // Wait for the cause, so that the next stop of a rolling restart is never listed as an incident of its own.
     const isLost = losses.some(
@@ -372,8 +379,8 @@ export class Draft {
       (observedMs >= minSignMs || losses.some((loss) => isDown(loss) && now - loss.lostAt >= minSignMs))
     const { runs } = this.#impact
     const hasLostQuorum = runs.some((run) => run.severity === 'quorum_lost' && lengthOf(run) >= minOutageMs)
-    // The counters include what a brief hang or stall cost, and no orderly leader change looks like either.
-    const isFault = this.#confirmation === 'confirmed' || (judgement.stalls?.rows.length ?? 0) > 0
+    // The counters include what a brief fault cost. Its last sample adds time, but no longer shows the fault.
+    const isFault = this.#confirmation === 'confirmed' || [before, state].some(failsAtLeader)
     const minMs = isFault ? minImpactMs : minOutageMs
     const isSerious = this.doubtedSince === undefined && (hasImpact(runs, minMs) || hasLostQuorum)
     return isLost || isLasting || isSerious || degraded.length > 0
