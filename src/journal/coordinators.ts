@@ -13,7 +13,7 @@ import {
 } from '../verdicts/quorum/quorum.ts'
 import { entry, type Entry } from './kinds.ts'
 import { faultOrEnd, type LoggedState } from './logged-state.ts'
-import { haveElectionsResumed, doQuorumServersAgree } from '../verdicts/fault-ends.ts'
+import { haveElectionsResumed, doQuorumServersAgree, wouldShowLostVoter } from '../verdicts/fault-ends.ts'
 import { decidesFailover } from '../verdicts/quorum/metadata-mode.ts'
 import { controllerDispute, stalledElections } from '../verdicts/servers/active-controller.ts'
 import { combinedVoters, controllerIdAt } from '../verdicts/servers/controllers.ts'
@@ -106,8 +106,9 @@ function availabilityEntries(
     entries.push(entry(available === true ? 'quorum_back' : lossKind(state, kind), fields))
   }
   const hasMargin = hasMarginNow(verdict)
+  const isWarningOver = hasMargin === true && (available === false || wouldShowLostVoter(state, kind))
   if (
-    logged.hasChanged(`${kind} without margin`, hasMargin === undefined ? undefined : !hasMargin) &&
+    logged.hasChanged(`${kind} without margin`, faultOrEnd(hasMargin === false, isWarningOver)) &&
     available === true
   ) {
     entries.push(entry(hasMargin === true ? 'quorum_with_margin' : 'quorum_without_margin', fields))

@@ -4,8 +4,9 @@
  */
 import type { DegradedReason } from './brokers/degraded.ts'
 import { isMetadataCurrent, isOutageOutOfSight } from './failovers/recovery-proofs.ts'
-import { decidesFailover } from './quorum/metadata-mode.ts'
-import { seemsAvailable } from './quorum/quorum.ts'
+import { recentMs } from './quorum/kraft-serving.ts'
+import { decidesFailover, serversOf } from './quorum/metadata-mode.ts'
+import { seemsAvailable, type QuorumKind } from './quorum/quorum.ts'
 import type { Situation } from './situation.ts'
 
 /** A broker that responds again may no longer lead what the metadata from before its return says. */
@@ -32,6 +33,12 @@ export function doQuorumServersAgree(situation: Situation): boolean {
   return [...situation.judgement.quorums].every(
     ([kind, verdict]) => !decidesFailover(situation, kind) || seemsAvailable(verdict) === true,
   )
+}
+
+/** A controller that has just gone down still counts as serving, until the leader misses its fetches. */
+export function wouldShowLostVoter({ view, at }: Situation, kind: QuorumKind): boolean {
+  const polledAt = (view.quorum?.at ?? at).mono
+  return !serversOf(view, kind).some(({ state, since = -Infinity }) => state === 'down' && polledAt - since < recentMs)
 }
 
 /** Elections are also no longer overdue when the brokers' sessions become unknown, or the last candidate fails. */

@@ -1,6 +1,7 @@
 /** Stories in which the exporter was wrong. `npm run trial -- simulate --trace NAME` shows one second by second. */
 import { stopStories } from './stop-stories.ts'
 import type { Story } from './story.ts'
+import { reportStories } from './report-stories.ts'
 import { variedStories } from './varied-stories.ts'
 
 const orders = (replicas: string, minIsr: number) => [{ name: 'orders', replicas, minIsr }]
@@ -365,4 +366,5 @@ export const fixedStories: Readonly<Record<string, Story>> = {
   },
   ...stopStories,
   ...variedStories,
+  ...reportStories,
 }

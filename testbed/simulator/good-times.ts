@@ -1,6 +1,6 @@
 /** When each piece of good news was true in the story. */
 import { bounds } from './bounds.ts'
-import { canFailOver, isAlive, stepMs, type Broker, type Cluster } from './kafka/cluster.ts'
+import { canFailOver, isAlive, stepMs, type Broker, type Cluster, type Voter } from './kafka/cluster.ts'
 import { canaryTopic } from './story.ts'
 
 /** Voters count from 1. */
@@ -12,6 +12,13 @@ export type GoodFact =
   | 'failover works'
   | 'no write fails visibly'
   | 'every partition has a leader'
+
+/** Unless the exporter finds its port closed, a controller's loss shows only once the leader misses its fetches. */
+function seemsToVote({ setup, brokers, now }: Cluster, { id, isUp, since }: Voter): boolean {
+  const node = setup.combined === true ? brokers[id - 1] : undefined
+  const isSilent = node !== undefined && (node.process !== 'down' || node.hiddenSince !== undefined)
+  return isUp || ((isSilent || setup.withoutQuorumAddresses === true) && now - since <= bounds.voterMs)
+}
 
 function* goodFactsOf(cluster: Cluster, failsVisibly: boolean): Iterable<GoodFact> {
   const { brokers, voters, partitions, quorumLeader } = cluster
@@ -31,7 +38,7 @@ function* goodFactsOf(cluster: Cluster, failsVisibly: boolean): Iterable<GoodFac
   }
   for (const [index, { isUp }] of voters.entries()) if (isUp) yield `voter ${index + 1} runs`
   if (quorumLeader !== undefined) yield 'the quorum has a leader'
-  if (voters.filter(({ isUp }) => isUp).length === 3) yield 'the quorum has a margin'
+  if (voters.filter((voter) => seemsToVote(cluster, voter)).length === 3) yield 'the quorum has a margin'
   if (!failsVisibly) yield 'no write fails visibly'
   if (canFailOver(cluster)) yield 'failover works'
   const ofClients = partitions.filter(({ topic }) => topic !== canaryTopic)

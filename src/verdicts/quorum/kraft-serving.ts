@@ -8,7 +8,7 @@ import type { QuorumDescription, QuorumReplica } from '../../model/kraft.ts'
  * A voter is serving if it has fetched within this time. Voters fetch at least twice a second, and start an election
  * after 2 s without reaching the leader.
  */
-const recentMs = 3_000
+export const recentMs = 3_000
 
 interface LogEnd {
   readonly offset: number

@@ -1,0 +1,30 @@
+/** Fixed stories about durations and good news in the journal and the reports. Each comment says what was wrong. */
+import type { Story } from './story.ts'
+
+export const reportStories: Readonly<Record<string, Story>> = {
+  /** The counter had this time, but no incident did. */
+  'writes-rejected-for-two-seconds': {
+    setup: {
+      mode: 'elr',
+      brokers: 3,
+      topics: [{ name: 'orders', replicas: '231 132 312', minIsr: 3 }],
+      answersLate: true,
+      timing: 682,
+    },
+    acts: [
+      { after: 8, do: 'fail-disk', broker: 2 },
+      { after: 2, do: 'set-min-isr', topic: 'orders', minIsr: 2 },
+      { after: 16, do: 'wait' },
+    ],
+  },
+  /** The journal said that the quorum had a margin again. */
+  'voter-returns-as-another-exits': {
+    setup: { mode: 'kraft', brokers: 3, topics: [{ name: 'orders', replicas: '123', minIsr: 2 }] },
+    acts: [
+      { after: 4, do: 'kill-voter', voter: 1 },
+      { after: 8, do: 'start-voter', voter: 1 },
+      { after: 0, do: 'kill-voter', voter: 3 },
+      { after: 4, do: 'wait' },
+    ],
+  },
+}
