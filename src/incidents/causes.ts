@@ -8,7 +8,7 @@ import { isSameServer } from '../model/turns.ts'
 import { minOutageMs, serverKey } from '../verdicts/failovers/server-loss.ts'
 import { isOfCertificate, type Cause } from './cause-kinds.ts'
 import { evidenceRanks } from './cause-traits.ts'
-import { isConfirmed, isPlanned } from './episodes.ts'
+import { isConfirmed, isPlanned, isSucceededBy } from './episodes.ts'
 import { briefMs, lengthOf, type Loss, type Period, type RecordFacts } from './record.ts'
 import { togetherMs } from './story.ts'
 import { distinct, isOfDisk, suspectsOf, traitsOf, type Suspect } from './suspects.ts'
@@ -73,8 +73,13 @@ function isBystander(suspect: Suspect, all: readonly Suspect[], record: RecordFa
     const isHarmlessRemoval = loss.isRemoved === true && isStop(suspect) && (loss.leaderless ?? 0) === 0
     return kind === 'unconfirmed' || isLostProbe || loss.isSpare === true || isHarmlessRemoval
   }
-  // The cluster was healthy in spite of this fault, until a server was lost.
-  return fault?.isOlder === true && all.some((other) => other.loss !== undefined && other.from - record.from < briefMs)
+  if (fault?.isOlder !== true || !record.isStartSeen) return false
+  // The cluster was seen healthy in spite of this fault, until a server was lost for another reason.
+  const losses = all.filter((other) => other.loss !== undefined)
+  return (
+    losses.some(({ from }) => from - record.from < briefMs) &&
+    !losses.some((other) => explainsLoss(suspect, other, record))
+  )
 }
 
 /** A fault that is polled rarely began with the symptoms before it, unless something else accounts for those. */
@@ -93,9 +98,13 @@ function backdated(suspect: Suspect, all: readonly Suspect[], record: RecordFact
   // A disk may hang before Kafka takes it offline. Replication also fails for other reasons.
   const isOwn = (other: Suspect): boolean =>
     !isObserved(other) && shareServer(suspect, other) && !(isEarlier(other) && traitsOf(other).about === 'replication')
+  // This fault stops no replication between other brokers, and they wait for it only briefly.
+  const isOfOthers = (other: Suspect): boolean =>
+    traitsOf(other).about === 'replication' ||
+    (other.degraded !== undefined && other.from < suspect.from - briefMs && other.until > suspect.from + briefMs)
   const isStartTaken = all.some((other) => {
     const isAtStart = other.from - record.from < (isStop(other) ? briefMs : minOutageMs)
-    const isSeparate = other.until < suspect.from - briefMs || isEarlier(other)
+    const isSeparate = other.until < suspect.from - briefMs || isEarlier(other) || isOfOthers(other)
     return other !== suspect && !isOwn(other) && isAtStart && (isObserved(other) || isSeparate)
   })
   // Writes through every leader wait for a lost follower, so a symptom that began with such a loss is no sign.
@@ -128,18 +137,26 @@ function explains(a: Suspect, b: Suspect, record: RecordFacts): boolean {
   if (a.kind === 'unconfirmed' && traitsOf(b).about === 'replication') return false
   // A symptom that ended in the loss of its own broker did not come from a later stop.
   const isLostBetween = (loss: Loss): boolean =>
-    loss.cause === 'crash' &&
-    loss.lostAt > b.from &&
-    loss.lostAt < a.from &&
-    b.servers.some((server) => isSameServer(server, loss))
+    loss.lostAt > b.from && loss.lostAt < a.from && b.servers.some((server) => isSameServer(server, loss))
   if (isStop(a) && record.losses.some(isLostBetween)) return false
+  if (a.loss !== undefined && traitsOf(b).about === 'replication' && precedesLoss(b, a, record)) return false
   const soFar = { ...b, until: Math.min(b.until, record.until ?? record.seenUntil ?? Infinity) }
   const isOfQuorum = b.kind === 'quorum_lost' || b.fault?.kind === 'voter_missing'
   return isOfQuorum ? explainsQuorumFault(a, soFar) : explainsSymptom(a, soFar)
 }
 
+function hasHarmedBefore(symptom: Suspect, loss: Suspect, { impact: { periods = [] } }: RecordFacts): boolean {
+  return periods.some(({ from, until }) => Math.min(until, loss.from) - Math.max(from, symptom.from) >= minOutageMs)
+}
+
+/** Whether clients suffered from a symptom well before a server's loss began. A shutdown begins with the handover. */
+function precedesLoss(symptom: Suspect, loss: Suspect, record: RecordFacts): boolean {
+  const beganAt = isStop(loss) ? (record.demotions?.[0] ?? -Infinity) : loss.from
+  return beganAt - symptom.from >= minOutageMs && hasHarmedBefore(symptom, loss, record)
+}
+
 /** The server had a fault, and then died of it or was stopped because of it. */
-function explainsLoss(a: Suspect, b: Suspect, { impact, demotions = [] }: RecordFacts): boolean {
+function explainsLoss(a: Suspect, b: Suspect, record: RecordFacts): boolean {
   if (a.loss !== undefined || !shareServer(a, b) || a.from > b.from + togetherMs || a.until < b.from - briefMs)
     return false
   if (isOfDisk(a)) return true
@@ -150,14 +167,11 @@ function explainsLoss(a: Suspect, b: Suspect, { impact, demotions = [] }: Record
   const lastedMs = Math.min(a.until, b.from) - a.from
   if (!isStop(b)) return lastedMs >= briefMs && traitsOf(a).isSurvivable !== true
   // A broker that shuts down stops replicating too, but it has left the ISRs before.
-  const hasHarmed = impact.periods?.some(
-    ({ from, until }) => Math.min(until, b.from) - Math.max(from, a.from) >= minOutageMs,
-  )
+  const hasHarmed = hasHarmedBefore(a, b, record)
   // The broker stalled clients and then had to be killed, so its turn was no routine restart.
-  if (hasHarmed === true && b.loss?.cause === 'crash') return true
-  // A shutdown begins with the handover, so it has not caused what clients suffered well before that.
-  if (hasHarmed === true && (demotions[0] ?? -Infinity) - a.from >= minOutageMs) return true
-  const mayBeShutdown = hasHarmed !== true && (a.kind === 'not_replicating' || a.kind === 'session_expired')
+  if (hasHarmed && b.loss?.cause === 'crash') return true
+  if (precedesLoss(a, b, record)) return true
+  const mayBeShutdown = !hasHarmed && (a.kind === 'not_replicating' || a.kind === 'session_expired')
   return lastedMs >= (mayBeShutdown ? shutdownMs : briefMs)
 }
 
@@ -179,6 +193,7 @@ function explainsQuorumFault(a: Suspect, b: Suspect): boolean {
 const rankOf = (suspect: Suspect): number => evidenceRanks.indexOf(traitsOf(suspect).evidence)
 
 function explainsSymptom(a: Suspect, b: Suspect): boolean {
+  if (a.degraded !== undefined && b.degraded !== undefined && isSucceededBy(a.degraded, b.degraded)) return false
   const isBrief = lengthOf(b) < briefMs
   const leadMs =
     isStop(a) && (isBrief || shareServer(a, b))
@@ -221,9 +236,9 @@ function isRepairAttempt(suspect: Suspect, all: readonly Suspect[], periods: rea
 
 /** A harmless restart that was over before a failure shares the incident only because the two were close in time. */
 function withoutFinishedWork(roots: readonly Suspect[], periods: readonly Period[]): readonly Suspect[] {
+  const failure = roots.find((root) => !isStop(root))
   // The exit of a quorum server may be the next step of the work.
-  const failure = roots.find((root) => !isStop(root) && (root.loss?.kind ?? 'broker') === 'broker')
-  if (failure === undefined) return roots
+  if (failure === undefined || (failure.loss?.kind ?? 'broker') !== 'broker') return roots
   const harmFrom = Math.min(failure.from, periods.find((period) => lengthOf(period) >= minOutageMs)?.from ?? Infinity)
   return roots.filter((root) => !isStop(root) || (root.loss?.overAt ?? Infinity) >= harmFrom)
 }

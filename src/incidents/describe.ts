@@ -10,7 +10,7 @@ import { maxBridgedGapMs } from './client-impact.ts'
 import { consequencesOf, totalOutageOf } from './consequences.ts'
 import { hasImpact, isDataAtRisk } from './draft.ts'
 import { endingOf } from './ending.ts'
-import { isPlanned } from './episodes.ts'
+import { isPlanned, isSucceededBy } from './episodes.ts'
 import { degradedLabels, electedText, exitClauseOf, memberEvents, serverName } from './loss-text.ts'
 import { testNote } from './older-records.ts'
 import {
@@ -219,9 +219,10 @@ function degradedEpisode(period: DegradedPeriod, record: IncidentRecord): Server
   const isBrief =
     (until ?? Infinity) - from < briefMs && !diagnose(record).roots.some(({ degraded }) => degraded === period)
   const name = serverName({ kind: 'broker', id })
+  const isOver = until !== undefined && !record.degraded.some((next) => isSucceededBy(period, next))
   const phases = [
     { at: from, text: `${capitalize(name)} responds, but is ${degradedLabels[reason]}` },
-    ...(until === undefined ? [] : [{ at: until, text: `${capitalize(name)} no longer shows this symptom` }]),
+    ...(isOver ? [{ at: until, text: `${capitalize(name)} no longer shows this symptom` }] : []),
   ]
   return {
     kind: 'broker',

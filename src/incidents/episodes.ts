@@ -4,12 +4,14 @@
  */
 import { truncate } from '../model/text.ts'
 import type { Stop } from '../model/turns.ts'
+import type { DegradedReason } from '../verdicts/brokers/degraded.ts'
 import { wouldShowDegradation } from '../verdicts/fault-ends.ts'
 import { faultsOf } from '../verdicts/faults/faults.ts'
 import { serversInMaintenance } from '../verdicts/turn-phases.ts'
 import { combinedVoters, controllerIdAt } from '../verdicts/servers/controllers.ts'
+import { causeKinds } from './cause-kinds.ts'
 import { originKinds, originsOf, type Origin } from './origins.ts'
-import { keepEnds, maxItems, type DegradedPeriod, type FaultPeriod, type Loss } from './record.ts'
+import { briefMs, keepEnds, maxItems, type DegradedPeriod, type FaultPeriod, type Loss } from './record.ts'
 import { isPartOfBroker, type Observed } from './sample.ts'
 import { serverKey, type LostMember } from '../verdicts/failovers/server-loss.ts'
 
@@ -93,6 +95,19 @@ export function isConfirmed(loss: Loss): boolean {
   return loss.hasEnded || loss.givenUpAt !== undefined || loss.cause !== 'unknown' || loss.isInTurn === true
 }
 
+/**
+ * A new reason usually refines the diagnosis of the same fault. But the canary shows a hung disk within seconds, so
+ * replication that failed long before had another cause.
+ */
+function isFurtherFault({ reason, from }: DegradedPeriod, next: DegradedReason, now: number): boolean {
+  return next === 'not_writing' && causeKinds[reason].about === 'replication' && now - from >= briefMs
+}
+
+/** Whether a period ended only because a further fault of its broker hides it. */
+export function isSucceededBy(period: DegradedPeriod, next: DegradedPeriod): boolean {
+  return next.id === period.id && next.from === period.until && next.reason !== period.reason
+}
+
 /** `earliest` limits the backdating of a broker's first symptom. */
 export function nextDegraded(
   before: readonly DegradedPeriod[],
@@ -105,7 +120,8 @@ export function nextDegraded(
   const updated = before.map((period): DegradedPeriod => {
     if (period.until !== undefined) return period
     const reason = current.get(Number(period.id))?.reason
-    if (reason !== undefined) return { ...period, reason }
+    if (reason !== undefined)
+      return isFurtherFault(period, reason, at.wall) ? { ...period, until: at.wall } : { ...period, reason }
     // Once the broker is down, the record of that loss takes over.
     const isLost = judgement.brokers.get(Number(period.id))?.state === 'down'
     return isLost || wouldShowDegradation(state, period.reason) ? { ...period, until: at.wall } : period

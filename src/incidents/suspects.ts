@@ -1,11 +1,11 @@
 /** Puts all that may have caused an incident into one form: lost servers, degraded brokers and the other faults. */
 import { brokers, list } from '../model/text.ts'
 import { isFailedStart } from '../verdicts/brokers/exit-causes.ts'
-import { serverKey } from '../verdicts/failovers/server-loss.ts'
+import { serverKey, wasStillNeeded } from '../verdicts/failovers/server-loss.ts'
 import { causeKinds, isOfCertificate, type CauseKind } from './cause-kinds.ts'
 import type { Traits } from './cause-traits.ts'
 import { isOwnFailure } from './confirmation.ts'
-import { isConfirmed, isPlanned } from './episodes.ts'
+import { isConfirmed, isPlanned, isSucceededBy } from './episodes.ts'
 import { exitCauseText } from './exit-cause-text.ts'
 import { degradedLabels, lossVerbOf, lossVerbs, serverName, type NamedServer } from './loss-text.ts'
 import { inBrackets, originKinds } from './origins.ts'
@@ -31,7 +31,7 @@ export interface Suspect {
 export function suspectsOf(record: RecordFacts): readonly Suspect[] {
   return [
     ...record.losses.map((loss) => ofLoss(loss, record)),
-    ...record.degraded.map(ofDegraded),
+    ...record.degraded.map((period) => ofDegraded(period, record)),
     ...(record.faults ?? []).map(ofFault),
   ].sort((a, b) => a.from - b.from)
 }
@@ -95,10 +95,16 @@ const isFoundDown = (loss: Loss): boolean => loss.isFoundLost && (isConfirmed(lo
 const isOnlySilent = (loss: Loss, record: RecordFacts): boolean =>
   (!isConfirmed(loss) && !isFoundDown(loss)) || mayHaveBeenKilled(loss, record)
 
+/** The broker was out of reach while it still served, so its loss is older than its shutdown. */
+const wasSilentBeforeStop = (loss: Loss): boolean =>
+  loss.cause === 'clean_stop' && !loss.hasEnded && loss.isInTurn !== true && wasStillNeeded(loss)
+
 export function howLost(
   loss: Loss,
   record: RecordFacts,
 ): { readonly cause: Loss['cause'] | 'unconfirmed'; readonly verb: string } {
+  if (wasSilentBeforeStop(loss))
+    return { cause: 'clean_stop', verb: `stopped responding and later ${lossVerbs.clean_stop}` }
   if (isPlanned(loss)) return { cause: 'clean_stop', verb: lossVerbs.clean_stop }
   if (isUnconfirmed(loss, record) || hasKeptSession(loss, record))
     return { cause: 'unconfirmed', verb: 'did not respond to the exporter' }
@@ -128,13 +134,14 @@ function mannerOf(
 ): Suspect['manner'] {
   const { reason, isInTurn, isUnregistered, startError } = loss
   const isSilent = (cause === 'unknown' || cause === 'hung') && isOnlySilent(loss, record)
-  const how = [cause, isSilent, cause === 'unreachable' && isUnregistered === true]
+  const how = [cause, isSilent || wasSilentBeforeStop(loss), cause === 'unreachable' && isUnregistered === true]
   if (reason === undefined) return isInTurn === true ? ['in_turn'] : how
   return [reason, startError, ...(isFailedStart(reason, loss) ? how : [])]
 }
 
-function ofDegraded(degraded: DegradedPeriod): Suspect {
-  const { id, reason, from, until = Infinity } = degraded
+function ofDegraded(degraded: DegradedPeriod, record: RecordFacts): Suspect {
+  const { id, reason, from } = degraded
+  const { until = Infinity } = record.degraded.find((next) => isSucceededBy(degraded, next)) ?? degraded
   const textFor: Suspect['textFor'] = (servers) => `${serversWere(servers)} ${degradedLabels[reason]}`
   return { kind: reason, servers: [{ kind: 'broker', id }], from, until, manner: [reason], textFor, degraded }
 }

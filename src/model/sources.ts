@@ -51,11 +51,19 @@ export function paceForSize(pace: Pace, partitions: number): Pace {
  * A change that triggers an immediate poll.
  *
  * - `first_topology`: the partitions changed for the first time after a calm period.
+ * - `offline_replicas`: a broker that stays registered has its first offline replicas.
  * - `knownBrokers`: the known brokers changed.
  * - `epoch_queries`: a verdict needs the end offset of a leader epoch.
  */
 export type Change =
-  'liveness' | 'topology' | 'first_topology' | 'knownBrokers' | 'quorum' | 'sessions' | 'epoch_queries'
+  | 'liveness'
+  | 'topology'
+  | 'first_topology'
+  | 'offline_replicas'
+  | 'knownBrokers'
+  | 'quorum'
+  | 'sessions'
+  | 'epoch_queries'
 
 interface SourceRecord<Fact> {
   readonly pace: Pace
@@ -126,9 +134,9 @@ export const sources = {
   }),
   disks: source<Disks>({
     pace: { calmMs: 60_000, alertMs: 15_000, deadlineMs: 10_000, maxAgeMs: 180_000 },
-    // Poll after a leader change in a calm cluster, because the cause may be a failed disk. Only the first change
-    // triggers a poll, because DescribeLogDirs is expensive for the broker.
-    triggeredBy: ['first_topology'],
+    // Poll after a leader change in a calm cluster, because the cause may be a failed disk. Later changes trigger a
+    // poll only if they point to a disk, because DescribeLogDirs is expensive for the broker.
+    triggeredBy: ['first_topology', 'offline_replicas'],
     readsFrom: 'Kafka',
     help: "Read whether brokers' log directories are online, and how full.",
   }),

@@ -1,5 +1,6 @@
 /** Decides how often the sources poll (the pace: calm or alert), and which sources a change triggers immediately. */
 import { factNames, sources, type Change, type FactName } from '../model/sources.ts'
+import type { Topology } from '../model/topology.ts'
 import type { History } from './history.ts'
 
 /**
@@ -23,6 +24,7 @@ export function triggered(before: History, after: History): ReadonlySet<FactName
     liveness: changed('liveness'),
     topology: changed('topology'),
     first_topology: after.changedAt.topology - before.changedAt.topology >= alertPaceDurationMs,
+    offline_replicas: hasNewOfflineReplicas(before.topology, after.topology),
     knownBrokers: changed('knownBrokers'),
     quorum: changed('quorum'),
     sessions: before.sessions.changedAt !== after.sessions.changedAt,
@@ -30,6 +32,14 @@ export function triggered(before: History, after: History): ReadonlySet<FactName
   }
   const byTable = factNames.filter((name) => sources[name].triggeredBy.some((change) => changes[change]))
   return new Set([...byTable, ...triggeredByStalls(before, after)])
+}
+
+/** The replicas of a broker that has left the cluster are offline too, so only brokers that stay listed count. */
+export function hasNewOfflineReplicas(before: Topology | undefined, after: Topology | undefined): boolean {
+  if (before === undefined || after === undefined || before.partitions === after.partitions) return false
+  const wasOffline = new Set(before.partitions.offline.values)
+  const isOffline = new Set(after.partitions.offline.values)
+  return after.brokers.some(({ id }) => isOffline.has(id) && !wasOffline.has(id))
 }
 
 /**

@@ -451,3 +451,52 @@ it('a broker that stalls writes and is then killed in its turn is no maintenance
   }
   expect(told([noWrites(0, 6)], facts).kind).toBe('outage')
 })
+
+const isolated = (id: number, from: number, until: number): DegradedPeriod => ({
+  ...notWriting(id, from, until),
+  reason: 'isolated',
+})
+const olderDisk = { ...fault('disk_failed', [2], 0, 90), isOlder: true }
+
+it.each<[why: string, facts: Partial<IncidentRecord>, causes: CauseKind[]]>([
+  [
+    'an old fault that explains a crash',
+    { faults: [olderDisk], losses: [crash(2, 3, 90), crash(1, 30, 90)] },
+    ['disk_failed', 'crash'],
+  ],
+  [
+    'a fault that the exporter found at its start',
+    { faults: [olderDisk], losses: [crash(1, 3, 90)], isStartSeen: false },
+    ['disk_failed', 'crash'],
+  ],
+  [
+    "a cut link before a third broker's disk",
+    { faults: [fault('link_broken', [3, 4], 0, 90), fault('disk_failed', [1], 15, 90)] },
+    ['link_broken', 'disk_failed'],
+  ],
+  [
+    'a cut link before a crash at its end',
+    { faults: [fault('link_broken', [3, 4], 0, 8)], losses: [crash(4, 8, 90)] },
+    ['link_broken', 'crash'],
+  ],
+  [
+    'a brief fault before two stops',
+    { degraded: [isolated(3, 0, 8)], losses: [stop(3, 8, 90), stop(4, 19, 90)], demotions: [7_000, 18_000] },
+    ['isolated', 'clean_stop'],
+  ],
+])('a later cause does not displace %s', (_, facts, causes) => {
+  expect(told([noWrites(0, 8)], facts).causes.map(({ kind }) => kind)).toEqual(causes)
+})
+
+it('a restart stays a cause if a voter exited during it', () => {
+  const voter = crash(3, 10, 90, { kind: 'zookeeper', cause: 'unknown' })
+  const { causes } = told([noWrites(20, 50)], { losses: [stop(4, 0, 12), voter], degraded: [isolated(2, 20, 50)] })
+  expect(causes.map(({ kind }) => kind)).toEqual(['clean_stop', 'down', 'isolated'])
+})
+
+it('a shutdown is not dated to the silence before it', () => {
+  const loss = stop(1, 0, 60, { hasEnded: false, neededAt: 15_000, givenUpAt: 17_000 })
+  expect(told([noWrites(0, 17)], { losses: [loss] }).title).toBe(
+    'Broker 1 stopped responding and later stopped cleanly',
+  )
+})

@@ -238,6 +238,32 @@ export const variedStories: Readonly<Record<string, Story>> = {
       { after: 18, do: 'wait' },
     ],
   },
+  /** The title dated the hung disk to the start of the isolation. */
+  'disk-hangs-on-an-isolated-broker': {
+    setup: { mode: 'kraft', brokers: 3, topics: orders('231 123 312', 1), canary: true },
+    acts: [
+      { after: 6, do: 'isolate', broker: 1 },
+      { after: 14, do: 'hang-disk', broker: 1 },
+      { after: 16, do: 'wait' },
+    ],
+  },
+  /** The broker died before the next poll of the disks, so the report never named the disk. */
+  'disk-fails-between-two-polls': {
+    setup: {
+      mode: 'zookeeper',
+      brokers: 5,
+      topics: orders('523 413 342 123 243', 2),
+      shortTimeouts: true,
+      answersLate: true,
+      timing: 51,
+    },
+    acts: [
+      { after: 7, do: 'restart-exporter', downSeconds: 3, keepsState: true },
+      { after: 5, do: 'fail-disk', broker: 4 },
+      { after: 14, do: 'kill', broker: 4 },
+      { after: 16, do: 'wait' },
+    ],
+  },
   /** The status said "Serving" while the new leader waited for the same follower. */
   'stall-outlasts-an-election': {
     setup: { mode: 'zookeeper', brokers: 3, topics: orders('231 123 321', 1), shortTimeouts: true, timing: 451 },

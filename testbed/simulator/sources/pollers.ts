@@ -5,6 +5,7 @@
 import type { KraftQuorum } from '../../../src/model/kraft.ts'
 import { sources, type Change, type FactName, type Facts } from '../../../src/model/sources.ts'
 import type { Offsets } from '../../../src/model/topology.ts'
+import { hasNewOfflineReplicas } from '../../../src/verdicts/pace.ts'
 import type { Prng } from '../../prng.ts'
 import { refresh, type Exporter } from '../exporter.ts'
 import { stepMs, type Cluster } from '../kafka/cluster.ts'
@@ -48,6 +49,7 @@ export class Pollers {
   readonly #reported = new Map<FactName, { readonly fact: unknown; readonly at: number }>()
   #isRefreshing = false
   #seenChangeAt = 0
+  #topology: Facts['topology'] | undefined
   #topologyChangedAt = 0
   #quorum: KraftQuorum | undefined
   #secondLook: { readonly fact: Offsets; readonly startedAt: number } | undefined
@@ -173,7 +175,7 @@ export class Pollers {
     const readQuorum = cluster.setup.withoutQuorumAddresses === true ? forwardedQuorum : kraftQuorum
     if (name !== 'offsets' || this.#secondLook === undefined) [poller.polledAt, poller.triggeredAt] = [now, Infinity]
     if (name === 'liveness') this.#notice('liveness', this.#report(name, brokers.liveness(now)))
-    else if (name === 'topology') this.#notice('topology', this.#report(name, brokers.topology())?.partitions)
+    else if (name === 'topology') this.#pollTopology()
     else if (name === 'offsets') this.#pollOffsets()
     else if (name === 'replicas') this.#report(name, this.#offsets.replicas(now, this.#canary?.isFailing ?? false))
     else if (name === 'configs') this.#report(name, brokers.configs(now, this.#isRefreshing))
@@ -189,6 +191,14 @@ export class Pollers {
     if (name === 'quorum' || name === 'zookeeper')
       this.#notice('quorum', `${cluster.quorumLeader} ${cluster.voters.map(({ isUp }) => isUp).join()}`)
     if (name === 'sessions') this.#notice('sessions', cluster.brokers.map(({ session }) => session?.number).join())
+  }
+
+  #pollTopology(): void {
+    const topology = this.#report('topology', this.brokers.topology())
+    if (topology === undefined) return
+    this.#notice('topology', topology.partitions)
+    if (hasNewOfflineReplicas(this.#topology, topology)) this.#triggerBy(['offline_replicas'])
+    this.#topology = topology
   }
 
   #pollOffsets(): void {
@@ -229,6 +239,10 @@ export class Pollers {
       if (this.now - this.#topologyChangedAt >= 60_000) changes.push('first_topology')
       this.#topologyChangedAt = this.now
     }
+    this.#triggerBy(changes)
+  }
+
+  #triggerBy(changes: readonly Change[]): void {
     for (const { name } of this.#pollers)
       if (sources[name].triggeredBy.some((trigger) => changes.includes(trigger))) this.#trigger(name)
   }
