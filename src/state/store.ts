@@ -295,8 +295,8 @@ export class Store {
     const { canaryTopic, groupLimits } = options
     this.#change(({ view: before, history }) => {
       const view = { ...before, canaryTopic, groupLimits }
-      // The canary's partitions are never an outage, so all partitions are judged anew.
-      const isOutdated = canaryTopic !== before.canaryTopic && view.topology !== undefined
+      // The canary's partitions are never an outage, so all partitions are judged anew, also those of stale metadata.
+      const isOutdated = canaryTopic !== before.canaryTopic && history.topology !== undefined
       return isOutdated ? applyNewFact(history, view, 'topology', this.#now(), this.#options) : { view, history }
     })
   }

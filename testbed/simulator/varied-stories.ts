@@ -6,6 +6,21 @@ const oneNode: Setup = { mode: 'kraft', brokers: 1, topics: orders('1', 1), comb
 const threeNodes: Setup = { mode: 'kraft', brokers: 3, topics: orders('123', 2), combined: true }
 
 export const variedStories: Readonly<Record<string, Story>> = {
+  /** Without fresh metadata, the new canary's partition counted as unavailable until the next poll. */
+  'reload-while-no-broker-responds': {
+    setup: {
+      mode: 'kraft',
+      brokers: 1,
+      topics: [{ name: 'orders', replicas: '1 1 1', minIsr: 1 }],
+      timing: 241,
+      singleVoter: true,
+    },
+    acts: [
+      { after: 4, do: 'stop', broker: 1 },
+      { after: 45, do: 'reload' },
+      { after: 2, do: 'wait' },
+    ],
+  },
   /** Both followers of healthy broker 4 hang, one after the other. The report named broker 4 as the first cause. */
   'two-hung-followers-of-one-leader': {
     setup: {
