@@ -5,8 +5,8 @@
 import { groupBy } from '../model/group-by.ts'
 import type { FailureReason } from '../model/result.ts'
 import type { DegradedReason } from '../verdicts/brokers/degraded.ts'
-import type { ExitCause } from '../verdicts/brokers/exit-causes.ts'
-import { hasLastStartFailed } from '../verdicts/failovers/failure-runs.ts'
+import type { BrokerExit, ExitCause } from '../verdicts/brokers/exit-causes.ts'
+import { hasLastStartFailed, wasStartedTooEarly } from '../verdicts/failovers/failure-runs.ts'
 import { isUnseen } from '../verdicts/faults/connections.ts'
 import { presenceOf } from '../verdicts/brokers/presence.ts'
 import { lostQuorum } from '../verdicts/quorum/proof.ts'
@@ -319,7 +319,7 @@ export function repairBeforeStart(situation: Situation, id: number): Step | unde
   const { exitCauses, disks, degradation } = situation.judgement
   if (unusableAtStart(situation, id) !== undefined) return brokerStep('renew_certificate', [id], 'certificate_expired')
   const exit = exitCauses.get(id)
-  if (exit !== undefined && !isCuredByOtherSteps(situation, id, exit.cause)) {
+  if (exit !== undefined && !isCuredByOtherSteps(situation, id, exit)) {
     return { ...brokerStep(repairOf(situation, id, exit.cause), [id], exit.cause), detail: exit.detail }
   }
   const disk = disks.find(({ broker, state }) => broker === id && state !== 'failed')
@@ -336,7 +336,8 @@ export function repairBeforeStart(situation: Situation, id: number): Step | unde
 }
 
 /** The start failed for lack of what the steps provide anyway: a quorum, or the end of the old session. */
-function isCuredByOtherSteps(situation: Situation, id: number, cause: ExitCause): boolean {
+function isCuredByOtherSteps(situation: Situation, id: number, { cause, failedStartAt }: BrokerExit): boolean {
+  if (wasStartedTooEarly(situation, id, failedStartAt)) return true
   if (cause === 'quorum_timeout') return lostQuorum(situation) !== undefined
   return cause === 'id_in_use' && (sessionStateOf(situation, id).startBlockedSeconds ?? 0) > 0
 }

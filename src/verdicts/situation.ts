@@ -10,7 +10,7 @@ import type { Failure, FailureReason } from '../model/result.ts'
 import type { Turn } from '../model/turns.ts'
 import type { View } from '../model/view.ts'
 import type { ConditionState, ConditionName } from './faults/conditions.ts'
-import type { FailureRun } from './failovers/failure-runs.ts'
+import type { FailoverHistory } from './failovers/failovers.ts'
 import type { History } from './history.ts'
 import type { Judgement } from './judgement.ts'
 import type { BrokerVerdicts } from './brokers/brokers.ts'
@@ -30,7 +30,7 @@ export interface Situation {
   /** The enabled sources by name. Undefined while the store is still judging. */
   readonly sources?: ReadonlyMap<string, SourceStatus>
   /** Undefined while the store is still judging. */
-  readonly failovers?: { readonly runs: readonly FailureRun[] }
+  readonly failovers?: Pick<FailoverHistory, 'runs' | 'records'>
   readonly clientFiles?: ClientFiles | undefined
 }
 

@@ -29,6 +29,18 @@ export function hasLastStartFailed({ failovers }: Situation, id: number): boolea
   return failovers?.runs.some(({ broker, failedStartAt }) => broker === id && failedStartAt !== undefined) === true
 }
 
+/** Whether this start failed while the old session lived or the quorum was lost, so that the next one needs no repair. */
+export function wasStartedTooEarly(
+  { failovers }: Situation,
+  broker: number,
+  failedStartAt: number | undefined,
+): boolean {
+  if (failovers === undefined || failedStartAt === undefined) return false
+  return failovers.records.some(({ members }) =>
+    members.some(({ id, earlyStartAt }) => id === String(broker) && earlyStartAt === failedStartAt),
+  )
+}
+
 /** A run ends when the broker has been up for this long. Time without a response never ends it. */
 export const stableAfterMs = 600_000
 

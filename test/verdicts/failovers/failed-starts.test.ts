@@ -73,6 +73,14 @@ it('NodeExists counts only once the old session has ended', () => {
   expect(logsError(cluster, nodeExists).store.state.failovers.runs).toMatchObject([{ failures: 2 }])
 })
 
+it('another process is suspected only if the old session does not explain NodeExists', () => {
+  const cluster = logsError(watchedCluster().kill(3).pass(4), nodeExists).pass(20)
+  const actions = () => nextSteps(cluster.store.state).map(({ action }) => action)
+  expect(actions()).toEqual(['start'])
+  logsError(cluster, nodeExists)
+  expect(actions()).toEqual(['check_settings', 'start'])
+})
+
 it('a proxy that accepts and then closes connections shows no failed start', () => {
   expect(stopped().kill(3, 'hung').pass(3).kill(3, 'closed').pass(1).store.state.failovers.runs).toEqual([])
 })
