@@ -119,6 +119,9 @@ function* suspectsOf(cluster: Cluster): Iterable<number> {
   const missingIn = ({ replicas, isr }: Partition): readonly number[] => replicas.filter((id) => !isr.includes(id))
   const responds = (id: number): boolean => cluster.brokers.some((b) => b.id === id && answersExporter(cluster, b))
   const isFaulty = (id: number): boolean => partitions.some((p) => responds(p.leader) && missingIn(p).includes(id))
+  // Only another broker can show that a hidden one replicates.
+  const ids = cluster.brokers.map(({ id }) => id)
+  if (!ids.some(responds)) yield* ids
   for (const partition of partitions) {
     const { write, isr, leader } = partition
     const missing = missingIn(partition)
