@@ -15,8 +15,8 @@ import { refresh, type Refreshable } from '../sources/refresh.ts'
 import { Runner, type Report } from '../sources/runner.ts'
 import type { SourceCounters } from '../sources/source-status.ts'
 import { isZookeeperQuorumLost, type State, type Store } from '../state/store.ts'
-import { needsFreshWrite } from '../verdicts/migration/notifications.ts'
 import { triggered } from '../verdicts/pace.ts'
+import { progressSources } from '../verdicts/what-if/freshness.ts'
 import { ProbeHandover } from './probe-handover.ts'
 
 export interface RunningSourcesDeps extends Pick<SourceDeps, 'paceOf'> {
@@ -83,8 +83,7 @@ export class RunningSources {
   }
 
   refresh(requestedAt: number, deadlineMs: number | undefined): Promise<unknown> {
-    const readTwice: readonly FactName[] = needsFreshWrite(this.#store.state) ? ['znodes'] : []
-    return refresh(this.#runners, this.#deps.clock, requestedAt, deadlineMs, readTwice)
+    return refresh(this.#runners, this.#deps.clock, requestedAt, deadlineMs, progressSources(this.#store.state))
   }
 
   /** Calls must not overlap. */

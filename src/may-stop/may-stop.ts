@@ -10,6 +10,7 @@ import { podText } from '../model/pods.ts'
 import { isSameServer, serversIn, stopOf, type Stop } from '../model/turns.ts'
 import { presenceOf } from '../verdicts/brokers/presence.ts'
 import { isImpaired } from '../verdicts/brokers/standing.ts'
+import { hasLagJustFallen } from '../verdicts/partitions/replica-lag.ts'
 import { areLogEndsWithheld } from '../verdicts/partitions/stalled-writes.ts'
 import { isCanary } from '../verdicts/partitions/table.ts'
 import { terminatingServers } from '../verdicts/servers/pods.ts'
@@ -429,6 +430,7 @@ function keepsReplicas({ situation, effects }: Case): Evidence | undefined {
  */
 function mayCatchUp(situation: GateSituation, id: number): boolean {
   const { judgement, sources } = situation
+  if (hasLagJustFallen(situation, id)) return true
   const trend = judgement.degradation?.catchUp.get(id) ?? 'unknown'
   if (trend !== 'unknown') return trend === 'shrinking'
   const broker = judgement.brokers.get(id)

@@ -23,6 +23,7 @@ import { turnSection } from '../../src/state/turns-section.ts'
 import { IncidentLog } from '../../src/state/incident-log.ts'
 import { Store } from '../../src/state/store.ts'
 import { riskReportOf } from '../../src/risks/report.ts'
+import { progressSources } from '../../src/verdicts/what-if/freshness.ts'
 import { readMessage } from '../nights/oracle/receiver.ts'
 import type { EventOf } from '../nights/oracle/record.ts'
 import { clusterId } from './sources/world.ts'
@@ -78,7 +79,7 @@ export interface ExporterSetup {
   readonly bootstrapServers: readonly string[]
   readonly canaryTopic: string | undefined
   /** Polls the sources on which a turn depends. */
-  readonly refresh: () => Promise<void>
+  readonly refresh: (readTwice: readonly FactName[]) => Promise<void>
   readonly keepsJournal?: boolean
 }
 
@@ -100,7 +101,7 @@ export class Exporter {
     this.#incidents = incidents
     this.#sender = this.#senderOf(incidents)
     const effects = {
-      refresh: () => Promise.resolve().then(setup.refresh),
+      refresh: () => Promise.resolve().then(() => setup.refresh(progressSources(this.#store.state))),
       save: () => Promise.resolve(),
       record: () => undefined,
       shortenCanaryInterval: () => undefined,

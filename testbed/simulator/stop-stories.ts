@@ -4,6 +4,18 @@ import type { Story } from './story.ts'
 const orders = (replicas: string, minIsr: number) => [{ name: 'orders', replicas, minIsr }]
 
 export const stopStories: Readonly<Record<string, Story>> = {
+  /** The last poll still showed the replica as stuck, although it was about to end the outage. */
+  'turn-for-a-replica-that-was-just-repaired': {
+    setup: { mode: 'elr', brokers: 4, topics: [{ name: 'orders', replicas: '13 123', minIsr: 2 }], timing: 32 },
+    acts: [
+      { after: 5, do: 'hang-disk', broker: 3 },
+      { after: 121, do: 'heal' },
+      { after: 0, do: 'try-turns' },
+      { after: 1, do: 'try-turns' },
+      { after: 1, do: 'try-turns' },
+      { after: 6, do: 'wait' },
+    ],
+  },
   /** The stop passed for the repair of a degraded controller, although the controller was down for lack of a quorum. */
   'stop-of-degraded-controller-as-zookeeper-returns': {
     setup: { mode: 'zookeeper', brokers: 5, topics: orders('124 425 324 214 534', 2), canary: true, timing: 575 },

@@ -42,7 +42,7 @@ export class Watch {
         .filter(({ id }) => isBootstrapServer(cluster, id))
         .map(({ id }) => brokerAddress(id)),
       canaryTopic: hasCanary ? canaryTopic : undefined,
-      refresh: () => pollers.refresh(),
+      refresh: (readTwice) => pollers.refresh(readTwice),
       keepsJournal: this.exporters.length === 0,
     })
     this.exporters.push(exporter)

@@ -71,6 +71,14 @@ export function lagTrend(id: number, samples: readonly LagSample[]): LagTrend {
   return isYoung ? 'unknown' : 'not_shrinking'
 }
 
+/** Whether a broker's lag fell at the last poll, with no replica stuck. After a long rise, the trend shows that much later. */
+export function hasLagJustFallen({ history }: Pick<Situation, 'history'>, id: number): boolean {
+  const [earlier, last] = history.lags.slice(-2).map(({ behind }) => behind.get(id))
+  if (earlier === undefined || last === undefined || last >= earlier) return false
+  const links = history.degradation.progress?.links ?? []
+  return !links.some(({ follower, stuckCount }) => follower === id && stuckCount > 0)
+}
+
 interface Point {
   readonly at: number
   readonly records: number

@@ -4,8 +4,10 @@
  */
 import { memoize } from '../../model/memoize.ts'
 import { freshSince } from '../../model/refresh.ts'
+import type { FactName } from '../../model/view.ts'
 import { isMember } from '../brokers/standing.ts'
 import { pendingCoordinators } from '../groups/coordinators.ts'
+import { needsFreshWrite } from '../migration/notifications.ts'
 import { isMinIsrFresh } from '../partitions/min-isr.ts'
 import { isTopologyFresh } from '../partitions/topology.ts'
 import type { Situation } from '../situation.ts'
@@ -68,3 +70,13 @@ export function unloadedCoordinators({ situation, takenAt }: Question): ReturnTy
 }
 
 const currentlyUnloaded = memoize(({ view, judgement }: Situation) => pendingCoordinators(view, judgement.brokers))
+
+/** The sources that a request for a turn reads twice, because its answer depends on whether they show progress. */
+export function progressSources(situation: Situation): readonly FactName[] {
+  const { replication, degradation } = situation.judgement
+  const names: FactName[] = needsFreshWrite(situation) ? ['znodes'] : []
+  // A replica that a partition needs may stop only while it is stuck, and it may just have been repaired.
+  const isAnyStuck = [...(degradation?.catchUp.values() ?? [])].includes('not_shrinking')
+  if (isAnyStuck && (replication?.underMinIsr ?? 0) > 0) names.push('replicas')
+  return names
+}

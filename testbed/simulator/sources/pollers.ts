@@ -136,12 +136,12 @@ export class Pollers {
   }
 
   /** The polls that precede a turn. The exporter's own code chooses them. */
-  async refresh(): Promise<void> {
+  async refresh(readTwice: readonly FactName[] = []): Promise<void> {
     // A process that exits closes the probe's socket, which the exporter notices sooner than any poll returns.
     if (this.#cluster.brokers.some(({ id, process }) => process === 'down' && this.brokers.isProbedUp(id)))
       for (const poller of this.#pollers) if (poller.name === 'liveness') this.#poll(poller)
     const runners = new Map(this.#pollers.map((poller) => [poller.name, { refresh: () => this.#pollAgain(poller) }]))
-    await refresh(runners, () => instantAt(this.now), instantAt(this.now).mono)
+    await refresh(runners, () => instantAt(this.now), instantAt(this.now).mono, undefined, readTwice)
   }
 
   /** Requests at the same moment share one poll. */
