@@ -31,7 +31,7 @@ import { unionOf } from './story.ts'
  * about as long to recover from one failure and run into the next.
  */
 export const maxBridgedGapMs = 60_000
-/** A gap in which a server was lost or came back is bridged only if it is too short for a failover to finish. */
+/** A gap in which the cluster changed is bridged only if it is too short for a failover to finish. */
 const maxEventfulGapMs = 5_000
 /** After a gap, a stall that still lasts is dated to the first poll of the offsets, which comes within this time. */
 const firstPollMs = 5_000
@@ -76,8 +76,8 @@ export interface Dating {
   /** The start of the incident, or the end of the last period whose impact was taken back. */
   readonly from: number
   readonly lastGap: Period | undefined
-  /** A server or disk was lost, or a server came back, after `lastGap` began. The fault after it may be another one. */
-  readonly haveServersChanged: boolean
+  /** A server, a leader or an ISR changed after `lastGap` began. The fault after it may be another one. */
+  readonly hasClusterChanged: boolean
   /** When a broker stopped responding, if this sample is the first to show it as down. */
   readonly lostAt?: number | undefined
   /** The ends of the periods that this sample no longer shows. Any other period ends with the sample. */
@@ -86,9 +86,9 @@ export interface Dating {
 
 /** From when a fault counts. `since` is its start in the ledger, and `countedUntil` the end of its previous period. */
 function startOf(since: number, countedUntil: number | undefined, dating: Dating): number {
-  const { from, lastGap, haveServersChanged } = dating
+  const { from, lastGap, hasClusterChanged } = dating
   if (lastGap !== undefined && countedUntil === lastGap.from) {
-    const maxGapMs = haveServersChanged ? maxEventfulGapMs : maxBridgedGapMs
+    const maxGapMs = hasClusterChanged ? maxEventfulGapMs : maxBridgedGapMs
     const isBridged = lengthOf(lastGap) <= maxGapMs && since <= lastGap.until + firstPollMs
     if (isBridged) return countedUntil
   }

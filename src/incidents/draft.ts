@@ -3,7 +3,6 @@
  * file adds each sample to it.
  */
 import { urgentParts } from '../verdicts/faults/conditions.ts'
-import { listsNoOfflineReplica } from '../verdicts/faults/replicas.ts'
 import type { Event } from '../model/incident.ts'
 import { serversText, type ServerName } from '../model/turns.ts'
 import { quorumEventsBetween } from '../verdicts/failovers/quorum-events.ts'
@@ -14,7 +13,7 @@ import { confirmationOf, nextDoubt, type Confirmation, type Doubt } from './conf
 import { crashLoopStart } from './crash-loop.ts'
 import { isConfirmed, isDown, nextDegraded, nextFaults, nextLosses } from './episodes.ts'
 import { dataLossBetween, dataLossEvents } from './events.ts'
-import { originKinds } from './origins.ts'
+import { fingerprintOf } from './fingerprint.ts'
 import { OverlappingDoubt } from './overlapping-doubt.ts'
 import {
   keepEnds,
@@ -47,6 +46,8 @@ export interface DraftFacts extends Omit<
   readonly changedAt: number
   /** The first failure of a lost broker's crash loop. The incidents since then are one. */
   readonly crashLoopFrom?: number | undefined
+  /** Of the last sample that knew the partitions. */
+  readonly fingerprint?: number | undefined
   /** The draft is more than a blip. Once listed it stays, because its address may have been passed on. */
   readonly isListed: boolean
 }
@@ -90,19 +91,6 @@ function failsAtLeader({ conditions, judgement }: Observed): boolean {
   return isRejecting || (judgement.stalls?.rows.length ?? 0) > 0
 }
 
-/** A failed disk moves leaders and shrinks ISRs, as the loss of its server does. */
-function haveServersChangedSince(gap: Period, { losses, faults = [] }: DraftFacts, state: Observed): boolean {
-  const disks = faults.filter(({ kind }) => originKinds[kind].about === 'disk')
-  if (losses.some(({ lostAt, backAt = lostAt }) => backAt > gap.from) || disks.some(({ from }) => from > gap.from))
-    return true
-  // The first metadata after the gap shows a failed disk before the disks have been read.
-  if (state.at.wall - gap.until > minOutageMs) return false
-  const known = disks.flatMap(({ brokers }) => brokers)
-  return [...state.judgement.brokers].some(
-    ([id, { isListed }]) => isListed === true && !known.includes(id) && !listsNoOfflineReplica(state, id),
-  )
-}
-
 export class Draft {
   #facts: DraftFacts
   #impact: ClientImpact
@@ -110,6 +98,7 @@ export class Draft {
   #overlap: OverlappingDoubt | undefined
   #confirmation: Confirmation | undefined
   #last: Sample | undefined
+  #hasChangedSinceGap = false
 
   constructor({ facts, impact, doubt }: Pick<SavedDraft, 'facts'> & Partial<SavedDraft>) {
     this.#facts = facts
@@ -161,6 +150,7 @@ export class Draft {
   addGap(gap: Period): void {
     const earlier = this.#facts.gaps.filter(({ from }) => from !== gap.from)
     this.change({ gaps: keepEnds([...earlier, gap], maxItems.gaps) })
+    this.#hasChangedSinceGap = false
     this.#impact.interrupt()
     this.#overlap?.impactIfRefuted.interrupt()
   }
@@ -223,11 +213,11 @@ export class Draft {
     if (lostAt !== undefined) this.#beginDoubt(lostAt, before)
     if (sample.isKnown) {
       const lastGap = gaps.at(-1)
-      const haveServersChanged = lastGap !== undefined && haveServersChangedSince(lastGap, this.#facts, state)
+      this.#followChanges(state, lastGap)
       const earliest = unconfirmed.at(-1)?.until ?? from
       const { unwritable, groups, lateIsr } = state.ledger
       const closed = { unwritable: unwritable.closed, groups: groups?.closed }
-      const dating = { from: earliest, lastGap, haveServersChanged, lostAt, closed }
+      const dating = { from: earliest, lastGap, hasClusterChanged: this.#hasChangedSinceGap, lostAt, closed }
       this.#impact.observe(sample, dating)
       this.#followCertainImpact(sample, state, dating)
       if (lateIsr?.hasUnderMinIsr === true) this.addNote(lateIsrNote)
@@ -295,6 +285,16 @@ export class Draft {
 
   save(): SavedDraft {
     return { facts: this.#facts, impact: this.#impact.save(), doubt: this.#doubt }
+  }
+
+  /** Kafka ends an outage by an election or an ISR change, and an operator by starting a server. */
+  #followChanges({ judgement: { partitions } }: Observed, gap: Period | undefined): void {
+    const { losses, fingerprint: before } = this.#facts
+    const fingerprint = partitions === undefined ? before : fingerprintOf(partitions, losses)
+    this.change({ fingerprint })
+    if (gap === undefined) return
+    const haveServersChanged = losses.some(({ lostAt, backAt = lostAt }) => backAt > gap.from)
+    this.#hasChangedSinceGap ||= haveServersChanged || (before !== undefined && before !== fingerprint)
   }
 
   #followDemotions(

@@ -37,6 +37,7 @@ const facts = fieldsOf<DraftFacts>({
   ...period,
   changedAt: time,
   crashLoopFrom: time,
+  fingerprint: fixed,
   losses: eachOf(fieldsOf<Loss>(lostMemberShifts)),
   degraded: eachOf(fieldsOf<DegradedPeriod>(period)),
   faults: eachOf(fieldsOf<FaultPeriod>({ ...period, brokers: fixed })),

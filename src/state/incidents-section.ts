@@ -174,6 +174,7 @@ const draft = z.object({
     wasOverdue: z.boolean(),
     changedAt: time,
     crashLoopFrom: time.optional(),
+    fingerprint: z.number().optional(),
     isListed: z.boolean(),
   }),
   impact,

@@ -32,7 +32,7 @@ it('does not count a server as down while nothing was observed', () => {
 
 it('does not rule out stalled groups that were unknown while their offsets took no writes', () => {
   const sample = sampleOf(watchedCluster().kill(3).pass(5).store.state, [])
-  const dating = { from: 0, lastGap: undefined, haveServersChanged: false }
+  const dating = { from: 0, lastGap: undefined, hasClusterChanged: false }
   const impact = new ClientImpact()
   impact.observe({ ...sample, groups: nothingAffected }, dating)
   expect(impact.record().groups).toEqual([])

@@ -69,7 +69,7 @@ function sampleOf(of: Phase, at: number): Sample {
 const dating: Dating = {
   from: start,
   lastGap: undefined,
-  haveServersChanged: false,
+  hasClusterChanged: false,
 }
 
 /** Samples the beginning of each phase, and the calm after the last. */

@@ -27,4 +27,24 @@ export const reportStories: Readonly<Record<string, Story>> = {
       { after: 4, do: 'wait' },
     ],
   },
+  /** The report joined the two outages, and counted the time between them. */
+  'failover-and-new-stall-while-the-exporter-is-down': {
+    setup: {
+      mode: 'elr',
+      brokers: 3,
+      topics: [{ name: 'orders', replicas: '231 132 312', minIsr: 2 }],
+      combined: true,
+      shortTimeouts: true,
+      answersLate: true,
+      timing: 113,
+    },
+    acts: [
+      { after: 4, do: 'kill', broker: 2 },
+      { after: 8, do: 'restart-exporter', downSeconds: 25, keepsState: true },
+      { after: 7, do: 'wait' },
+      { after: 10, do: 'hang-disk', broker: 1 },
+      { after: 16, do: 'heal' },
+      { after: 25, do: 'wait' },
+    ],
+  },
 }
