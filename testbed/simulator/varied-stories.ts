@@ -6,6 +6,37 @@ const oneNode: Setup = { mode: 'kraft', brokers: 1, topics: orders('1', 1), comb
 const threeNodes: Setup = { mode: 'kraft', brokers: 3, topics: orders('123', 2), combined: true }
 
 export const variedStories: Readonly<Record<string, Story>> = {
+  /** The status said "Serving" before the leader had reported any offset. */
+  'leader-that-seemed-down-returns-with-a-stall': {
+    setup: {
+      mode: 'zookeeper',
+      brokers: 3,
+      topics: [{ name: 'orders', replicas: '12 23 31', minIsr: 2 }],
+      timing: 114,
+    },
+    acts: [
+      { after: 4, do: 'hide', broker: 1 },
+      { after: 1, do: 'hang-disk', broker: 2 },
+      { after: 16, do: 'follow-steps' },
+      { after: 9, do: 'wait' },
+    ],
+  },
+  /** The status said "Serving" between the first report of the leader and the confirmation of its stall. */
+  'hidden-leader-returns-with-a-stall': {
+    setup: {
+      mode: 'zookeeper',
+      brokers: 3,
+      topics: [{ name: 'orders', replicas: '12 23 31', minIsr: 2 }],
+      timing: 609,
+      canary: false,
+    },
+    acts: [
+      { after: 4, do: 'hide', broker: 1 },
+      { do: 'hang-disk', broker: 2, after: 12 },
+      { do: 'follow-steps', after: 25 },
+      { after: 6, do: 'wait' },
+    ],
+  },
   /** Without fresh metadata, the new canary's partition counted as unavailable until the next poll. */
   'reload-while-no-broker-responds': {
     setup: {

@@ -19,6 +19,7 @@ import {
 } from '../../model/topology.ts'
 import type { FactName, View } from '../../model/view.ts'
 import { reach, reachOf, type BrokerVerdicts, type ReachOf } from '../brokers/brokers.ts'
+import { hasClosedPort } from '../brokers/standing.ts'
 import { Backlogs, type Backlog, type LedPartition } from './backlogs.ts'
 import { neededInSync, type MinIsr } from './min-isr.ts'
 
@@ -64,6 +65,10 @@ export interface StallHistory {
   readonly unreadLeaders: readonly number[]
   /** Every poll so far had a suspected stall or an unread partition, so nothing shows yet that writes complete. */
   readonly isUndecided: boolean
+  /** The leaders that may have run out of the exporter's sight, until they report their partitions without a suspected stall. */
+  readonly unprovenLeaders: ReadonlySet<number>
+  /** One of those responds again. */
+  readonly awaitsLeader: boolean
   /** `mono` ms of the last poll that found a standstill which is still too short to be a stall. */
   readonly suspectedAt: number
   /** `mono` ms at which the set of stalled partitions last changed. */
@@ -77,6 +82,8 @@ export const noStallHistory: StallHistory = {
   refused: new Map(),
   unreadLeaders: [],
   isUndecided: false,
+  unprovenLeaders: new Set(),
+  awaitsLeader: false,
   suspectedAt: -Infinity,
   changedAt: -Infinity,
 }
@@ -94,6 +101,12 @@ export interface StallInputs {
 }
 
 export function nextStallHistory(before: StallHistory, inputs: StallInputs): StallHistory {
+  const next = withFact(before, inputs)
+  const awaitsLeader = [...next.unprovenLeaders].some((id) => inputs.brokers.get(id)?.state === 'up')
+  return awaitsLeader === next.awaitsLeader ? next : { ...next, awaitsLeader }
+}
+
+function withFact(before: StallHistory, inputs: StallInputs): StallHistory {
   const { view, arrived, now, partitions, rowsBefore, brokers } = inputs
   const offsets = view.offsets?.value
   if (partitions === undefined || offsets?.commits === undefined) {
@@ -110,7 +123,7 @@ export function nextStallHistory(before: StallHistory, inputs: StallInputs): Sta
       replicas: view.replicas?.value,
       minIsr: inputs.minIsr,
     }
-    return withPoll(before, poll, partitions, reachOf(brokers))
+    return withPoll(before, poll, partitions, brokers)
   }
   if (arrived === 'replicas' && rowsBefore === undefined && !inputs.haveStatesChanged)
     return withoutEndedStalls(before, offsets, partitions, inputs)
@@ -125,9 +138,12 @@ export function nextStallHistory(before: StallHistory, inputs: StallInputs): Sta
 }
 
 /** Returns undefined instead of an empty list if a stall could go unnoticed. */
-export function judgeStalls({ stalls, unreadLeaders, isUndecided }: StallHistory, view: View): Stalls | undefined {
+export function judgeStalls(
+  { stalls, unreadLeaders, isUndecided, awaitsLeader }: StallHistory,
+  view: View,
+): Stalls | undefined {
   if (view.offsets === undefined || view.topology === undefined) return undefined
-  return stalls?.rows.length === 0 && (isUndecided || unreadLeaders.length > 0) ? undefined : stalls
+  return stalls?.rows.length === 0 && (isUndecided || awaitsLeader || unreadLeaders.length > 0) ? undefined : stalls
 }
 
 /** The partitions whose high watermark has stopped, but not yet for long enough to be a stall. */
@@ -197,8 +213,10 @@ interface Poll {
   readonly minIsr: MinIsr | undefined
 }
 
-function withPoll(before: StallHistory, poll: Poll, partitions: Partitions, reached: ReachOf): StallHistory {
+function withPoll(before: StallHistory, poll: Poll, partitions: Partitions, brokers: BrokerVerdicts): StallHistory {
   const { offsets, commits, now } = poll
+  const reached = reachOf(brokers)
+  const unprovenLeaders = silentLeaders(partitions, brokers)
   const [backlogAt, unreadAt] = [before.backlogs.byRow(), indexByRow(before.unread)]
   // Topics may have been created or deleted during the poll. Where that happens all the time, every poll is affected.
   const polledRows = offsets.layout === partitions.layout ? undefined : mapRows(offsets.layout, partitions.layout)
@@ -218,6 +236,7 @@ function withPoll(before: StallHistory, poll: Poll, partitions: Partitions, reac
       if (isOutOfSight) unread.push({ row, leader, since: -Infinity })
       else unread.push(withRefusal(known ?? { row, leader, since: poll.startedAt }, poll, polledRow))
       if (last !== undefined && !isOutOfSight) backlogs.push(last)
+      if (polledRow >= 0 && before.unprovenLeaders.has(leader)) unprovenLeaders.add(leader)
       continue
     }
     const backlog = isBehind(commits, polledRow) ? nextBacklog(last, row, leader, poll, polledRow) : undefined
@@ -225,12 +244,20 @@ function withPoll(before: StallHistory, poll: Poll, partitions: Partitions, reac
       backlogs.push(last)
     } else if (backlog !== undefined) {
       backlogs.push(backlog)
-      isSuspect ||= Number.isNaN(backlog.stalledSince) && backlog.standstillMs >= suspectAfterMs
+      const mayBeStalled = Number.isNaN(backlog.stalledSince) && backlog.standstillMs >= suspectAfterMs
+      isSuspect ||= mayBeStalled
+      if (mayBeStalled && before.unprovenLeaders.has(leader)) unprovenLeaders.add(leader)
     }
   }
   const isUndecided = (isSuspect || unread.length > 0) && (before.stalls === undefined || before.isUndecided)
   const suspectedAt = isSuspect ? now.mono : before.suspectedAt
-  return summarize({ ...before, isUndecided, suspectedAt }, backlogs, unread, partitions.layout, now)
+  return summarize({ ...before, isUndecided, unprovenLeaders, suspectedAt }, backlogs, unread, partitions.layout, now)
+}
+
+/** The leaders that do not respond, although their process may run. */
+function silentLeaders({ leader }: Partitions, brokers: BrokerVerdicts): Set<number> {
+  const silent = [...brokers].filter(([, verdict]) => verdict.state !== 'up' && !hasClosedPort(verdict))
+  return new Set(silent.map(([id]) => id).filter((id) => leader.includes(id)))
 }
 
 /** Ends the stalls that were kept only until the replicas would rule out a shrunk ISR. */
@@ -349,6 +376,8 @@ function summarize(
     refused: refusedRows(before.refused, unread, now),
     unreadLeaders: [...leaders].sort((a, b) => a - b),
     isUndecided: before.isUndecided,
+    unprovenLeaders: before.unprovenLeaders,
+    awaitsLeader: before.awaitsLeader,
     suspectedAt: before.suspectedAt,
     changedAt: hasSameRows ? before.changedAt : now.mono,
   }
