@@ -4,6 +4,27 @@ import type { Story } from './story.ts'
 const orders = (replicas: string, minIsr: number) => [{ name: 'orders', replicas, minIsr }]
 
 export const stopStories: Readonly<Record<string, Story>> = {
+  /** A stop relied on a broker whose log already showed its shutdown. */
+  'shutdown-waits-for-an-election': {
+    setup: {
+      mode: 'elr',
+      brokers: 4,
+      topics: [
+        { name: 'orders', replicas: '214 134 431 321', minIsr: 2 },
+        { name: 'payments', replicas: '213 321', minIsr: 2 },
+      ],
+      combined: true,
+      shortTimeouts: true,
+      answersLate: true,
+      timing: 802,
+      followsLogs: true,
+    },
+    acts: [
+      { after: 5, do: 'hang-disk', broker: 2 },
+      { after: 0, do: 'stop', broker: 3 },
+      { after: 4, do: 'wait' },
+    ],
+  },
   /** The last poll still showed the replica as stuck, although it was about to end the outage. */
   'turn-for-a-replica-that-was-just-repaired': {
     setup: { mode: 'elr', brokers: 4, topics: [{ name: 'orders', replicas: '13 123', minIsr: 2 }], timing: 32 },

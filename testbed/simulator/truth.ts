@@ -281,6 +281,9 @@ export class Truth {
       const { id } = broker
       // Nothing shows that a start is going to fail.
       broker.startError = undefined
+      // Until a controller responds to a shutdown, the broker serves as before, and only its log shows the signal.
+      if (broker.process === 'stopping' && !broker.hasHandedOver && cluster.setup.followsLogs !== true)
+        broker.process = 'running'
       const showsDisk = this.#exposed.has(`${id}`) && (follows(id) || failsCanary(id))
       if (broker.disk === 'hung' && !showsDisk) broker.disk = 'ok'
       broker.blockedFrom = broker.blockedFrom.filter((from) => this.#exposed.has(`${id}<${from}`) && follows(id, from))

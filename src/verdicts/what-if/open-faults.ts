@@ -3,11 +3,12 @@
  * faults, so a new kind of fault blocks a stop unless its row says why it need not.
  */
 import { memoize } from '../../model/memoize.ts'
+import { exitEvidenceByBroker } from '../brokers/exit-causes.ts'
 import type { BlockedStops, Row } from '../faults/fault.ts'
 import { faultsOf } from '../faults/faults.ts'
 import { allKinds, faultKinds } from '../faults/kinds.ts'
 import type { Evidence, GateSituation, Objection, Question } from './objections.ts'
-import { mayVote } from './processes.ts'
+import { leavingServers, mayVote } from './processes.ts'
 import { isrPeers } from './shared-isrs.ts'
 
 /** The open faults of one kind. */
@@ -43,8 +44,23 @@ export function hasNoOpenFault(question: Question): Evidence | undefined {
   const { situation, stop, running } = question
   const stopsVoter = stop.zookeepers.size > 0 || [...stop.controllers].some((id) => !stop.brokers.has(Number(id)))
   if (running.size === 0 && !stopsVoter) return undefined
-  return { objections: blockersOf(situation).flatMap((blocker) => objectionOf(question, blocker) ?? []) }
+  const blockers = [...blockersOf(situation), loggedShutdowns(situation)]
+  return { objections: blockers.flatMap((blocker) => objectionOf(question, blocker) ?? []) }
 }
+
+/** An older signal may be from a log that the broker's current process does not write. */
+const maxShutdownMs = 120_000
+
+/** Until a controller responds to a shutdown, only the broker's log shows it. The premise `turn` covers announced ones. */
+const loggedShutdowns = memoize((situation: GateSituation): Blocker => {
+  const { history, at } = situation
+  const evidence = history.logs === undefined ? [] : [...exitEvidenceByBroker(history.logs.newest)]
+  const brokers = evidence.flatMap(([id, { shutdown }]) => {
+    if (shutdown === undefined || shutdown.until !== undefined) return []
+    return Math.abs(at.wall - shutdown.from) < maxShutdownMs && !leavingServers(situation).brokers.has(id) ? [id] : []
+  })
+  return { blocks: 'reliance', clause: 'shutting down', brokers }
+})
 
 function objectionOf(question: Question, { blocks, clause, brokers }: Blocker): Objection | undefined {
   const { running } = question
