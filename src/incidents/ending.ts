@@ -12,6 +12,9 @@ import { isUnconfirmed, serversText, serversWere, traitsOf, type Suspect } from 
 
 type Change = Ending & { readonly at: number }
 
+/** The return of a quorum is seen at most this long after the end of the impact that it relieves. */
+const quorumSeenMs = 3_000
+
 /** Planned work ends with its last server, and not with its last pause. */
 export function endingOf(record: RecordFacts, now: number, isRestart: boolean): Ending {
   const { until, gaps } = record
@@ -107,7 +110,10 @@ function reliefOf(record: RecordFacts, period: Period): Change | undefined {
       at: period.until,
       text: 'an unclean election made an out-of-sync replica the leader',
     }
-  const cleared = roots.filter(({ loss, until }) => loss === undefined && isNear(until))
+  // Writes can resume without a quorum, so one that returns later explains nothing.
+  const isLateQuorum = ({ kind, until }: Suspect): boolean =>
+    kind === 'quorum_lost' && until > period.until + quorumSeenMs
+  const cleared = roots.filter((root) => root.loss === undefined && isNear(root.until) && !isLateQuorum(root))
   const setting = cleared.find((root) => traitsOf(root).about === 'setting')
   if (setting !== undefined) return clearingOf(setting)
 
@@ -148,6 +154,7 @@ function reliefOf(record: RecordFacts, period: Period): Change | undefined {
       suspect.kind === 'quorum_lost' &&
       lengthOf(suspect) >= minOutageMs &&
       suspect.from < period.until &&
+      !isLateQuorum(suspect) &&
       isNear(suspect.until, maxFailoverMs),
   )
   if (quorum !== undefined) {
