@@ -13,6 +13,7 @@ import { createLogger } from '../../src/journal/logger.ts'
 import { render } from '../../src/metrics/render.ts'
 import type { Clock, Instant } from '../../src/model/instant.ts'
 import { sources, type FactName, type Facts } from '../../src/model/sources.ts'
+import type { Layout } from '../../src/model/topology.ts'
 import { availabilitySection } from '../../src/state/availability-section.ts'
 import { dataLossSection } from '../../src/state/data-loss.ts'
 import { failoverSection } from '../../src/state/failovers-section.ts'
@@ -180,6 +181,11 @@ export class Exporter {
   accept<Name extends FactName>(name: Name, fact: Facts[Name] | undefined, startedAt: Instant): void {
     const tookMs = this.#setup.clock().mono - startedAt.mono
     this.#store.accept(name, { startedAt, tookMs, fact, failure: undefined })
+  }
+
+  /** The real sources number their rows by this object. After a restart it is the one from the state file. */
+  get layout(): Layout | undefined {
+    return this.#store.state.history.topology?.partitions.layout
   }
 
   async tick(): Promise<void> {

@@ -47,4 +47,39 @@ export const reportStories: Readonly<Record<string, Story>> = {
       { after: 25, do: 'wait' },
     ],
   },
+  /** The simulated offsets did not use the restored layout, so the stall ended one poll late. */
+  'stall-ends-after-a-restart': {
+    setup: {
+      mode: 'zookeeper',
+      brokers: 3,
+      topics: [{ name: 'orders', replicas: '231 132 312', minIsr: 3 }],
+      answersLate: true,
+      timing: 934,
+    },
+    acts: [
+      { after: 4, do: 'block-fetches', broker: 1 },
+      { after: 3, do: 'restart-exporter', downSeconds: 3, keepsState: true },
+      { after: 2, do: 'kill-voter', voter: 1 },
+      { after: 11, do: 'heal' },
+      { after: 28, do: 'wait' },
+    ],
+  },
+  /** The report said that the return of the quorum had ended the impact. */
+  'stall-ends-before-the-quorum-is-back': {
+    setup: {
+      mode: 'elr',
+      brokers: 3,
+      topics: [{ name: 'orders', replicas: '31 12 23', minIsr: 1 }],
+      combined: true,
+      answersLate: true,
+      timing: 150,
+    },
+    acts: [
+      { after: 4, do: 'hang-disk', broker: 2 },
+      { after: 1, do: 'restart-exporter', downSeconds: 3, keepsState: true },
+      { after: 11, do: 'stop', broker: 3 },
+      { after: 15, do: 'heal' },
+      { after: 28, do: 'wait' },
+    ],
+  },
 }

@@ -4,7 +4,7 @@
  */
 import type { KraftQuorum } from '../../../src/model/kraft.ts'
 import { sources, type Change, type FactName, type Facts } from '../../../src/model/sources.ts'
-import type { Offsets } from '../../../src/model/topology.ts'
+import { sameLayout, type Offsets } from '../../../src/model/topology.ts'
 import { hasNewOfflineReplicas } from '../../../src/verdicts/pace.ts'
 import type { Prng } from '../../prng.ts'
 import { refresh, type Exporter } from '../exporter.ts'
@@ -95,7 +95,11 @@ export class Pollers {
     const isQuorumFirst =
       this.now > 0 && this.#cluster.setup.withoutQuorumAddresses !== true && this.#random.chance(0.5)
     const isEarly = ({ name }: Poller): number => Number(isQuorumFirst && (name === 'zookeeper' || name === 'quorum'))
-    for (const poller of this.#pollers.toSorted((a, b) => isEarly(b) - isEarly(a))) this.#poll(poller)
+    for (const poller of this.#pollers.toSorted((a, b) => isEarly(b) - isEarly(a))) {
+      this.#poll(poller)
+      const layout = this.exporters[0]?.layout
+      if (layout !== undefined && sameLayout(layout, this.brokers.layout)) this.brokers.layout = layout
+    }
     if (this.#cluster.isCanaryWriting) this.setCanary(true)
   }
 
