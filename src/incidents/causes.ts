@@ -32,7 +32,11 @@ export const diagnose = memoize(diagnosisOf)
 
 function diagnosisOf(record: RecordFacts): Diagnosis {
   const suspects = suspectsOf(record)
-  const dated = suspects.map((suspect) => backdated(suspect, suspects, record)).sort((a, b) => a.from - b.from)
+  const dated = suspects
+    .map((suspect) =>
+      suspect.degraded === undefined ? backdated(suspect, suspects, record) : postdated(suspect, suspects),
+    )
+    .sort((a, b) => a.from - b.from)
   const unexplained = preferring(
     preferring(dated, (b) => !dated.some((a) => a !== b && explains(a, b, record))),
     (suspect) => !isBystander(suspect, suspects, record),
@@ -82,6 +86,24 @@ function isBystander(suspect: Suspect, all: readonly Suspect[], record: RecordFa
   )
 }
 
+/**
+ * Two broken followers make their healthy leader look degraded. So if one link had failed alone for a while, that link
+ * came first, and the leader is a suspect only from the time when it was named instead.
+ */
+function postdated(suspect: Suspect, all: readonly Suspect[]): Suspect {
+  if (suspect.kind !== 'not_fetched_from' && suspect.kind !== 'isolated') return suspect
+  const link = all.find(
+    (other) =>
+      other.kind === 'link_broken' &&
+      other.servers[1]?.id === suspect.degraded?.id &&
+      lengthOf(other) >= briefMs &&
+      other.from < suspect.from + togetherMs &&
+      other.until > suspect.from &&
+      other.until < suspect.until,
+  )
+  return link === undefined ? suspect : { ...suspect, from: link.until }
+}
+
 /** A fault that is polled rarely began with the symptoms before it, unless something else accounts for those. */
 function backdated(suspect: Suspect, all: readonly Suspect[], record: RecordFacts): Suspect {
   if (suspect.loss !== undefined || !isObserved(suspect) || isOfCertificate(suspect)) return suspect
@@ -103,6 +125,13 @@ function backdated(suspect: Suspect, all: readonly Suspect[], record: RecordFact
     traitsOf(other).about === 'replication' ||
     (other.degraded !== undefined && other.from < suspect.from - briefMs && other.until > suspect.from + briefMs)
   const isStartTaken = all.some((other) => {
+    // A fault from before this other one would have shown sooner.
+    if (
+      other !== suspect &&
+      isObserved(other) &&
+      (isEarlier(other) || other.from < Math.min(demotedAt, suspect.from) - togetherMs)
+    )
+      return true
     const isAtStart = other.from - record.from < (isStop(other) ? briefMs : minOutageMs)
     const isSeparate = other.until < suspect.from - briefMs || isEarlier(other) || isOfOthers(other)
     return other !== suspect && !isOwn(other) && isAtStart && (isObserved(other) || isSeparate)
@@ -129,12 +158,19 @@ function backdated(suspect: Suspect, all: readonly Suspect[], record: RecordFact
   return { ...suspect, from: Math.min(suspect.from, ...signs.filter((at) => at >= earliest)) }
 }
 
+/** A broker that works out of the exporter's reach counts as lost again when any fault stalls its partitions. */
+function wasOutOfReach({ kind, loss }: Suspect, { losses }: RecordFacts): boolean {
+  if (kind === 'unconfirmed') return true
+  if (loss?.isFoundLost !== true) return false
+  return losses.some((other) => isSameServer(other, loss) && other.lostAt < loss.lostAt && !isConfirmed(other))
+}
+
 function explains(a: Suspect, b: Suspect, record: RecordFacts): boolean {
   if (b.loss !== undefined) return explainsLoss(a, b, record)
   if (isObserved(b) || (a.loss !== undefined && explainsLoss(b, a, record))) return false
   // A server that may only be out of the exporter's reach explains nothing that began while it still responded.
   if (a.loss !== undefined && !isConfirmed(a.loss) && !a.loss.isFoundLost && b.from < a.from - togetherMs) return false
-  if (a.kind === 'unconfirmed' && traitsOf(b).about === 'replication') return false
+  if (wasOutOfReach(a, record) && traitsOf(b).about === 'replication') return false
   // A symptom that ended in the loss of its own broker did not come from a later stop.
   const isLostBetween = (loss: Loss): boolean =>
     loss.lostAt > b.from && loss.lostAt < a.from && b.servers.some((server) => isSameServer(server, loss))

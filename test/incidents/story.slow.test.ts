@@ -484,6 +484,28 @@ it.each<[why: string, facts: Partial<IncidentRecord>, causes: CauseKind[]]>([
     { degraded: [isolated(3, 0, 8)], losses: [stop(3, 8, 90), stop(4, 19, 90)], demotions: [7_000, 18_000] },
     ['isolated', 'clean_stop'],
   ],
+  [
+    'a cut link whose leader is suspected much later',
+    { faults: [fault('link_broken', [1, 3], 0, 30)], degraded: [isolated(3, 0, 90)] },
+    ['link_broken'],
+  ],
+  [
+    'a crash long before a failed disk',
+    { losses: [crash(3, 6, 90)], faults: [fault('disk_failed', [1], 25, 90)] },
+    ['crash', 'disk_failed'],
+  ],
+  [
+    'a fault that casts doubt on a broker out of reach',
+    {
+      degraded: [isolated(3, 15, 30)],
+      unconfirmed: [span(0, 10)],
+      losses: [
+        crash(1, 0, 9, { cause: 'unknown', hasEnded: false, givenUpAt: undefined }),
+        crash(1, 18, 90, { cause: 'unknown', isFoundLost: true }),
+      ],
+    },
+    ['isolated', 'down'],
+  ],
 ])('a later cause does not displace %s', (_, facts, causes) => {
   expect(told([noWrites(0, 8)], facts).causes.map(({ kind }) => kind)).toEqual(causes)
 })

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
+import { intLists } from '../../src/model/int-lists.ts'
 import { firstHistory, type History } from '../../src/verdicts/history.ts'
 import { paceMode, triggered } from '../../src/verdicts/pace.ts'
+import { topologyOf } from '../support/views.ts'
 
 const begin = 1_000_000
 
@@ -83,4 +85,18 @@ describe('triggered', () => {
   ])('%s', (_, at, expected) => {
     expect([...triggered(changed({}), changed(at))].sort()).toEqual(expected)
   })
+})
+
+it.each<[why: string, before: number[], after: number[], expected: boolean]>([
+  ['are new on a listed broker', [], [1], true],
+  ['were known', [1], [1], false],
+  ['belong to a broker that has left', [], [2], false],
+])('whether the disks are polled for offline replicas that %s', (_, before, after, expected) => {
+  const brokers = [{ id: 1, host: 'a', port: 1, rack: undefined }]
+  const topology = topologyOf({ orders: [{ leader: -1, replicas: [1, 2] }] }, { brokers })
+  const withOffline = (ids: number[]): History => ({
+    ...changed({}),
+    topology: { ...topology, partitions: { ...topology.partitions, offline: intLists([ids]) } },
+  })
+  expect(triggered(withOffline(before), withOffline(after)).has('disks')).toBe(expected)
 })
