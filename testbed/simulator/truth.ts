@@ -250,7 +250,8 @@ export class Truth {
     if (write === 'leader_hung') this.hadHiddenFailure = true
     if (forMs < bounds.stallMs || (topic === canaryTopic && !isCanaryWriting)) return
     if (write === 'leader_hung' && topic === canaryTopic) this.#exposed.add(`${leader}`)
-    if (write !== 'stalled') return
+    // Only the leader's offsets distinguish a stalled partition from an idle one.
+    if (write !== 'stalled' || brokers.some(({ id, hiddenSince }) => id === leader && hiddenSince !== undefined)) return
     // A stall that another fault began is no symptom of a younger one.
     const hasLasted = (type: 'hung disk' | 'network', ...ids: number[]): boolean =>
       now - this.chronicle.activeSince(type, ids) >= bounds.stallMs

@@ -1,5 +1,6 @@
 /** Invariant 5: steps never contradict each other, and each can be carried out in the server's state. */
-import { brokerOf, isOnFailedDisk, nameOf, type Broker } from '../kafka/cluster.ts'
+import { bounds } from '../bounds.ts'
+import { brokerOf, isOnFailedDisk, nameOf, type Broker, type Cluster } from '../kafka/cluster.ts'
 import { voterNumberOf } from '../operator.ts'
 import { canaryTopic } from '../story.ts'
 import type { Moment, Objection } from './invariant.ts'
@@ -52,7 +53,7 @@ export function* stepsCanBeCarriedOut({ truth: { cluster, neverListed }, outputs
 export function* stepsStopNoNeededBroker({ truth: { cluster }, outputs }: Moment): Iterable<Objection> {
   for (const { action, kind, targets, text } of outputs.status.nextSteps) {
     if (kind !== 'broker' || (action !== 'stop' && action !== 'kill')) continue
-    if (cluster.quorumLeader === undefined) yield [`${action} without a quorum`, text]
+    if (isQuorumVisiblyLost(cluster)) yield [`${action} without a quorum`, text]
     for (const broker of targets.map((id) => brokerOf(cluster, Number(id)))) {
       const needing = cluster.partitions.find(
         (p) =>
@@ -64,4 +65,12 @@ export function* stepsStopNoNeededBroker({ truth: { cluster }, outputs }: Moment
       if (needing !== undefined) yield [`${action} for the only in-sync replica`, `${nameOf(needing)}: ${text}`]
     }
   }
+}
+
+/** The invariant's grace period covers a watched quorum. An unwatched ZooKeeper has a longer bound. */
+function isQuorumVisiblyLost({ quorumLeader, setup, voters, now }: Cluster): boolean {
+  if (quorumLeader !== undefined) return false
+  if (setup.mode !== 'zookeeper' || setup.withoutQuorumAddresses !== true) return true
+  const lastQuorumAt = Math.max(...voters.map(({ contactAt }) => contactAt))
+  return now - lastQuorumAt > bounds.unwatchedQuorumMs - bounds.quorumMs
 }
