@@ -82,4 +82,22 @@ export const reportStories: Readonly<Record<string, Story>> = {
       { after: 28, do: 'wait' },
     ],
   },
+  /** The broker had not registered again, and its absence from the metadata was taken for a clean stop. */
+  'fenced-broker-resumes-and-is-killed': {
+    setup: {
+      mode: 'elr',
+      brokers: 3,
+      topics: [{ name: 'orders', replicas: '31 13 23', minIsr: 2 }],
+      combined: true,
+      timing: 563,
+    },
+    acts: [
+      { after: 8, do: 'set-min-isr', topic: 'orders', minIsr: 1 },
+      { after: 4, do: 'pause', broker: 1 },
+      { after: 28, do: 'kill-voter', voter: 3 },
+      { after: 5, do: 'start', broker: 1 },
+      { after: 1, do: 'kill', broker: 1 },
+      { after: 3, do: 'heal' },
+    ],
+  },
 }

@@ -310,6 +310,12 @@ function isFoundLost({ kind, id, since }: Server, { seen }: FailoverHistory, { h
   return (since ?? at.mono) - answeredAt > maxJudgementGapMs
 }
 
+/** Whether a lost broker only registered again, or only responded again. */
+function hasNotServedSince({ id, relistedAt, backAt = -Infinity }: LostMember, { history, at }: Situation): boolean {
+  const unlistedAt = history.departures.unlistedAt.get(Number(id))
+  return backAt === relistedAt || (unlistedAt !== undefined && wallOf(unlistedAt, at) < backAt)
+}
+
 function withLoss(
   records: readonly Failover[],
   server: Server,
@@ -347,7 +353,7 @@ function withLoss(
       lostAt: Math.max(now, earlier.backAt ?? now),
       losses: earlier.losses + 1,
       earlierCauses: causesOf(earlier),
-      ...(earlier.relistedAt !== undefined && earlier.backAt === earlier.relistedAt && { hasNeverServed: true }),
+      ...(hasNotServedSince(earlier, current) && { hasNeverServed: true }),
     })
     // The controller of a combined node came up and exited, while its broker stayed down.
     const cameUpAt = ongoing.members.find((other) => isSame(other) && other.hasEnded)?.backAt ?? -Infinity

@@ -45,7 +45,7 @@ export interface LostMember {
   readonly earlyStartAt?: number | undefined
   /** The message, path or port that the broker logged for that start. */
   readonly startError?: string | undefined
-  /** The process that was lost had registered, but never responded. */
+  /** The process that was lost had only registered, or only responded. */
   readonly hasNeverServed?: boolean | undefined
   /** The distinct causes of the server's earlier losses in this failover. */
   readonly earlierCauses?: readonly LossCause[] | undefined
@@ -410,7 +410,7 @@ const causeRules = [
 function causeOf(evidence: LossEvidence): LossCause {
   for (const rule of causeRules) {
     const cause = rule(evidence)
-    // A start that fails deregisters just as a clean stop does.
+    // A start that fails deregisters just as a clean stop does, and a broker that never registered is absent anyway.
     if (cause === 'clean_stop' && evidence.member.hasNeverServed === true) return 'unknown'
     if (cause !== undefined) return cause
   }
