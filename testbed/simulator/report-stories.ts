@@ -100,4 +100,31 @@ export const reportStories: Readonly<Record<string, Story>> = {
       { after: 3, do: 'heal' },
     ],
   },
+  /** The failover ended as recovered before the first verdict on the quorum. */
+  'exporter-restarts-without-a-quorum': {
+    setup: {
+      mode: 'kraft',
+      brokers: 2,
+      topics: [
+        { name: 'orders', replicas: '21 12 12', minIsr: 1 },
+        { name: 'payments', replicas: '12 21', minIsr: 1 },
+      ],
+      combined: true,
+      racks: 2,
+      shortTimeouts: true,
+      timing: 782,
+      singleVoter: true,
+      withoutQuorumAddresses: true,
+    },
+    acts: [
+      { after: 6, do: 'hang-disk', broker: 1 },
+      { after: 19, do: 'pause', broker: 1 },
+      { after: 9, do: 'start', broker: 1 },
+      { after: 6, do: 'follow-steps' },
+      { after: 7, do: 'pause', broker: 1 },
+      { after: 0, do: 'restart-exporter', downSeconds: 1, keepsState: true },
+      { after: 3, do: 'heal' },
+      { after: 25, do: 'wait' },
+    ],
+  },
 }

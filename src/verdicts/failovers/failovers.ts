@@ -15,6 +15,7 @@ import type { FactName } from '../../model/sources.ts'
 import { eachOf, fieldsOf, fixed, time, type Shift } from '../../model/time-shift.ts'
 import { pendingCoordinators } from '../groups/coordinators.ts'
 import type { Server } from '../quorum/metadata-mode.ts'
+import { seemsAvailable } from '../quorum/quorum.ts'
 import type { Situation } from '../situation.ts'
 import { clusterMsOf } from '../ledger/account.ts'
 import { chronicMs, maxJudgementGapMs, passedMs, type Ledger } from '../ledger/ledger.ts'
@@ -154,6 +155,8 @@ const crashLoopMs = 360_000
  * restart loop.
  */
 const repeatedStopMs = 60_000
+/** A lost quorum shows within this time after the start, even through brokers. One that is not watched never does. */
+const firstQuorumVerdictMs = 60_000
 
 export function nextFailovers(last: FailoverHistory, previous: Moment, current: Moment): FailoverHistory {
   // Nothing is known before the first probe of the brokers.
@@ -389,11 +392,11 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
   const hasNoQuorum = isQuorumStillLost(current, current.history.coordinator ?? 'zookeeper')
   const isLoading =
     pendingCoordinators(current.view, current.judgement.brokers)?.some(({ state }) => state === 'loading') === true
-  // A controller responds before the election that restores the quorum. An exporter that has just restarted sees only
-  // that election, and not yet a lost quorum.
+  // A controller responds before the election that restores the quorum. An exporter that has just restarted has not yet
+  // seen that the quorum is still lost.
   const quorum = current.judgement.quorums.get(current.history.coordinator ?? 'zookeeper')
-  const isElecting = quorum?.available !== true && quorum?.leaderId === -1
-  const awaitsQuorum = record.quorumLostMs > 0 && (hasNoQuorum || isElecting)
+  const mayStillBeLost = quorum?.leaderId === -1 || current.at.mono - current.judgement.startedAt < firstQuorumVerdictMs
+  const awaitsQuorum = record.quorumLostMs > 0 && (hasNoQuorum || (mayStillBeLost && seemsAvailable(quorum) !== true))
   const isOver = !isLoading && !awaitsQuorum && members.every(({ overAt }) => overAt !== undefined)
   const controllerChanged = current.history.controllerChanges.count > previous.history.controllerChanges.count
   return {
