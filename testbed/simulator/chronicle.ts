@@ -23,6 +23,9 @@ export class Chronicle {
   readonly #turns = new Set<string>()
   #active = new Map<string, Mutable<Injection>>()
   #hasForgotten = false
+  /** The brokers whose port was closed in the last second, and the kills of such brokers. Those change no fact. */
+  #closed = new Set<string>()
+  readonly #unseenKills = new Set<Injection>()
 
   readonly #suspectedUntil = new Map<number, number>()
   readonly #leaders = new Map<Partition, { readonly leader: number; readonly since: number }>()
@@ -75,12 +78,14 @@ export class Chronicle {
         this.#hasForgotten &&
         injection.from <= cluster.watchedSince &&
         servers.every((name) => name.startsWith('voter'))
-      if (injection.shownBy >= now && !isNeverSeen)
+      if (injection.shownBy >= now && !isNeverSeen && !this.#unseenKills.has(injection))
         injection.shownBy =
           showsInMs === undefined ? Infinity : Math.min(injection.shownBy, now + showsInMs + bounds.togetherMs)
       active.set(key, injection)
     }
     this.#active = active
+    const closed = cluster.brokers.filter(({ process }) => process === 'down' || process === 'starting')
+    this.#closed = new Set(closed.map(({ id }) => `broker ${id}`))
     this.#turns.clear()
     for (const partition of cluster.partitions) {
       const { leader } = partition
@@ -108,6 +113,7 @@ export class Chronicle {
       shownBy: Infinity,
       hasTurn: type === 'stop' && isHeld,
     }
+    if (type === 'kill' && servers.some((server) => this.#closed.has(server))) this.#unseenKills.add(injection)
     this.injections.push(injection)
     return injection
   }

@@ -120,9 +120,11 @@ function keepSessions(cluster: Cluster): void {
   for (const broker of brokers) {
     const { session } = broker
     if (isAlive(broker)) {
+      // A process that resumes sends its overdue heartbeat at once.
+      const isOverdue = now - broker.contactAt > timeouts.heartbeatMs
       broker.contactAt = now
       if (session === undefined) noteChange(cluster)
-      if (session === undefined || (now + broker.id * stepMs) % timeouts.heartbeatMs === 0)
+      if (session === undefined || isOverdue || (now + broker.id * stepMs) % timeouts.heartbeatMs === 0)
         broker.session = { number: session?.number ?? ++cluster.sessionCount, expiresAt: now + timeouts.sessionMs }
     } else if (session !== undefined) {
       cluster.isSettled = false
