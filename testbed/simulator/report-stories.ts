@@ -127,4 +127,31 @@ export const reportStories: Readonly<Record<string, Story>> = {
       { after: 25, do: 'wait' },
     ],
   },
+  /** The controller's exit in a failed start was taken for the broker's earlier clean stop. */
+  'failed-start-after-a-missed-loss': {
+    setup: {
+      mode: 'elr',
+      brokers: 5,
+      topics: [{ name: 'orders', replicas: '53 21 35 42 15', minIsr: 2 }],
+      combined: true,
+      racks: 3,
+      canary: true,
+      answersLate: true,
+      timing: 798,
+      singleVoter: true,
+      followsLogs: true,
+    },
+    acts: [
+      { after: 8, do: 'kill-voter', voter: 1 },
+      { after: 40, do: 'start-voter', voter: 1 },
+      { after: 9, do: 'follow-steps' },
+      { after: 0, do: 'kill-voter', voter: 1 },
+      { after: 1, do: 'restart-exporter', downSeconds: 1, keepsState: false },
+      { after: 1, do: 'start-voter', voter: 1 },
+      { after: 2, do: 'heal' },
+      { after: 12, do: 'stop', broker: 1 },
+      { after: 7, do: 'fail-start', broker: 1, error: 'stray-directory' },
+      { after: 5, do: 'fail-start', broker: 1, error: 'stray-directory' },
+    ],
+  },
 }

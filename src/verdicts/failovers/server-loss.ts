@@ -463,10 +463,11 @@ export function withCauseOfProcess(
     ({ kind, id, host, hasEnded: hasExited }) =>
       kind === 'broker' && host === member.host && hasExited && voters.includes(Number(id)),
   )
+  if (broker === undefined || others.some(({ cause }) => cause !== broker.cause)) return member
   // The controller also comes up in a start that the broker does not survive. That exit is not the broker's last one.
-  if (broker === undefined || member.losses > broker.losses || others.some(({ cause }) => cause !== broker.cause))
-    return member
-  return { ...member, cause: broker.cause }
+  // The counts alone do not show it, because the exporter may have missed an earlier loss of the controller.
+  const isLaterExit = member.losses > 1 && member.lostAt - broker.lostAt > leavesWithinMs
+  return isLaterExit || member.losses > broker.losses ? member : { ...member, cause: broker.cause }
 }
 
 /** Records a failed start that only the probes show. The broker's log, where it is followed, says more. */
