@@ -1,6 +1,6 @@
 /** Invariant 6: the counters, the failovers and the incidents give one duration, and it is the client's. */
 import type { Incident } from '../../../src/model/incident.ts'
-import { without } from '../../nights/oracle/periods.ts'
+import { union, without } from '../../nights/oracle/periods.ts'
 import type { Injection } from '../../story/truth.ts'
 import { bounds } from '../bounds.ts'
 import type { Partition } from '../kafka/cluster.ts'
@@ -52,15 +52,11 @@ export function* countersAgreeWithIncidents({ truth, outputs }: Moment): Iterabl
 
 const isOfProcess = ({ type }: Injection): boolean => ['kill', 'stop', 'unclean stop', 'pause'].includes(type)
 
-/** With another fault, writes can fail before the servers are lost or after they run again. Only the incident must have that time. */
+/** With another fault, writes can fail while all servers run. Only the incident must have that time. */
 function otherFaultsMs({ chronicle: { injections }, outages }: Truth, topic: string): number {
   const losses = injections.filter(isOfProcess)
   if (losses.length === injections.length) return 0
-  const down = {
-    from: Math.min(...losses.map(({ from }) => from)),
-    until: Math.max(...losses.map(({ until }) => until)),
-  }
-  const outside = (outages.get(topic) ?? []).flatMap((outage) => without(outage, [down]))
+  const outside = (outages.get(topic) ?? []).flatMap((outage) => without(outage, union(losses)))
   return sum(outside.map(({ from, until }) => until - from + bounds.durationMs))
 }
 
