@@ -4,6 +4,25 @@ import type { Story } from './story.ts'
 const orders = (replicas: string, minIsr: number) => [{ name: 'orders', replicas, minIsr }]
 
 export const stopStories: Readonly<Record<string, Story>> = {
+  /** A turn counted on the vote of a node that had already handed over its partitions. */
+  'combined-node-votes-during-its-shutdown': {
+    setup: {
+      mode: 'kraft',
+      brokers: 4,
+      topics: [{ name: 'orders', replicas: '312 432 123 234', minIsr: 1 }],
+      combined: true,
+      shortTimeouts: true,
+      answersLate: true,
+      timing: 190,
+    },
+    acts: [
+      { after: 4, do: 'wait' },
+      { after: 1, do: 'stop', broker: 4 },
+      { after: 1, do: 'stop', broker: 1 },
+      { after: 0, do: 'try-turns' },
+      { after: 5, do: 'wait' },
+    ],
+  },
   /** A stop relied on a broker whose log already showed its shutdown. */
   'shutdown-waits-for-an-election': {
     setup: {

@@ -6,6 +6,7 @@ import { addressText } from '../../model/address.ts'
 import { memoize } from '../../model/memoize.ts'
 import { mergeStops, type Stop } from '../../model/turns.ts'
 import { leadingServer, type ServerState } from '../../model/zookeeper.ts'
+import { hasJustHandedOver } from '../brokers/handovers.ts'
 import { presenceOf } from '../brokers/presence.ts'
 import { cutOffBrokers } from '../quorum/broker-servers.ts'
 import { decidesFailover } from '../quorum/metadata-mode.ts'
@@ -193,7 +194,22 @@ function withoutVoters(situation: Situation, stop: Stop, held: Stop): Evidence {
   if (evidence.objections.length > 0 || verdict?.failureMargin === undefined) return evidence
   const counted = [...named, ...held.controllers].filter((name) => controllerAnswers(situation, name) === false)
   const unnoticed = unnoticedFailures(situation, verdict) - voting(counted)
-  return verdict.failureMargin < stopping + unnoticed ? fails({ cause: 'margin_unknown', quorum: 'kraft' }) : evidence
+  if (verdict.failureMargin < stopping + unnoticed) return fails({ cause: 'margin_unknown', quorum: 'kraft' })
+  const brokers = votersShuttingDown(situation).filter(
+    (id) => !stop.brokers.has(id) && !held.brokers.has(id) && mayBeVoting(situation, verdict, String(id)),
+  )
+  const needsThem = verdict.failureMargin < stopping + Math.max(0, unnoticed) + brokers.length
+  return needsThem ? fails({ cause: 'open_fault', clause: 'possibly shutting down', brokers }) : evidence
+}
+
+/** A combined node hands over its partitions first, and votes until its broker has shut down. */
+function votersShuttingDown({ history, judgement, at }: Situation): readonly number[] {
+  return (history.quorums.kraft?.voters ?? []).filter((id) => {
+    const broker = judgement.brokers.get(id)
+    return broker?.state === 'up'
+      ? hasJustHandedOver(history.handovers, id, at.mono)
+      : broker?.session.isStopping === true
+  })
 }
 
 /** A controller that the leader still counts after this long without a response is unreachable only for the exporter. */
