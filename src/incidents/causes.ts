@@ -248,10 +248,13 @@ function explainsSymptom(a: Suspect, b: Suspect): boolean {
     return b.from <= a.until + togetherMs && b.until <= a.until + shutdownMs
   // The servers connect to each other too.
   if (isOfCertificate(a)) return a.kind !== 'exporter_certificate' && a.servers.length > 0
+  // Every start and stop leaves a broker unlisted for a moment.
+  if (a.kind === 'session_expired' && lengthOf(a) < minOutageMs && !isBrief) return false
   if (a.loss === undefined) return shareServer(a, b) || (isOfDisk(a) && b.until <= (a.fault?.from ?? 0) + briefMs)
   // A broker that has started is not listed until it has caught up with the metadata.
-  if (shareServer(a, b))
-    return b.kind === 'session_expired' || (b.kind !== 'address_wrong' && b.until <= a.until + 2 * briefMs)
+  if (shareServer(a, b) && b.kind === 'session_expired') return true
+  // A lasting symptom that began after the broker was in sync again is a new fault.
+  if (shareServer(a, b)) return b.kind !== 'address_wrong' && b.from <= recoveredAt && b.until <= a.until + 2 * briefMs
   // Other brokers wait for a lost one until Kafka drops it.
   return a.loss.kind === 'broker' && b.until <= (a.loss.givenUpAt ?? a.until) + minOutageMs
 }

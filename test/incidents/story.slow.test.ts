@@ -522,3 +522,9 @@ it('a shutdown is not dated to the silence before it', () => {
     'Broker 1 stopped responding and later stopped cleanly',
   )
 })
+
+it.each([28, 90])('a link that fails from just after a restart until %i s is no maintenance', (until) => {
+  const faults = [fault('session_expired', [1], 12, 12), fault('link_broken', [1, 2], 15, until)]
+  const facts = { faults, losses: [stop(1, 0, 12, { isInTurn: true })], isDisruptive: false }
+  expect(told([noWrites(15, 28)], facts).kind).toBe('outage')
+})
