@@ -466,7 +466,7 @@ export function withCauseOfProcess(
   if (broker === undefined || others.some(({ cause }) => cause !== broker.cause)) return member
   // The controller also comes up in a start that the broker does not survive. That exit is not the broker's last one.
   // The counts alone do not show it, because the exporter may have missed an earlier loss of the controller.
-  const isLaterExit = member.losses > 1 && member.lostAt - broker.lostAt > leavesWithinMs
+  const isLaterExit = member.losses > 1 && broker.failedStartAt !== undefined
   return isLaterExit || member.losses > broker.losses ? member : { ...member, cause: broker.cause }
 }
 
