@@ -292,10 +292,6 @@ const sentences: Readonly<Record<Cause, (phrases: Phrases) => Sentence>> = {
   }),
   migration: ofMigration,
   migration_unchecked: ofMigration,
-  migration_unread: () => ({
-    text: 'only a request for a turn checks that the KRaft controller still notifies the brokers in ZooKeeper mode',
-    todo: 'Run may-stop without --ask, or list every controller in --kafka.controller.',
-  }),
   migration_repair: () => ({
     text: 'partitions can be unavailable until the last broker in ZooKeeper mode is back in KRaft mode',
   }),

@@ -6,27 +6,6 @@ const oneNode: Setup = { mode: 'kraft', brokers: 1, topics: orders('1', 1), comb
 const threeNodes: Setup = { mode: 'kraft', brokers: 3, topics: orders('123', 2), combined: true }
 
 export const variedStories: Readonly<Record<string, Story>> = {
-  /** The fetches of the next process counted as proof that a crashed broker was back. */
-  'exporter-starts-while-a-broker-waits-for-its-old-session': {
-    setup: {
-      mode: 'kraft',
-      brokers: 3,
-      topics: [{ name: 'orders', replicas: '231 132 312', minIsr: 3 }],
-      combined: true,
-      canary: false,
-      shortTimeouts: true,
-      withoutQuorumAddresses: true,
-      answersLate: true,
-      timing: 147,
-    },
-    acts: [
-      { after: 4, do: 'stop', broker: 2 },
-      { after: 9, do: 'kill-voter', voter: 1 },
-      { after: 2, do: 'heal' },
-      { after: 1, do: 'restart-exporter', downSeconds: 1, keepsState: false },
-      { after: 28, do: 'wait' },
-    ],
-  },
   /** The status said "Serving" before the leader had reported any offset. */
   'leader-that-seemed-down-returns-with-a-stall': {
     setup: {

@@ -233,7 +233,7 @@ const stallSuspectsOf = memoize(
 function hasKeptFetching(facts: Facts, id: number, { isPortClosed, since, firstFetchMs = Infinity }: Silence): boolean {
   const { view, before } = facts
   if ((lastMetadataFetchOf(view, id) ?? -Infinity) - firstFetchMs < minFetchingMs) return false
-  if (!isPortClosed) return true
+  if (!isPortClosed || !hasEverResponded(facts, id)) return true
   // After a crash, the next process fetches too, while it waits for the old session to expire.
   const electedAt = before.quorums.kraft?.elections.recent.at(-1)?.at ?? since
   const listedForMs = (view.topology?.at.mono ?? since) - Math.max(since, electedAt)

@@ -2,7 +2,7 @@
 import { quorumProofs } from '../quorum/proof.ts'
 import type { Evidence, Objection, Question } from '../what-if/objections.ts'
 import { frozenAfterMs } from './memory.ts'
-import { needsFreshWrite, notifiesBrokers } from './notifications.ts'
+import { notifiesBrokers } from './notifications.ts'
 import { migrationOf, type Migration } from './phase.ts'
 import {
   hasLeftover,
@@ -96,11 +96,9 @@ function ofBrokers(migration: Migration, { situation, running, held, takenAt }: 
   if (phase === 'hybrid') {
     // The controller notifies brokers in ZooKeeper mode only after it has written to ZooKeeper.
     if (isWriting === false) return unchecked('zookeeper_not_written')
-    if (brokers.migration.length === 0) return undefined
-    if (!notifiesBrokers(migration, situation, takenAt)) return unchecked('flags')
-    // An election since the last poll may have finalized the migration.
-    const isUnread = takenAt === undefined && situation.judgement.failsOver && needsFreshWrite(situation)
-    return isUnread ? { cause: 'migration_unread' } : undefined
+    return brokers.migration.length === 0 || notifiesBrokers(migration, situation, takenAt)
+      ? undefined
+      : unchecked('flags')
   }
   if (phase !== 'initial' && phase !== 'rollback') return undefined
   const goesForward = brokers.zookeeper.some((id) => running.has(id))

@@ -159,7 +159,6 @@ const rules = {
   open_fault: { reason: 'open-fault', answer: 'unknown' },
   migration: { reason: 'migration', answer: 'no' },
   migration_unchecked: { reason: 'unchecked-migration', answer: 'unknown' },
-  migration_unread: { reason: 'unchecked-migration', answer: 'unknown', mayBeOutdated: true },
   migration_repair: { reason: 'migration', answer: 'no' },
   turn: { reason: 'turn', answer: 'no' },
   terminating: { reason: 'terminating', answer: 'no' },

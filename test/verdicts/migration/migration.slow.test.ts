@@ -296,16 +296,10 @@ describe('while the leader of the controllers is hidden', () => {
     expect(isUnchecked(scene.set({ isWriting }, 3), takenAt)).toBe(!isWriting)
   })
 
-  it('a question gets no yes, but lets the caller go on to ask for a turn', () => {
-    const scene = hybrid(hidden()).set({ brokers: ['kraft', 'migration', 'migration'] })
-    expect(answerTo(scene.store, last)).toMatchObject({ answer: 'unknown', isProvisional: true })
-  })
-
   it('an election ends the yes at once', () => {
     const scene = hybrid(hidden()).set({ brokers: ['kraft', 'migration', 'migration'] })
-    const takenAt = scene.store.now.mono
-    expect(isUnchecked(scene.set({}, 3), takenAt)).toBe(false)
-    expect(isUnchecked(scene.set({ leaderEpoch: 16 }, 3), takenAt)).toBe(true)
+    expect(isUnchecked(scene)).toBe(false)
+    expect(isUnchecked(scene.set({ leaderEpoch: 16 }, 3))).toBe(true)
   })
 
   it("the followers' flags prove nothing", () => {
