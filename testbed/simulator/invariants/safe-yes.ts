@@ -1,6 +1,6 @@
 /** Invariant 1: after a yes, the stop costs the client nothing that was not accepted, or that waiting could avoid. */
 import type { StopAnswer } from '../exporter.ts'
-import { brokerOf } from '../kafka/cluster.ts'
+import { brokerOf, fork } from '../kafka/cluster.ts'
 import { actOnBroker } from '../kafka/faults.ts'
 import { acceptingFragile, questionsFor, type Question } from '../questions.ts'
 import { costsOf, type Cost } from '../stop-cost.ts'
@@ -26,7 +26,7 @@ export function* stopIsSafe(
 ): Iterable<Objection> {
   let costs = answer === 'yes' ? realCosts(truth, question) : []
   if (costs.length === 0) return
-  for (const cluster of truth.apparentClusters(request)) {
+  for (const cluster of [fork(truth.cluster), ...truth.apparentClusters(request)]) {
     // A process that has not opened its port yet cannot be distinguished from one that is down.
     for (const id of question.brokers)
       if (brokerOf(cluster, id).process === 'starting') actOnBroker(cluster, 'kill', id)
