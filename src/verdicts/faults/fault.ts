@@ -22,7 +22,7 @@ export type Subject = Readonly<Record<string, string>>
 export interface Watched extends Situation {
   readonly sources: ReadonlyMap<string, SourceStatus>
   readonly bootstrapServers: readonly string[]
-  readonly failovers: Pick<FailoverHistory, 'runs'>
+  readonly failovers: Pick<FailoverHistory, 'runs' | 'records'>
 }
 
 /** One fault, as a detector reports it. */

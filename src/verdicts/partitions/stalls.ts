@@ -42,6 +42,8 @@ const maxCommitMs = 10_000
 const suspectAfterMs = 500
 /** A leader may fail to report a partition for this long, as during a leader change. After that it is unknown. */
 const maxUnreadMs = 5_000
+/** Enough to confirm a stall. On a busy leader, some partition may be suspect at every poll. */
+const maxProvingPolls = 5
 
 /** A partition whose leader is not down, but did not report its offsets. */
 interface Unread extends LedPartition {
@@ -65,8 +67,8 @@ export interface StallHistory {
   readonly unreadLeaders: readonly number[]
   /** Every poll so far had a suspected stall or an unread partition, so nothing shows yet that writes complete. */
   readonly isUndecided: boolean
-  /** The leaders that may have run out of the exporter's sight, until they report their partitions without a suspected stall. */
-  readonly unprovenLeaders: ReadonlySet<number>
+  /** The leaders that may have run out of the exporter's sight, until they report their partitions without a suspected stall. Each has its number of polls left. */
+  readonly unprovenLeaders: ReadonlyMap<number, number>
   /** One of those responds again. */
   readonly awaitsLeader: boolean
   /** `mono` ms of the last poll that found a standstill which is still too short to be a stall. */
@@ -82,7 +84,7 @@ export const noStallHistory: StallHistory = {
   refused: new Map(),
   unreadLeaders: [],
   isUndecided: false,
-  unprovenLeaders: new Set(),
+  unprovenLeaders: new Map(),
   awaitsLeader: false,
   suspectedAt: -Infinity,
   changedAt: -Infinity,
@@ -102,7 +104,7 @@ export interface StallInputs {
 
 export function nextStallHistory(before: StallHistory, inputs: StallInputs): StallHistory {
   const next = withFact(before, inputs)
-  const awaitsLeader = [...next.unprovenLeaders].some((id) => inputs.brokers.get(id)?.state === 'up')
+  const awaitsLeader = [...next.unprovenLeaders.keys()].some((id) => inputs.brokers.get(id)?.state === 'up')
   return awaitsLeader === next.awaitsLeader ? next : { ...next, awaitsLeader }
 }
 
@@ -216,7 +218,11 @@ interface Poll {
 function withPoll(before: StallHistory, poll: Poll, partitions: Partitions, brokers: BrokerVerdicts): StallHistory {
   const { offsets, commits, now } = poll
   const reached = reachOf(brokers)
-  const unprovenLeaders = silentLeaders(partitions, brokers)
+  const unprovenLeaders = new Map(silentLeaders(partitions, brokers).map((id) => [id, maxProvingPolls]))
+  const keepUnproven = (leader: number): void => {
+    const pollsLeft = (before.unprovenLeaders.get(leader) ?? 0) - 1
+    if (pollsLeft > 0 && !unprovenLeaders.has(leader)) unprovenLeaders.set(leader, pollsLeft)
+  }
   const [backlogAt, unreadAt] = [before.backlogs.byRow(), indexByRow(before.unread)]
   // Topics may have been created or deleted during the poll. Where that happens all the time, every poll is affected.
   const polledRows = offsets.layout === partitions.layout ? undefined : mapRows(offsets.layout, partitions.layout)
@@ -236,7 +242,7 @@ function withPoll(before: StallHistory, poll: Poll, partitions: Partitions, brok
       if (isOutOfSight) unread.push({ row, leader, since: -Infinity })
       else unread.push(withRefusal(known ?? { row, leader, since: poll.startedAt }, poll, polledRow))
       if (last !== undefined && !isOutOfSight) backlogs.push(last)
-      if (polledRow >= 0 && before.unprovenLeaders.has(leader)) unprovenLeaders.add(leader)
+      if (polledRow >= 0) keepUnproven(leader)
       continue
     }
     const backlog = isBehind(commits, polledRow) ? nextBacklog(last, row, leader, poll, polledRow) : undefined
@@ -246,7 +252,7 @@ function withPoll(before: StallHistory, poll: Poll, partitions: Partitions, brok
       backlogs.push(backlog)
       const mayBeStalled = Number.isNaN(backlog.stalledSince) && backlog.standstillMs >= suspectAfterMs
       isSuspect ||= mayBeStalled
-      if (mayBeStalled && before.unprovenLeaders.has(leader)) unprovenLeaders.add(leader)
+      if (mayBeStalled) keepUnproven(leader)
     }
   }
   const isUndecided = (isSuspect || unread.length > 0) && (before.stalls === undefined || before.isUndecided)
@@ -255,9 +261,9 @@ function withPoll(before: StallHistory, poll: Poll, partitions: Partitions, brok
 }
 
 /** The leaders that do not respond, although their process may run. */
-function silentLeaders({ leader }: Partitions, brokers: BrokerVerdicts): Set<number> {
+function silentLeaders({ leader }: Partitions, brokers: BrokerVerdicts): readonly number[] {
   const silent = [...brokers].filter(([, verdict]) => verdict.state !== 'up' && !hasClosedPort(verdict))
-  return new Set(silent.map(([id]) => id).filter((id) => leader.includes(id)))
+  return silent.map(([id]) => id).filter((id) => leader.includes(id))
 }
 
 /** Ends the stalls that were kept only until the replicas would rule out a shrunk ISR. */

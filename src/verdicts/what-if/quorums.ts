@@ -6,7 +6,6 @@ import { addressText } from '../../model/address.ts'
 import { memoize } from '../../model/memoize.ts'
 import { mergeStops, type Stop } from '../../model/turns.ts'
 import { leadingServer, type ServerState } from '../../model/zookeeper.ts'
-import { hasJustHandedOver } from '../brokers/handovers.ts'
 import { presenceOf } from '../brokers/presence.ts'
 import { cutOffBrokers } from '../quorum/broker-servers.ts'
 import { decidesFailover } from '../quorum/metadata-mode.ts'
@@ -196,19 +195,26 @@ function withoutVoters(situation: Situation, stop: Stop, held: Stop): Evidence {
   const unnoticed = unnoticedFailures(situation, verdict) - voting(counted)
   if (verdict.failureMargin < stopping + unnoticed) return fails({ cause: 'margin_unknown', quorum: 'kraft' })
   const brokers = votersShuttingDown(situation).filter(
-    (id) => !stop.brokers.has(id) && !held.brokers.has(id) && mayBeVoting(situation, verdict, String(id)),
+    (id) =>
+      !stop.brokers.has(id) &&
+      !leavingServers(situation).brokers.has(id) &&
+      mayBeVoting(situation, verdict, String(id)),
   )
   const needsThem = verdict.failureMargin < stopping + Math.max(0, unnoticed) + brokers.length
   return needsThem ? fails({ cause: 'open_fault', clause: 'possibly shutting down', brokers }) : evidence
 }
 
+/** A broker that still responds this long after it left its ISRs has dropped out for another reason. */
+const maxHandoverMs = 60_000
+
 /** A combined node hands over its partitions first, and votes until its broker has shut down. */
 function votersShuttingDown({ history, judgement, at }: Situation): readonly number[] {
   return (history.quorums.kraft?.voters ?? []).filter((id) => {
     const broker = judgement.brokers.get(id)
-    return broker?.state === 'up'
-      ? hasJustHandedOver(history.handovers, id, at.mono)
-      : broker?.session.isStopping === true
+    if (broker?.state !== 'up') return broker?.session.isStopping === true
+    const leftAt = history.handovers.leftAt.get(id) ?? -Infinity
+    const returnedAt = history.sessions.responseTimes.get(id)?.silence?.to ?? -Infinity
+    return returnedAt < leftAt && at.mono - leftAt < maxHandoverMs
   })
 }
 
