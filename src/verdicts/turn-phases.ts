@@ -27,7 +27,7 @@ import { exitEvidenceByBroker, isFatalEvent } from './brokers/exit-causes.ts'
 import { sharingAnIsr } from './brokers/handovers.ts'
 import { lastResponseAt } from './brokers/responses.ts'
 import { kraftTimeoutMs, zookeeperTimeoutMs } from './brokers/session-timeout.ts'
-import { hasExitedAgain, relistedAtOf } from './failovers/failed-restart.ts'
+import { hasFailedAgain, relistedAtOf } from './failovers/failed-restart.ts'
 import { isPreferred } from './partitions/replication.ts'
 import { serversOf, type Server } from './quorum/metadata-mode.ts'
 import { seemsAvailable } from './quorum/quorum.ts'
@@ -215,7 +215,7 @@ function brokerExit({ id: name, exit }: TurnServer, seen: StopEvidence, moment: 
   const id = Number(name)
   const hasFailedToStart =
     (seen.hasStarted === true && downReasonOf(judgement, id) === 'refused') ||
-    (seen.wasRelisted === true && hasExitedAgain(id, moment))
+    (seen.wasRelisted === true && hasFailedAgain(id, moment))
   if (hasFailedToStart || judgement.exitCauses.has(id)) return 'unclean'
   if (exit !== undefined) return exit
   if (exitEvidenceByBroker(history.logs?.newest ?? []).get(id)?.phase === 'stopping') return 'clean'

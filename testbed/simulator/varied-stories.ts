@@ -284,6 +284,22 @@ export const variedStories: Readonly<Record<string, Story>> = {
       { after: 18, do: 'wait' },
     ],
   },
+  /** The hang counted as part of the restart, although the broker had registered and lost its session again. */
+  'broker-hangs-before-its-first-response': {
+    setup: {
+      mode: 'zookeeper',
+      brokers: 3,
+      topics: orders('123 231 312', 2),
+      shortTimeouts: true,
+      answersLate: true,
+      timing: 307,
+    },
+    acts: [
+      { after: 10, do: 'roll', brokers: [2], downSeconds: 3 },
+      { after: 9, do: 'pause', broker: 2 },
+      { after: 22, do: 'wait' },
+    ],
+  },
   /** The title dated the hung disk to the start of the isolation. */
   'disk-hangs-on-an-isolated-broker': {
     setup: { mode: 'kraft', brokers: 3, topics: orders('231 123 312', 1), canary: true },

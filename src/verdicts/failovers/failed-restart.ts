@@ -1,5 +1,5 @@
 /**
- * Detects a restarted broker that exits again before it has answered a probe. Its port looks closed throughout. That
+ * Detects a restarted broker that exits or hangs before it has answered a probe. It looks down throughout. That
  * alone proves nothing, because a load balancer refuses connections until the new process has passed its health check.
  */
 import { wallOf } from '../../model/instant.ts'
@@ -21,9 +21,12 @@ export function relistedAtOf(id: number, { at, view, history }: Moment): number 
 }
 
 /** For a broker that Kafka has listed again: whether Kafka has dropped it once more, or writes wait for it. */
-export function hasExitedAgain(id: number, { history, judgement }: Moment): boolean {
-  if (!isPortClosed(downReasonOf(judgement, id))) return false
-  if (history.departures.unlistedAt.get(id) !== undefined) return true
+export function hasFailedAgain(id: number, { history, judgement }: Moment): boolean {
+  const reason = downReasonOf(judgement, id)
+  const isDropped = history.departures.unlistedAt.get(id) !== undefined
+  // A broker that is still starting does not respond either, so only the end of its new session proves a hang.
+  if (!isPortClosed(reason)) return reason === 'hung' && isDropped
+  if (isDropped) return true
   const { stalls, partitions } = judgement
   if (stalls === undefined || stalls.layout !== partitions?.layout) return false
   return stalls.rows.some((row) => listHas(partitions.isr, row, id))

@@ -16,7 +16,7 @@ import { provenAlive } from '../brokers/unseen.ts'
 import { rowsLedBy } from '../partitions/leader-rows.ts'
 import type { Server } from '../quorum/metadata-mode.ts'
 import { isPortClosed, type Situation } from '../situation.ts'
-import { hasExitedAgain, relistedAtOf } from './failed-restart.ts'
+import { hasFailedAgain, relistedAtOf } from './failed-restart.ts'
 import { lostQuorum } from '../quorum/proof.ts'
 import { sessionStateOf } from '../brokers/session-state.ts'
 
@@ -171,7 +171,7 @@ function followBroker(member: LostMember, situation: Situation): LostMember {
     ...(mayHaveStoppedWithoutQuorum(member, situation) && { hadNoQuorum: true }),
     relistedAt,
     // A broker that is back and down is a new loss.
-    backAt: member.backAt ?? (relistedAt !== undefined && hasExitedAgain(id, situation) ? relistedAt : undefined),
+    backAt: member.backAt ?? (relistedAt !== undefined && hasFailedAgain(id, situation) ? relistedAt : undefined),
     neededAt: isNeeded ? metadata.readAt : member.neededAt,
     givenUpAt,
     ...electionProgress(member, metadata, situation),
