@@ -1,8 +1,9 @@
 /** Invariant 1: after a yes, the stop costs the client nothing that was not accepted, or that waiting could avoid. */
 import type { StopAnswer } from '../exporter.ts'
-import { brokerOf, fork } from '../kafka/cluster.ts'
+import { brokerOf, fork, type Cluster } from '../kafka/cluster.ts'
 import { actOnBroker } from '../kafka/faults.ts'
 import { acceptingFragile, questionsFor, type Question } from '../questions.ts'
+import { answersExporter } from '../sources/world.ts'
 import { costsOf, type Cost } from '../stop-cost.ts'
 import type { Request, Truth } from '../truth.ts'
 import type { Moment, Objection } from './invariant.ts'
@@ -28,13 +29,20 @@ export function* stopIsSafe(
   if (costs.length === 0) return
   for (const cluster of [fork(truth.cluster), ...truth.apparentClusters(request)]) {
     // A process that has not opened its port yet cannot be distinguished from one that is down.
-    for (const id of question.brokers)
-      if (brokerOf(cluster, id).process === 'starting') actOnBroker(cluster, 'kill', id)
+    for (const id of question.brokers) if (startsUnseen(cluster, id, request)) actOnBroker(cluster, 'kill', id)
     const apparent = costsOf(cluster, question, truth.turns.held)
     costs = costs.filter(({ subject }) => apparent.some((cost) => cost.subject === subject))
   }
   for (const { kind, subject } of costs)
     yield [`the stop ${request === 'turn' ? 'with a turn ' : ''}${kind}`, `${subject}, ${question.query}: ${text}`]
+}
+
+/** A broker may register a second before it opens its port. A question learns of that only from another broker. */
+function startsUnseen(cluster: Cluster, id: number, request: Request): boolean {
+  const { process, servesFrom } = brokerOf(cluster, id)
+  if (process !== 'running') return process === 'starting'
+  const isAnyResponding = cluster.brokers.some((broker) => answersExporter(cluster, broker))
+  return request === 'question' && cluster.now < servesFrom && !isAnyResponding
 }
 
 /** Playing a fork takes longer than a judgement, and its result changes only with the cluster. */
