@@ -8,6 +8,7 @@ import { listHas } from '../model/int-lists.ts'
 import { memoize } from '../model/memoize.ts'
 import { podText } from '../model/pods.ts'
 import { isSameServer, serversIn, stopOf, type Stop } from '../model/turns.ts'
+import { runsUnseen } from '../verdicts/brokers/brokers.ts'
 import { presenceOf } from '../verdicts/brokers/presence.ts'
 import { isImpaired } from '../verdicts/brokers/standing.ts'
 import { hasLagJustFallen } from '../verdicts/partitions/replica-lag.ts'
@@ -430,10 +431,12 @@ function keepsReplicas({ situation, effects }: Case): Evidence | undefined {
  */
 function mayCatchUp(situation: GateSituation, id: number): boolean {
   const { judgement, sources } = situation
-  if (hasLagJustFallen(situation, id)) return true
+  const broker = judgement.brokers.get(id)
+  // The log ends of a broker that is out of reach cannot be read, so nothing shows that it is stuck.
+  const isOutOfReach = broker?.state === 'down' && broker.reason !== 'hung' && broker.presence !== 'starting'
+  if (isOutOfReach || runsUnseen(broker) || hasLagJustFallen(situation, id)) return true
   const trend = judgement.degradation?.catchUp.get(id) ?? 'unknown'
   if (trend !== 'unknown') return trend === 'shrinking'
-  const broker = judgement.brokers.get(id)
   const willBeKnown = sources.has('replicas') && !areLogEndsWithheld(situation)
   const isWorking = broker?.state === 'up' && !isImpaired(broker.degraded)
   return willBeKnown && isWorking && !hasLastedAMinute(situation, 'under_replicated', id)

@@ -2,6 +2,46 @@
 import type { Story } from './story.ts'
 
 export const reportStories: Readonly<Record<string, Story>> = {
+  /** The fetches of the next process counted as proof that a crashed broker was back. */
+  'exporter-starts-while-a-broker-waits-for-its-old-session': {
+    setup: {
+      mode: 'kraft',
+      brokers: 3,
+      topics: [{ name: 'orders', replicas: '231 132 312', minIsr: 3 }],
+      combined: true,
+      canary: false,
+      shortTimeouts: true,
+      withoutQuorumAddresses: true,
+      answersLate: true,
+      timing: 147,
+    },
+    acts: [
+      { after: 4, do: 'stop', broker: 2 },
+      { after: 9, do: 'kill-voter', voter: 1 },
+      { after: 2, do: 'heal' },
+      { after: 1, do: 'restart-exporter', downSeconds: 1, keepsState: false },
+      { after: 28, do: 'wait' },
+    ],
+  },
+  /** The time between the election and the next probe counted as impact. */
+  'election-before-the-first-probe': {
+    setup: {
+      mode: 'elr',
+      brokers: 3,
+      topics: [{ name: 'orders', replicas: '231 132 312', minIsr: 1 }],
+      combined: true,
+      shortTimeouts: true,
+      answersLate: true,
+      timing: 508,
+    },
+    acts: [
+      { after: 7, do: 'stop', broker: 1 },
+      { after: 11, do: 'start', broker: 1 },
+      { after: 3, do: 'elect-preferred' },
+      { after: 1, do: 'heal' },
+      { after: 25, do: 'wait' },
+    ],
+  },
   /** The counter had this time, but no incident did. */
   'writes-rejected-for-two-seconds': {
     setup: {

@@ -4,6 +4,23 @@ import type { Story } from './story.ts'
 const orders = (replicas: string, minIsr: number) => [{ name: 'orders', replicas, minIsr }]
 
 export const stopStories: Readonly<Record<string, Story>> = {
+  /** A replica whose log end could not be read counted as stuck. */
+  'needed-replica-catches-up-out-of-reach': {
+    setup: {
+      mode: 'elr',
+      brokers: 5,
+      topics: [{ name: 'orders', replicas: '435 345 153 243 523', minIsr: 2 }],
+      timing: 305,
+    },
+    acts: [
+      { after: 8, do: 'block-link', broker: 5, leader: 1 },
+      { after: 46, do: 'hide', broker: 5 },
+      { after: 46, do: 'stop', broker: 1 },
+      { after: 16, do: 'roll', brokers: [4], downSeconds: 7 },
+      { after: 12, do: 'start', broker: 1 },
+      { after: 13, do: 'wait' },
+    ],
+  },
   /** A turn counted on the vote of a node that had already handed over its partitions. */
   'combined-node-votes-during-its-shutdown': {
     setup: {

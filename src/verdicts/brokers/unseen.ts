@@ -233,9 +233,19 @@ const stallSuspectsOf = memoize(
 function hasKeptFetching(facts: Facts, id: number, { isPortClosed, since, firstFetchMs = Infinity }: Silence): boolean {
   const { view, before } = facts
   if ((lastMetadataFetchOf(view, id) ?? -Infinity) - firstFetchMs < minFetchingMs) return false
-  if (!isPortClosed || !hasEverResponded(facts, id)) return true
-  // After a crash, the next process fetches too, while it waits for the old session to expire.
-  const electedAt = before.quorums.kraft?.elections.recent.at(-1)?.at ?? since
+  return !isPortClosed || !hasEverResponded(facts, id) || hasOutlastedSession(view, before, since)
+}
+
+/** Fetches from behind a closed port are enough to doubt an outage, but not to report that the broker is back. */
+export function mayBeNextProcess(view: View, history: History, id: number): boolean {
+  const silence = history.unseen.silences.get(id)
+  if (history.coordinator !== 'kraft' || silence?.isPortClosed !== true) return false
+  return !hasOutlastedSession(view, history, silence.since)
+}
+
+/** After a crash, the next process fetches too, while it waits for the old session to expire. */
+function hasOutlastedSession(view: View, { quorums }: History, since: number): boolean {
+  const electedAt = quorums.kraft?.elections.recent.at(-1)?.at ?? since
   const listedForMs = (view.topology?.at.mono ?? since) - Math.max(since, electedAt)
   return listedForMs > kraftTimeoutMs(view.configs?.value) + expirySlackMs
 }

@@ -1,20 +1,22 @@
 /** Lists the brokers, ZooKeeper servers and controllers whose loss is a failover, and since when each has been down. */
 import { addressText } from '../../model/address.ts'
 import { runsUnseen } from '../brokers/brokers.ts'
+import { mayBeNextProcess } from '../brokers/unseen.ts'
 import { serversOf, type Server } from '../quorum/metadata-mode.ts'
 import type { Situation } from '../situation.ts'
 import { leavesWithinMs } from './server-loss.ts'
 import { isQuorumNeeded } from '../migration/phase.ts'
 
 export function allServers(situation: Situation): readonly Server[] {
-  const { view, judgement } = situation
+  const { view, history, judgement } = situation
   const brokers = [...judgement.brokers].map(([id, verdict]): Server => {
     const isCutOff = verdict.state === 'up' && hasLostRegistration(situation, id)
+    const runs = runsUnseen(verdict) && !mayBeNextProcess(view, history, id)
     return {
       kind: 'broker',
       id: String(id),
       host: view.knownBrokers.get(id)?.address?.host ?? '',
-      state: isCutOff ? 'down' : runsUnseen(verdict) ? 'up' : verdict.state,
+      state: isCutOff ? 'down' : runs ? 'up' : verdict.state,
       reason: isCutOff ? 'no_route' : verdict.state === 'down' ? verdict.reason : undefined,
       since: silentSinceOf(situation, id),
       ...(isCutOff && { isUnregistered: true }),

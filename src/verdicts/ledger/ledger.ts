@@ -147,6 +147,7 @@ function withBookings(ledger: Ledger, last: Moment, current: Moment): Ledger {
   const lost = [...down].filter((id) => ledger.booked?.down.has(id) !== true)
   const lostTimes = lost.map((id) => silentSinceOf(current, id) ?? current.history.changedAt.liveness)
   if (isMetadataBehind(ledger, health, lostTimes, current)) return ledger
+  if (lost.length === 0 && areProbesBehind(ledger, health, current)) return ledger
   // Probes take time to fail, so a fault that shows together with a broker's loss began with that loss.
   const lostAgoMs = current.at.mono - Math.min(current.at.mono, ...lostTimes)
   const booked = withPartitions(ledger, health, { lostAgoMs, last, current })
@@ -174,6 +175,16 @@ function isMetadataBehind(
   if (mayBeCleanStop && judgement.reachable === true) return true
   const unavailableIn = ({ leaderless, unreachableLeader }: PartitionHealth): number => leaderless + unreachableLeader
   return !isMetadataCurrent({ history }) && unavailableIn(health) < unavailableIn(booked.health)
+}
+
+/** A broker that is down is probed again within this time. */
+const nextProbeMs = 1_000
+
+/** The reverse: the metadata names a returning broker as leader before a probe has found its port open. */
+function areProbesBehind({ booked, unwritable }: Ledger, health: PartitionHealth, { at }: Moment): boolean {
+  if (booked === undefined || booked.down.size === 0 || unwritable.count > 0) return false
+  if (health.unreachableLeader === 0 || health.leaderless > 0) return false
+  return !health.unwritableSince.some((since, row) => isUnwritable(health, row) && at.wall - since >= nextProbeMs)
 }
 
 interface Change {

@@ -83,7 +83,8 @@ export function canFailOverWithout(situation: Situation, broker: number): boolea
   const stop = withAllNames(situation, { ...noServers, brokers: new Set([broker]) })
   if (lacksController(situation, stop)) return false
   const held = exceptServers(leavingServers(situation), stop)
-  return !withoutVoters(situation, stop, held).objections.some(({ cause }) => cause === 'quorum_loss')
+  const { objections } = withoutVoters(situation, stop, held)
+  return !objections.some(({ cause }) => cause === 'quorum_loss' || cause === 'open_fault')
 }
 
 /**
