@@ -111,7 +111,7 @@ Last changes (UTC)
     expect((await run([garbage])).code).toBe(3)
     const endless = await serve((_, response) => {
       const more = (): void => {
-        if (!response.destroyed) response.write('x'.repeat(1_000_000), more)
+        if (!response.destroyed) response.write('x'.repeat(1_000_000), () => setImmediate(more))
       }
       more()
     })
