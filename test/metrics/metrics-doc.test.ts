@@ -41,7 +41,10 @@ const sourceTexts: Readonly<Record<FactName, { polls: string; interval?: string;
   },
   coordinators: { polls: 'a new group, transaction or share coordinator: whether it is still loading' },
   transactions: { polls: 'each leader: last stable offsets, and the producers that block them' },
-  disks: { polls: 'each broker: log directories; also at the first topology change after a calm minute' },
+  disks: {
+    polls:
+      'each broker: log directories; also at the first topology change after a calm minute, and for new offline replicas',
+  },
   reassignments: { polls: 'the controller (KRaft: any broker): ongoing reassignments' },
   replicas: {
     polls:

@@ -4,6 +4,39 @@ import type { Story } from './story.ts'
 const orders = (replicas: string, minIsr: number) => [{ name: 'orders', replicas, minIsr }]
 
 export const stopStories: Readonly<Record<string, Story>> = {
+  /** A yes rested on the margin from before the silence. */
+  'voter-fails-while-no-broker-responds': {
+    setup: {
+      mode: 'elr',
+      brokers: 1,
+      topics: [
+        { name: 'orders', replicas: '1 1 1', minIsr: 1 },
+        { name: '__transaction_state', replicas: '1 1', minIsr: 1 },
+      ],
+      canary: true,
+      answersLate: true,
+      timing: 381,
+      combined: false,
+      withoutQuorumAddresses: true,
+    },
+    acts: [
+      { after: 7, do: 'roll', brokers: [1], downSeconds: 5 },
+      { after: 20, do: 'hide', broker: 1 },
+      { after: 2, do: 'kill-voter', voter: 1 },
+      { after: 1, do: 'kill', broker: 1 },
+      { after: 14, do: 'wait' },
+    ],
+  },
+  /** A leader could stop although Kafka might elect that follower. */
+  'isolated-follower-keeps-its-session-out-of-reach': {
+    setup: { mode: 'kraft', brokers: 3, topics: [{ name: 'orders', replicas: '231 123 312', minIsr: 1 }], timing: 22 },
+    acts: [
+      { after: 5, do: 'hide', broker: 3 },
+      { after: 2, do: 'isolate', broker: 3 },
+      { after: 46, do: 'hide', broker: 2 },
+      { after: 20, do: 'wait' },
+    ],
+  },
   /** A replica whose log end could not be read counted as stuck. */
   'needed-replica-catches-up-out-of-reach': {
     setup: {

@@ -192,6 +192,7 @@ function withoutVoters(situation: Situation, stop: Stop, held: Stop): Evidence {
   const stopping = voting(named) + voting(held.controllers)
   const evidence = byMargin('kraft', verdict, stopping)
   if (evidence.objections.length > 0 || verdict?.failureMargin === undefined) return evidence
+  if (!canReadQuorum(situation)) return fails({ cause: 'margin_unknown', quorum: 'kraft' })
   const counted = [...named, ...held.controllers].filter((name) => controllerAnswers(situation, name) === false)
   const unnoticed = unnoticedFailures(situation, verdict) - voting(counted)
   if (verdict.failureMargin < stopping + unnoticed) return fails({ cause: 'margin_unknown', quorum: 'kraft' })
@@ -203,6 +204,12 @@ function withoutVoters(situation: Situation, stop: Stop, held: Stop): Evidence {
   )
   const needsThem = verdict.failureMargin < stopping + Math.max(0, unnoticed) + brokers.length
   return needsThem ? fails({ cause: 'open_fault', clause: 'possibly shutting down', brokers }) : evidence
+}
+
+/** Once no server responds, the last margin would outlive the failure of a voter. */
+function canReadQuorum({ view, judgement }: Situation): boolean {
+  const controllers = [...(view.quorum?.value.controllers.values() ?? [])]
+  return judgement.reachable !== false || controllers.some(({ kind }) => kind !== 'silent')
 }
 
 /** A broker that still responds this long after it left its ISRs has dropped out for another reason. */

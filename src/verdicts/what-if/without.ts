@@ -382,9 +382,9 @@ function isReady(cluster: Replicas, row: number, id: number): boolean {
   return levelOf(cluster, row, id) === reliability.ready
 }
 
-/** Whether a remaining member of the ISR is not known to be alive. Kafka may still elect it. */
-function isSilentMember({ table, levels }: Replicas, { all }: Stopping, row: number, id: number): boolean {
-  const isSilent = levels[id] === reliability.none
+/** Whether a remaining member of the ISR is not known to replicate, which a session alone does not show. Kafka may still elect it. */
+function isSilentMember({ table, levels, unknown }: Replicas, { all }: Stopping, row: number, id: number): boolean {
+  const isSilent = levels[id] === reliability.none || (levels[id] === reliability.alive && !unknown.has(id))
   return isSilent && !all.has(id) && listHas(table.isr, row, id) && !listHas(table.offline, row, id)
 }
 

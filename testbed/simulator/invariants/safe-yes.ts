@@ -3,7 +3,6 @@ import type { StopAnswer } from '../exporter.ts'
 import { brokerOf, fork, type Cluster } from '../kafka/cluster.ts'
 import { actOnBroker } from '../kafka/faults.ts'
 import { acceptingFragile, questionsFor, type Question } from '../questions.ts'
-import { answersExporter } from '../sources/world.ts'
 import { costsOf, type Cost } from '../stop-cost.ts'
 import type { Request, Truth } from '../truth.ts'
 import type { Moment, Objection } from './invariant.ts'
@@ -37,12 +36,11 @@ export function* stopIsSafe(
     yield [`the stop ${request === 'turn' ? 'with a turn ' : ''}${kind}`, `${subject}, ${question.query}: ${text}`]
 }
 
-/** A broker may register a second before it opens its port. A question learns of that only from another broker. */
+/** A broker may register a second before it opens its port. A question learns of that only at the next poll. */
 function startsUnseen(cluster: Cluster, id: number, request: Request): boolean {
   const { process, servesFrom } = brokerOf(cluster, id)
   if (process !== 'running') return process === 'starting'
-  const isAnyResponding = cluster.brokers.some((broker) => answersExporter(cluster, broker))
-  return request === 'question' && cluster.now < servesFrom && !isAnyResponding
+  return request === 'question' && cluster.now < servesFrom
 }
 
 /** Playing a fork takes longer than a judgement, and its result changes only with the cluster. */
