@@ -182,7 +182,10 @@ export class Truth {
       if (process === 'down') this.exitedAt = Math.max(this.exitedAt, since)
       if (this.#exposed.size === 0) continue
       if (disk !== 'hung') this.#exposed.delete(`${id}`)
-      for (const leader of brokers) if (!blockedFrom.includes(leader.id)) this.#exposed.delete(`${id}<${leader.id}`)
+      // A restart of the leader may have repaired the link, so only a new stall shows that it has not.
+      for (const leader of brokers)
+        if (!blockedFrom.includes(leader.id) || leader.process === 'starting')
+          this.#exposed.delete(`${id}<${leader.id}`)
     }
     if (this.writes.length !== cluster.partitions.length)
       this.writes = cluster.partitions.map(

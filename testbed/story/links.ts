@@ -37,6 +37,8 @@ export function checkLink(
   const [id] = ids
   if (id !== undefined)
     return verdictOf(ids.length === 1 && own.some((each) => each === incidentOf(id, incidents)), text)
-  const isDue = fired.length > 0 && own.some(({ from, until }) => from + BACKDATED_MS <= since && message.at < until)
+  // The exporter's own access opens no incident, so this alert may begin between two steps of a rolling restart.
+  const isAboutKafka = fired.some(({ name }) => name !== 'KafkaHaCannotConnect')
+  const isDue = isAboutKafka && own.some(({ from, until }) => from + BACKDATED_MS <= since && message.at < until)
   return isDue ? { outcome: 'violated', text } : undefined
 }
