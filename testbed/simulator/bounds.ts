@@ -30,6 +30,8 @@ export const bounds = {
   stopMs: 1_000,
   /** docs/bench.md, "Failover and detection times": a change that closes no socket shows at "the next calm poll". */
   calmPollMs: 5_000,
+  /** src/verdicts/pace.ts: the polls are calm again this long after the last change, even in an outage. */
+  alertPaceMs: 60_000,
   /** The default waits in src/verdicts/faults/kinds.ts, by the way in which writes fail. Of two waits, the longer one. */
   alertWaitMs: { offline: 120_000, leader_down: 30_000, leader_hung: 45_000, stalled: 45_000, rejected: 60_000 },
   /** docs/drills.md, "The story of an incident": faults this close may be told in either order. */

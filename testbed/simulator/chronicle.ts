@@ -3,6 +3,7 @@ import type { Period } from '../nights/oracle/periods.ts'
 import type { Injection } from '../story/truth.ts'
 import { bounds } from './bounds.ts'
 import {
+  brokerOf,
   canFailOver,
   isAlive,
   isOnFailedDisk,
@@ -181,8 +182,11 @@ function* impairmentsOf(cluster: Cluster, broker: Broker): Iterable<Fault> {
     isAlive(broker) && hiddenSince === undefined && canFailOver(cluster) && cluster.partitions.some(test)
       ? bounds.stallMs
       : undefined
-  const waitsForIt = ({ write, isr, topic }: Partition): boolean =>
-    write === 'stalled' && isr.includes(id) && cluster.setup.topics.some((each) => each.name === topic)
+  const waitsForIt = ({ write, isr, topic, leader }: Partition): boolean =>
+    write === 'stalled' &&
+    brokerOf(cluster, leader).hiddenSince === undefined &&
+    isr.includes(id) &&
+    cluster.setup.topics.some((each) => each.name === topic)
   if (disk === 'hung') yield ['hung disk', namesOf(cluster, id), showsIf(waitsForIt)]
   else if (disk !== 'ok')
     yield ['failed disk', [name], showsIf((p) => p.replicas.includes(id) && isOnFailedDisk(broker, p))]

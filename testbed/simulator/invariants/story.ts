@@ -16,7 +16,13 @@ function storyTruthOf(truth: Truth): StoryTruth {
     .flatMap((failure) => truth.watchedPartsOf(failure))
     .filter(({ from, until }) => until - from >= bounds.stallMs)
     .map(({ from, until }) => ({ from: from + bounds.stallStartMs, until }))
-  return { injections, certain, possible: failures }
+  // The end of a long failure may show only at a calm poll, which is later than the checks' own tolerance.
+  const lateMs = bounds.calmPollMs - bounds.durationMs
+  const possible = failures.map(({ from, until }) => ({
+    from,
+    until: until - from > bounds.alertPaceMs ? until + lateMs : until,
+  }))
+  return { injections, certain, possible }
 }
 
 export function* incidentsTellWhatHappened({ truth, outputs }: Moment): Iterable<Objection> {
