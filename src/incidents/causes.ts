@@ -108,15 +108,16 @@ function postdated(suspect: Suspect, all: readonly Suspect[]): Suspect {
 function backdated(suspect: Suspect, all: readonly Suspect[], record: RecordFacts): Suspect {
   if (suspect.loss !== undefined || !isObserved(suspect) || isOfCertificate(suspect)) return suspect
   // The replicas on a failed disk leave their ISRs before the next poll of the disks.
-  const demotions = (isOfDisk(suspect) ? (record.demotions ?? []) : []).filter(
-    (at) =>
-      suspect.from - at <= fastPollMs &&
-      !all.some(({ loss }) => Math.abs((loss?.givenUpAt ?? Infinity) - at) < minOutageMs),
+  const recent = (isOfDisk(suspect) ? (record.demotions ?? []) : []).filter((at) => suspect.from - at <= fastPollMs)
+  const demotions = recent.filter(
+    (at) => !all.some(({ loss }) => Math.abs((loss?.givenUpAt ?? Infinity) - at) < minOutageMs),
   )
   const [demotedAt = -Infinity] = demotions
+  // Even if each demotion may belong to a loss, the disk did not go offline before the first.
+  const offlineFrom = demotions[0] ?? recent[0] ?? -Infinity
   const isEarlier = (other: Suspect): boolean =>
     other.from < suspect.from - fastPollMs ||
-    (traitsOf(other).about === 'replication' && other.from < demotedAt - minOutageMs)
+    (traitsOf(other).about === 'replication' && other.from < offlineFrom - minOutageMs)
   // A disk may hang before Kafka takes it offline. Replication also fails for other reasons.
   const isOwn = (other: Suspect): boolean =>
     !isObserved(other) && shareServer(suspect, other) && !(isEarlier(other) && traitsOf(other).about === 'replication')

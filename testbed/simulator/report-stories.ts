@@ -2,6 +2,25 @@
 import type { Story } from './story.ts'
 
 export const reportStories: Readonly<Record<string, Story>> = {
+  /** The disk explained a link that had stalled writes well before it failed. */
+  'disk-fails-at-the-leader-of-a-blocked-link': {
+    setup: {
+      mode: 'kraft',
+      brokers: 3,
+      topics: [{ name: 'orders', replicas: '231 132 312', minIsr: 2 }],
+      canary: true,
+      timing: 432,
+    },
+    acts: [
+      { after: 68, do: 'block-link', broker: 2, leader: 3 },
+      { after: 11, do: 'elect-preferred' },
+      { after: 3, do: 'fail-disk', broker: 3 },
+      { after: 1, do: 'stop', broker: 1 },
+      { after: 1, do: 'kill-voter', voter: 2 },
+      { after: 8, do: 'heal' },
+      { after: 25, do: 'wait' },
+    ],
+  },
   /** The fetches of the next process counted as proof that a crashed broker was back. */
   'exporter-starts-while-a-broker-waits-for-its-old-session': {
     setup: {
