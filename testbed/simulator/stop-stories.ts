@@ -4,6 +4,33 @@ import type { Story } from './story.ts'
 const orders = (replicas: string, minIsr: number) => [{ name: 'orders', replicas, minIsr }]
 
 export const stopStories: Readonly<Record<string, Story>> = {
+  /** An older read of ZooKeeper proved a broker down that had rejoined its ISRs. */
+  'turn-for-a-broker-that-has-just-registered': {
+    setup: {
+      mode: 'zookeeper',
+      brokers: 3,
+      topics: [
+        { name: 'orders', replicas: '21 31 13', minIsr: 2 },
+        { name: 'payments', replicas: '123 231', minIsr: 2 },
+      ],
+      racks: 2,
+      canary: true,
+      shortTimeouts: true,
+      answersLate: true,
+      timing: 138,
+    },
+    acts: [
+      { after: 4, do: 'wait' },
+      { after: 0, do: 'take-turn', broker: 3 },
+      { after: 1, do: 'take-turn', broker: 1 },
+      { after: 3, do: 'use-turns', downSeconds: 1 },
+      { after: 0, do: 'try-turns' },
+      { after: 5, do: 'wait' },
+      { after: 0, do: 'take-turn', voter: 1 },
+      { after: 0, do: 'try-turns' },
+      { after: 3, do: 'wait' },
+    ],
+  },
   /** A yes rested on the margin from before the silence. */
   'voter-fails-while-no-broker-responds': {
     setup: {

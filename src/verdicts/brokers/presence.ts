@@ -33,11 +33,13 @@ type Proof = (evidence: BrokerEvidence, id: number) => boolean
 
 /**
  * Whether the broker has no registration. Uses ZooKeeper's registrations if they are readable, because the brokers'
- * metadata is not updated while there is no controller.
+ * metadata is not updated while there is no controller. Metadata that has changed since they were read is newer.
  */
 const isUnregistered: Proof = ({ view, history }, id) => {
   const registered = history.coordinator === 'kraft' || view.hasKraftTakenOver ? undefined : view.znodes?.value.brokers
-  if (registered !== undefined) return !registered.has(id)
+  if (registered?.has(id) === true) return false
+  const isOutdated = view.topology !== undefined && history.changedAt.topology > (view.znodes?.at.mono ?? Infinity)
+  if (registered !== undefined && !isOutdated) return true
   const listed = view.topology?.value.brokers
   return (
     listed !== undefined && view.knownBrokers.get(id)?.isHidden !== true && !listed.some((broker) => broker.id === id)
