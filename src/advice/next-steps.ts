@@ -481,6 +481,10 @@ function restoreElections(situation: Situation, stalled: StalledElections): read
   // In ZooKeeper mode, force a controller election instead of restarting the controller. The broker that is listed as
   // controller may have resigned already. Restarting it would then fix nothing and take its partitions offline.
   if (judgement.coordinator !== 'kraft') return [brokerStep('replace_controller', [id], 'not_electing')]
+  const downReason = downReasonOf(judgement, id)
+  // A node that leads the quorum out of the exporter's reach points to the network, which may hide the others too.
+  if (isControllerABroker && downReason !== undefined && downReason !== 'hung')
+    return [brokerStep('check_network', [id], 'lives')]
   if (isControllerABroker) return [brokerStep('restart', [id], 'not_electing')]
   const targets = [{ id: String(id), name: `controller ${id}` }]
   return [{ action: 'restart', kind: 'controller', targets, needed: 1, reason: 'not_electing' }]

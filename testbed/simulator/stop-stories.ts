@@ -4,6 +4,45 @@ import type { Story } from './story.ts'
 const orders = (replicas: string, minIsr: number) => [{ name: 'orders', replicas, minIsr }]
 
 export const stopStories: Readonly<Record<string, Story>> = {
+  /** The steps advised both its restart and its return. */
+  'active-controller-is-out-of-reach': {
+    setup: {
+      mode: 'elr',
+      brokers: 4,
+      topics: [{ name: 'orders', replicas: '142 243 412 312', minIsr: 1 }],
+      combined: true,
+      canary: true,
+      answersLate: true,
+      timing: 974,
+    },
+    acts: [
+      { after: 6, do: 'hide', broker: 2 },
+      { after: 6, do: 'hang-disk', broker: 3 },
+      { after: 9, do: 'hide', broker: 3 },
+      { after: 9, do: 'restart-exporter', downSeconds: 1, keepsState: true },
+      { after: 9, do: 'wait' },
+      { after: 12, do: 'wait' },
+    ],
+  },
+  /** The stuck member counted towards min ISR. */
+  'replica-catches-up-beside-a-stuck-one': {
+    setup: {
+      mode: 'zookeeper',
+      brokers: 3,
+      topics: [{ name: 'orders', replicas: '123 231 321', minIsr: 2 }],
+      timing: 725,
+    },
+    acts: [
+      { after: 7, do: 'hang-disk', broker: 3 },
+      { after: 0, do: 'kill', broker: 2 },
+      { after: 10, do: 'fail-start', broker: 2, error: 'out-of-memory' },
+      { after: 13, do: 'fail-start', broker: 2, error: 'out-of-memory' },
+      { after: 6, do: 'start', broker: 2 },
+      { after: 27, do: 'start', broker: 2 },
+      { after: 7, do: 'block-fetches', broker: 1 },
+      { after: 13, do: 'wait' },
+    ],
+  },
   /** An older read of ZooKeeper proved a broker down that had rejoined its ISRs. */
   'turn-for-a-broker-that-has-just-registered': {
     setup: {

@@ -4,7 +4,7 @@
  * the stop only if it still needs one of the stopping brokers.
  */
 import { offsetsPartitionOf, offsetsTopic } from '../../model/groups.ts'
-import { listHas, listLength, listOf } from '../../model/int-lists.ts'
+import { listCount, listHas, listLength, listOf } from '../../model/int-lists.ts'
 import { memoize } from '../../model/memoize.ts'
 import { noLeader, topicsByName, type Partitions, type Topic } from '../../model/topology.ts'
 import { isOnSharedStorage } from '../../model/service.ts'
@@ -16,7 +16,7 @@ import type { Situation } from '../situation.ts'
 import { groupPartitions, type PartitionGroup } from './partition-groups.ts'
 import { exceptServers, noServers, leavingServers } from './processes.ts'
 import type { Cause, Objection, Question } from './objections.ts'
-import { countAtLevel, levelOf, reliability, type Replicas } from './replicas.ts'
+import { countAtLevel, isFaultyMember, levelOf, reliability, type Replicas } from './replicas.ts'
 import { faultyPeer, unnamedFaultyPeer } from './shared-isrs.ts'
 import { majorityOf } from '../quorum/quorum.ts'
 
@@ -344,7 +344,10 @@ function causeByCount(
 function causeIfNotServed(cluster: Replicas, stopping: Stopping, row: number, inSyncLeft: number): Cause | undefined {
   const partitions = cluster.table
   const { minIsr } = partitions
-  if (inSyncLeft > 0 && inSyncLeft >= neededInSync(minIsr, partitions, row)) return undefined
+  // Kafka is about to drop a member that fetches nothing.
+  const isLeaving = (id: number): boolean => isReady(cluster, row, id) && isFaultyMember(cluster, row, id)
+  const working = inSyncLeft - listCount(partitions.isr, row, isLeaving)
+  if (inSyncLeft > 0 && working >= neededInSync(minIsr, partitions, row)) return undefined
   const stoppingReplicas = listOf(partitions.replicas, row).filter((id) => stopping.all.has(id))
   if (inSyncLeft > 0) {
     const isFetching = (id: number): boolean => stopping.running.has(id) && !listHas(partitions.offline, row, id)
