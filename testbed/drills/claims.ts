@@ -259,6 +259,8 @@ export class AnnouncedWatch {
     const broker = String(this.#announced.broker)
     const [shown] = metrics.all(EXPIRY, { broker })
     if (shown !== undefined) {
+      // A cut shows late, and an estimate stands in until the next dump. That dump is then held to the tighter bound.
+      if (this.#expiry?.basis === 'estimate' && shown.labels['basis'] === 'dump') this.#expiry = undefined
       this.#expiry ??= { at: shown.value, basis: shown.labels['basis'] ?? '' }
       if (Math.abs(shown.value - this.#expiry.at) > 0.5)
         this.#moved ??= `from ${this.#expiry.at} to ${shown.value} at +${((at - begun) / 1000).toFixed(1)} s`
