@@ -14,7 +14,7 @@ const withoutCluster = {
   // The default is one worker fewer than cores, which would leave half of a two-core machine idle.
   maxWorkers: '100%',
 }
-// A file's name selects its suite. docs/testing.md has the limits.
+// A file's name selects its suite. contributing/testing.md has the limits.
 const slow = 'test/**/*.slow.test.ts'
 const long = 'test/**/*.long.test.ts'
 // Needs tools that take minutes to build.

@@ -1,7 +1,7 @@
 /**
  * Decides whether `check` may ask for topic configs, and finds ZooKeeper for that purpose.
  *
- * Without ZooKeeper's quorum, each such request blocks a thread of a broker (docs/decisions/0009). The exporter sends one
+ * Without ZooKeeper's quorum, each such request blocks a thread of a broker (contributing/decisions/0009). The exporter sends one
  * and remembers that it got no response. `check` remembers nothing, and may be run again and again in an outage. So it
  * asks only after ZooKeeper itself has shown that it works.
  */

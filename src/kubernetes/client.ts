@@ -1,6 +1,6 @@
 /**
  * A client for the Kubernetes API, with the pod's service account. Failures are values.
- * docs/decisions/0028-turns-in-a-lease.md says why this is not the official client.
+ * contributing/decisions/0028-turns-in-a-lease.md says why this is not the official client.
  */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'

@@ -1,7 +1,7 @@
 /**
  * Decides which brokers may be asked for topic configs after a request that got no response. In ZooKeeper mode a broker
  * reads topic configs from ZooKeeper. Without a quorum, each request blocks one of the broker's request handler threads
- * (num.io.threads, 8 by default) until the quorum is back, even if the connection is closed. See docs/decisions/0009.
+ * (num.io.threads, 8 by default) until the quorum is back, even if the connection is closed. See contributing/decisions/0009.
  */
 import type { AnsweringBroker } from './answering-brokers.ts'
 

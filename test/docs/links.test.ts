@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { globSync } from 'tinyglobby'
 import { expect, it } from 'vitest'
 import { printedLinks } from './printed-links.ts'
 import { tasks } from '../../scripts/tasks.ts'
@@ -9,7 +10,7 @@ const markdown = (folder: string, recursive = true): string[] =>
   readdirSync(join(root, folder), { recursive, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))
     .map((name) => join(folder, name))
-const pages = [...markdown('.', false), ...markdown('docs'), 'testbed/README.md']
+const pages = [...markdown('.', false), ...markdown('docs'), ...markdown('contributing'), 'testbed/README.md']
 
 /** The page without its code blocks, in which brackets and `#` are not Markdown. */
 const textOf = (page: string): string => readFileSync(join(root, page), 'utf8').replaceAll(/^```[^]*?^```$/gm, '')
@@ -66,12 +67,26 @@ it('every link that the product prints is listed in printed-links.ts', () => {
 
 it('every page of the manual is in the index', () => {
   const index = 'docs/README.md'
-  const decisions = linksOf('docs/decisions/README.md').filter((link) => link.startsWith('docs/decisions/'))
-  const listed = [index, ...linksOf(index), ...decisions]
+  const listed = [index, ...linksOf(index)]
   expect(markdown('docs').filter((page) => !listed.includes(page))).toEqual([])
 })
 
-const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { scripts: object }
+it('every page for contributors is in CONTRIBUTING.md or in the index of decisions', () => {
+  const listed = ['CONTRIBUTING.md', 'contributing/decisions/README.md'].flatMap(linksOf)
+  expect(markdown('contributing').filter((page) => !listed.includes(page))).toEqual([])
+})
+
+const { scripts, files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+  scripts: object
+  files: string[]
+}
+
+it('the package has no page for contributors, and no link that leaves it', () => {
+  const packaged = globSync(files, { cwd: root })
+  const links = [...pages.filter((page) => packaged.includes(page)).flatMap(linksOf), ...Object.keys(printedLinks)]
+  expect(packaged.filter((path) => /^contributing/i.test(path))).toEqual([])
+  expect(links.filter((link) => !packaged.includes(link.replace(/#.*/, '')))).toEqual([])
+})
 
 it.each(pages)('every npm script and file that %s mentions exists', (page) => {
   const text = readFileSync(join(root, page), 'utf8')

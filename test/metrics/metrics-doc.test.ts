@@ -57,8 +57,7 @@ const sourceTexts: Readonly<Record<FactName, { polls: string; interval?: string;
   },
   configs: {
     polls: 'one broker for topic configs, each broker for its own configs',
-    interval:
-      '60 s, in a [large cluster](decisions/0009-settings-without-zookeeper.md) 300 s; unhealthy topics 15 s; under min ISR 2 s; new topics at once',
+    interval: '60 s, in a large cluster 300 s; unhealthy topics 15 s; under min ISR 2 s; new topics at once',
   },
   quorum: { polls: 'each `--kafka.controller`, or else one broker: the KRaft quorum' },
   elr: { polls: 'one broker: eligible leader replicas of unhealthy partitions (KRaft 4.x)' },

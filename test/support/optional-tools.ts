@@ -16,7 +16,7 @@ export function skippedLine(tools: typeof optionalTools, forKafka: string | unde
   const names = missing.map(([name]) => name).join(', ')
   const packages = [...new Set(missing.map(([, { debian }]) => debian))].join(' ')
   const parts = [
-    'the longer suites (npm run suite -- long; docs/testing.md lists the others)',
+    'the longer suites (npm run suite -- long; contributing/testing.md lists the others)',
     ...(missing.length === 0 ? [] : [`the tests that need ${names} (on Debian: sudo apt install ${packages})`]),
     ...(forKafka === undefined ? [] : [`the drill on a real cluster. ${forKafka}`]),
   ]

@@ -13,20 +13,20 @@ export const bounds = {
   quorumMs: 8_000,
   /** src/verdicts/quorum/proof.ts: without its addresses, ZooKeeper is tested every 15 s. A poll may come just too early. */
   unwatchedQuorumMs: 30_000,
-  /** docs/drills.md, the oracle's "serving": writes that fail at a leader that still appends. */
+  /** contributing/drills.md, the oracle's "serving": writes that fail at a leader that still appends. */
   stallMs: 10_000,
   /** The same row: writes that fail at a leader through which the canary writes. */
   canaryMs: 5_000,
-  /** docs/drills.md, the oracle's "may-stop says yes": clients recover within the session timeout plus this. */
+  /** contributing/drills.md, the oracle's "may-stop says yes": clients recover within the session timeout plus this. */
   afterSessionMs: 9_000,
-  /** docs/drills.md, the oracle's "an incident": it ends this soon after the recovery. */
+  /** contributing/drills.md, the oracle's "an incident": it ends this soon after the recovery. */
   incidentEndMs: 15_000,
-  /** docs/drills.md, the oracle's "a topic's time without writes": within 3 s or 5 % of the producer's. */
+  /** contributing/drills.md, the oracle's "a topic's time without writes": within 3 s or 5 % of the producer's. */
   durationMs: 3_000,
   durationShare: 0.05,
   /** docs/verdicts.md, "How time is counted": a stall is first seen up to one calm poll of the offsets after it began. */
   stallStartMs: 5_000,
-  /** docs/drills.md, "False alarms": a restart justifies one second of `critical` as the broker stops. */
+  /** contributing/drills.md, "False alarms": a restart justifies one second of `critical` as the broker stops. */
   stopMs: 1_000,
   /** docs/bench.md, "Failover and detection times": a change that closes no socket shows at "the next calm poll". */
   calmPollMs: 5_000,
@@ -34,7 +34,7 @@ export const bounds = {
   alertPaceMs: 60_000,
   /** The default waits in src/verdicts/faults/kinds.ts, by the way in which writes fail. Of two waits, the longer one. */
   alertWaitMs: { offline: 120_000, leader_down: 30_000, leader_hung: 45_000, stalled: 45_000, rejected: 60_000 },
-  /** docs/drills.md, "The story of an incident": faults this close may be told in either order. */
+  /** contributing/drills.md, "The story of an incident": faults this close may be told in either order. */
   togetherMs: 2_000,
   /** Reports print whole seconds, so two figures for the same time may differ by that much. */
   roundingMs: 1_000,

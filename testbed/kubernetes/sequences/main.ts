@@ -7,7 +7,7 @@ import type { Outcome, Violation } from './play.ts'
 import { outcomeText, playSeries } from './series.ts'
 
 const help = `Plays random sequences of drains and mishaps against two replicas of the chart, on a real Kubernetes control plane.
-Exits with 1 if a drain hangs, or if an eviction takes a partition below its min ISR (docs/drills.md).
+Exits with 1 if a drain hangs, or if an eviction takes a partition below its min ISR (contributing/drills.md).
 
   npm run trial -- drains [OPTIONS]
 

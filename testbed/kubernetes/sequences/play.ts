@@ -22,7 +22,7 @@ export interface Site {
 }
 
 export interface Violation {
-  /** docs/drills.md explains the kinds. */
+  /** contributing/drills.md explains the kinds. */
   readonly kind: 'unsafe' | 'unheard' | 'hung' | 'stuck'
   readonly text: string
 }

@@ -20,7 +20,7 @@ import { brokerProcess, TURN_SECONDS, votersOf } from '../plan.ts'
 import type { NightRecord } from '../record.ts'
 import { handoverMs } from './yes.ts'
 
-/** docs/drills.md, "False alarms": a write that takes a second has stalled. */
+/** contributing/drills.md, "False alarms": a write that takes a second has stalled. */
 export const STALLED_MS = 1_000
 /** docs/bench.md, "Failover and detection times": the longest bound for seeing a recovery. */
 const RECOVERY_MS = 6_000
@@ -46,7 +46,7 @@ export function harmOf(record: NightRecord): Period[] {
   ])
 }
 
-/** docs/drills.md, "False alarms": a restart justifies one second of `critical` as the broker stops. */
+/** contributing/drills.md, "False alarms": a restart justifies one second of `critical` as the broker stops. */
 export function isMomentOfStop(record: NightRecord, news: Period): boolean {
   const isStopping = (at: number): boolean =>
     record.plan.setup.brokers.some(({ id }) => stateOf(record, brokerProcess(id), at) === 'stopping')
