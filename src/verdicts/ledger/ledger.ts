@@ -184,7 +184,9 @@ const nextProbeMs = 1_000
 function areProbesBehind({ booked, unwritable }: Ledger, health: PartitionHealth, { at }: Moment): boolean {
   if (booked === undefined || booked.down.size === 0 || unwritable.count > 0) return false
   if (health.unreachableLeader === 0 || health.leaderless > 0) return false
-  return !health.unwritableSince.some((since, row) => isUnwritable(health, row) && at.wall - since >= nextProbeMs)
+  const isJustElected = (since: number, row: number): boolean =>
+    isUnusable(health.state[row]) && Math.abs(at.wall - since) < nextProbeMs
+  return health.unwritableSince.every((since, row) => !isUnwritable(health, row) || isJustElected(since, row))
 }
 
 interface Change {

@@ -345,7 +345,8 @@ function causeIfNotServed(cluster: Replicas, stopping: Stopping, row: number, in
   const partitions = cluster.table
   const { minIsr } = partitions
   // Kafka is about to drop a member that fetches nothing.
-  const isLeaving = (id: number): boolean => isReady(cluster, row, id) && isFaultyMember(cluster, row, id)
+  const isLeaving = (id: number): boolean =>
+    !stopping.held.has(id) && isReady(cluster, row, id) && isFaultyMember(cluster, row, id)
   const working = inSyncLeft - listCount(partitions.isr, row, isLeaving)
   if (inSyncLeft > 0 && working >= neededInSync(minIsr, partitions, row)) return undefined
   const stoppingReplicas = listOf(partitions.replicas, row).filter((id) => stopping.all.has(id))
