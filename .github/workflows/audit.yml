@@ -2,6 +2,7 @@ name: Audit
 on:
   workflow_call:
   # Advisories also appear while nothing changes here.
+  # GitHub disables this in a public repository after 60 days without activity: gh workflow enable audit.yml
   schedule: [{ cron: '17 5 * * 1' }]
 
 permissions: { contents: read }

@@ -174,14 +174,14 @@ jobs:
     timeout-minutes: 5
     permissions: { contents: write }
     steps:
-      - name: Create the release on GitHub, unless the tag was made with one
+      - name: Draft the release on GitHub, unless the tag has one
         env:
           GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}
           IS_PRERELEASE: ${{ contains(github.ref_name, '-') }}
         run: |
           gh release view "$GITHUB_REF_NAME" ||
-            gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease="$IS_PRERELEASE" \
+            gh release create "$GITHUB_REF_NAME" --draft --verify-tag --prerelease="$IS_PRERELEASE" \
               --notes "See the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md)."
 
   archive:
@@ -201,6 +201,19 @@ jobs:
       - run: npm ci --ignore-scripts
       - run: npx vitest run --project integration test/integration/archive.test.ts
       - run: node scripts/archive.mjs
-      - run: gh release upload "$GITHUB_REF_NAME" kafka-ha-exporter-*.tar.gz*
+      - run: gh release upload "$GITHUB_REF_NAME" --clobber kafka-ha-exporter-*.tar.gz*
         env:
+          GH_TOKEN: ${{ github.token }}
+
+  # This comes last, because an immutable release accepts no files once it is published.
+  publish:
+    if: startsWith(github.ref, 'refs/tags/v')
+    needs: [archive]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    permissions: { contents: write }
+    steps:
+      - run: gh release edit "$GITHUB_REF_NAME" --draft=false
+        env:
+          GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}

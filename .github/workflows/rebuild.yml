@@ -2,6 +2,7 @@
 # own. The tag of the release, such as 1.1.0, never moves, because a rollback needs that image.
 name: Rebuild the image
 on:
+  # GitHub disables this in a public repository after 60 days without activity: gh workflow enable rebuild.yml
   schedule: [{ cron: '43 5 * * 3' }]
   workflow_dispatch:
 

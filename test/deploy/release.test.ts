@@ -70,8 +70,10 @@ describe('the GitHub workflows', () => {
     const { jobs } = parse(read('.github/workflows/ci.yml')) as {
       readonly jobs: Readonly<Record<string, { readonly needs?: readonly string[] }>>
     }
-    const { image, package: npm, release, archive, ...checks } = jobs
-    expect([release?.needs, archive?.needs]).toEqual([['image'], ['release']])
+    const { image, package: npm, release, archive, publish, ...checks } = jobs
+    expect([release?.needs, archive?.needs, publish?.needs]).toEqual([['image'], ['release'], ['archive']])
+    expect(JSON.stringify(release)).toContain(' --draft ')
+    expect(JSON.stringify(publish)).toContain('--draft=false')
     for (const job of [image, npm]) expect(new Set(job?.needs)).toEqual(new Set(Object.keys(checks)))
   })
 })
