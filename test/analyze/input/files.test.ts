@@ -7,7 +7,10 @@ import { scratch } from '../scratch.ts'
 const { directory } = scratch('files')
 
 const read = [
+  'gc-kafka-1.log',
   'gcp-kafka.log',
+  'kafka-gc-0.log',
+  'kafka-gc1-2.log',
   'kafka.out',
   'kafka1.log_1',
   'kafka3.txt',
@@ -24,6 +27,8 @@ const others = [
   'log.100000001',
   'myid',
   'kafkaServer-gc.log.0',
+  'gc-2024-02-23_07-00-00.log',
+  'kafka_gc_pid42.log.0.current',
   'meta.properties',
   '._server.log',
   '.DS_Store',
