@@ -87,9 +87,4 @@ export function withoutControlCharacters(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, '\ufffd')
 }
 
-/** Escapes text for the content of an HTML element or for a quoted attribute. */
-export function escapeHtml(text: string): string {
-  return withoutControlCharacters(text).replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`)
-}
-
 export const allOf = (number: number): string => (number === 2 ? 'both' : `all ${number}`)

@@ -1,6 +1,7 @@
 /** The view of risks: what would make the next failure worse, and what each broker's failure would cost now. */
 import { markup, type Html, type HtmlValue } from '../model/html.ts'
 import { count, fullList, truncate } from '../model/text.ts'
+import { sentence } from '../report/sentence.ts'
 import { riskReportOf, type BrokerLoss, type FixStep, type RiskReport, type RiskStatus } from '../risks/report.ts'
 import type { WebDeps } from './contract.ts'
 import { symbolOf, type Level, type View } from './layout.ts'
@@ -55,14 +56,14 @@ function riskCard(risk: RiskStatus): Html {
   return markup`<section class="card risk ${levels[severity]}" id="${id}">
 <h2><span class="badge">${severity}</span> ${title}</h2>
 <dl>${affected(risk, id)}
-<dt>What would happen</dt><dd>${effect}</dd>
-<dt>Fix</dt><dd>${fix}</dd></dl>
+<dt>What would happen</dt><dd>${sentence(effect)}</dd>
+<dt>Fix</dt><dd>${sentence(fix)}</dd></dl>
 </section>\n`
 }
 
 function stepItem({ text, commands, properties }: FixStep): Html {
   const blocks = properties.length > 0 ? [...commands, properties.join('\n')] : commands
-  return markup`<li>${text}${blocks.map(codeBlock)}</li>\n`
+  return markup`<li>${sentence(text)}${blocks.map(codeBlock)}</li>\n`
 }
 
 /** Escaping replaces control characters, so the line breaks are markup. */
