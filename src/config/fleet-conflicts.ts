@@ -6,7 +6,7 @@ import { show } from './invalid.ts'
 import type { Findings } from './layer.ts'
 
 interface Unshared {
-  readonly kind: keyof Findings
+  readonly kind: 'problems' | 'warnings'
   readonly valuesOf: (config: Config) => readonly string[]
   readonly text: (value: string, other: string) => string
 }

@@ -66,7 +66,7 @@ export function assembleFleet(
   const found = new Map<string, Findings>()
   const checkInheritedSecrets = inheritedSecretsCheck(defaults)
   for (const [name, entry] of entries) {
-    const own: Findings = { problems: [], warnings: [] }
+    const own: Findings = { problems: [], warnings: [], aboutUnused: new Set() }
     const validator = createValidator(inherit(name, entry, defaults), files, own)
     checkEntry(name, entry, validator, own)
     checkAwsIdentity(entry, validator)
@@ -192,13 +192,13 @@ function checkAwsIdentity(entry: Layer, { settings, problem }: Validator): void 
  * Makes each message name its cluster. A message that every cluster has is about a default, and is listed once. A
  * default that has no effect on only some clusters is intended.
  */
-function attributed(found: ReadonlyMap<string, Findings>, kind: keyof Findings): readonly string[] {
+function attributed(found: ReadonlyMap<string, Findings>, kind: 'problems' | 'warnings'): readonly string[] {
   const all = [...found.values()]
   const isCommon = (message: string): boolean => all.length > 1 && all.every((other) => other[kind].includes(message))
   const messages = [...found].flatMap(([cluster, findings]) =>
     findings[kind].flatMap((message) => {
       if (message.startsWith(`clusters.${cluster}`) || isCommon(message)) return message
-      const isUnusedDefault = kind === 'warnings' && all.length > 1 && message.includes(' has no effect: ')
+      const isUnusedDefault = all.length > 1 && findings.aboutUnused?.has(message) === true
       return isUnusedDefault ? [] : `clusters.${cluster}: ${message}`
     }),
   )

@@ -47,6 +47,8 @@ export interface Files {
 export interface Findings {
   readonly problems: string[]
   readonly warnings: string[]
+  /** If present, a validator adds those of its warnings that are about an option without effect. */
+  readonly aboutUnused?: Set<string>
 }
 
 export interface Context {

@@ -30,7 +30,7 @@ export const mountsPath = '/proc/self/mountinfo'
 export function createValidator(
   { settings, given, bad, stored }: Layer,
   { readFile, isDirectory, once }: Files,
-  { problems, warnings }: Findings,
+  { problems, warnings, aboutUnused }: Findings,
 ): Validator {
   const origin = (name: OptionName): string => given.get(name)?.origin ?? `--${name}`
 
@@ -44,6 +44,12 @@ export function createValidator(
 
   function warn(name: OptionName, text: string): void {
     warnings.push(`${origin(name)}: ${text}`)
+  }
+
+  function warnUnused(name: OptionName, reason: string): void {
+    const warning = `${origin(name)} has no effect: ${reason}`
+    warnings.push(warning)
+    aboutUnused?.add(warning)
   }
 
   /** Reads the option's file. If that fails, reports an error and returns undefined. */
@@ -73,21 +79,20 @@ export function createValidator(
   function warnIfBlank(name: OptionName, reason: string): void {
     const set = given.get(name)
     const isEmptyList = Array.isArray(set?.value) && set.value.length === 0
-    if (set && !isEmptyList) warnings.push(`${set.origin} has no effect: ${reason}`)
+    if (set && !isEmptyList) warnUnused(name, reason)
   }
 
   /** Warns that each of these options has no effect, unless the option has its default value. */
   function warnIfNotDefault(names: readonly OptionName[], reason: string): void {
     for (const name of names) {
       const set = given.get(name)
-      if (set && String(set.value) !== optionNamed(name).default)
-        warnings.push(`${set.origin} has no effect: ${reason}`)
+      if (set && String(set.value) !== optionNamed(name).default) warnUnused(name, reason)
     }
   }
 
   /** Warns that each of these options has no effect, even if the user set it to its default value. */
   function warnIfSet(names: readonly OptionName[], reason: string): void {
-    for (const name of names) if (given.has(name)) warnings.push(`${origin(name)} has no effect: ${reason}`)
+    for (const name of names) if (given.has(name)) warnUnused(name, reason)
   }
 
   return {
