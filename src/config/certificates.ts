@@ -17,12 +17,10 @@ import { isInvalid, show, type Invalid } from './invalid.ts'
 export function readCaCertificates(validator: Validator, option: OptionName, path: string): PemFile | undefined {
   const pem = path === '' ? undefined : validator.textOfFile(option, path)
   if (pem === undefined) return undefined
-  report(
-    validator,
-    [option],
-    path,
-    validator.once(`certificates ${path}`, () => checkCertificates({ path, pem })),
-  )
+  const checked = validator.once(`certificates ${path}`, () => checkCertificates({ path, pem }))
+  report(validator, [option], path, checked)
+  const warning = isInvalid(checked) ? undefined : issuerWarning(checked, path)
+  if (warning !== undefined) validator.warn(option, warning)
   return validator.once(`bundle ${path}`, () => ({ path, pem: pemOf('CERTIFICATE', pem) }))
 }
 
@@ -124,4 +122,26 @@ export function validityWarning(
   const day = new Date(isNotYetValid ? first.validFrom : first.validTo).toISOString()
   const subject = first.subject.replaceAll('\n', ', ')
   return `the certificate of ${show(subject)} in ${show(path)} ${isNotYetValid ? 'is not valid before' : 'expired on'} ${day}`
+}
+
+/** Node exposes neither extension, so these match their DER in hex. The group is the first byte of the usage bits. */
+const basicConstraints = /0603551d13/
+const keyUsage = /0603551d0f(?:0101..)?04..03....(..)/
+const keyCertSign = 0x04
+
+/** OpenSSL lets a trusted certificate issue others on its key usage alone. RFC 5280 also requires basic constraints. */
+export function issuerWarning(trusted: readonly X509Certificate[], path: string): string | undefined {
+  const issuer = trusted.find(({ ca, raw }) => {
+    if (ca) return false
+    const der = raw.toString('hex')
+    const usage = Number.parseInt(keyUsage.exec(der)?.[1] ?? '0', 16)
+    return (usage & keyCertSign) !== 0 && !basicConstraints.test(der)
+  })
+  if (issuer === undefined) return undefined
+  // A certificate that has only alternative names has no subject.
+  const subject = ((issuer.subject as string | undefined) ?? '').replaceAll('\n', ', ')
+  return (
+    `the certificate of ${show(subject)} in ${show(path)} has no basic constraints, so Java and Go clients may refuse ` +
+    'the certificates that it signed, although the exporter accepts them: reissue it with CA:TRUE'
+  )
 }

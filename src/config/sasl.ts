@@ -1,4 +1,5 @@
 /** Validates the `--sasl.*` options. Each mechanism requires some of them, and warns about those that it ignores. */
+import { unknownProfileWarning } from './aws-profile.ts'
 import type { Sasl, TokenSource } from './config.ts'
 import { optionsWithPrefix, type OptionName } from './options.ts'
 import type { Validator } from './validator.ts'
@@ -129,6 +130,8 @@ function awsIamConfig(validator: Validator, surroundings: Surroundings): Sasl {
   if (!validator.settings['tls.enabled']) {
     validator.warn('sasl.mechanism', 'Amazon MSK requires --tls.enabled with awsiam')
   }
+  const warning = unknownProfileWarning(surroundings.env)
+  if (warning !== undefined) validator.warn('sasl.mechanism', warning)
   return { mechanism: 'awsiam', region: awsRegion(validator, surroundings) }
 }
 

@@ -6,6 +6,7 @@ import http from 'node:http'
 import https from 'node:https'
 import type { defaultProvider } from '@aws-sdk/credential-provider-node'
 import { deadline } from '../net/deadline.ts'
+import { explainingFailure } from './aws-failure.ts'
 
 export type AwsCredentials = Awaited<ReturnType<ReturnType<typeof defaultProvider>>>
 
@@ -106,14 +107,7 @@ async function findCredentials(region: string): Promise<AwsCredentials> {
   // The region must be in both client configurations, or the SDK may call STS in another region.
   const clientConfig = { region, requestHandler }
   const provider = defaultProvider({ clientConfig, parentClientConfig: clientConfig, ignoreCache: true })
-  return provider().catch((thrown: unknown) => {
-    const error = thrown as Partial<Error> & { readonly $metadata?: unknown }
-    // Only error messages from AWS itself are shown. Other errors may quote a credentials file or program output with
-    // secrets.
-    const safe = (error.message ?? '').replace(/\n[^]*/, '').replaceAll(/'[^']{20,}'|[\w+/=]{40,}/g, '...')
-    if (error.$metadata) throw new Error(`AWS refused to issue credentials: ${error.name}: ${safe}`)
-    throw new Error('no AWS credentials were found: `aws sts get-caller-identity` shows which ones are in use')
-  })
+  return explainingFailure(provider)
 }
 
 function keysInEnvironment(): AwsCredentials | undefined {

@@ -163,3 +163,22 @@ describe('certificate file formats', () => {
     expect(at(9, both)).toBe('')
   })
 })
+
+it.each([
+  ['keyUsage=critical,keyCertSign', true],
+  ['keyUsage=digitalSignature,keyCertSign', true],
+  ['keyUsage=digitalSignature', false],
+  ['keyUsage=keyCertSign\nbasicConstraints=CA:TRUE', false],
+])('warns of a trusted issuer without basic constraints: %j', (extensions, isWarned) => {
+  const config = writeFile(
+    'issuer.cnf',
+    `[req]\ndistinguished_name=dn\nx509_extensions=ext\n[dn]\n[ext]\n${extensions}\n`,
+  )
+  const request = ['req', '-new', '-x509', '-key', server.key, '-subj', '/CN=issuer', '-config', config]
+  const ca = writeFile('issuer.pem', execFileSync('openssl', request))
+  const properties = writeFile('issuer.properties', `security.protocol=SSL\nssl.ca.location=${ca}\n`)
+  for (const args of [['--tls.enabled', `--tls.ca-file=${ca}`], [`--command-config=${properties}`]]) {
+    const { warnings } = loadedOf(loadConfig(['--kafka.server=127.0.0.1:1', ...args], {}))
+    expect(warnings.some((warning) => warning.includes('has no basic constraints'))).toBe(isWarned)
+  }
+})

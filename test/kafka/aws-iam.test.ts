@@ -259,6 +259,28 @@ describe('credentials are found', () => {
     expect(new Set(names)).toEqual(new Set(['sts.eu-central-1.amazonaws.com']))
   })
 
+  it('at a container endpoint that refuses: the error has its status, but not its text', async () => {
+    const { url } = await startAws((response) => response.writeHead(403).end(secret))
+    vi.stubEnv('AWS_CONTAINER_CREDENTIALS_FULL_URI', url)
+    const error = await errorOf(awsTokenProvider('eu-central-1'))
+    expect(error).toContain(`${new URL(url).host} refused to issue AWS credentials (HTTP 403)`)
+    expect(error).not.toContain(secret)
+  }, 10_000)
+
+  it('with a token file that is missing: the error names its variable', async () => {
+    vi.stubEnv('AWS_ENDPOINT_URL_STS', (await startAws((response) => response.end())).url)
+    vi.stubEnv('AWS_WEB_IDENTITY_TOKEN_FILE', join(directory, 'missing'))
+    vi.stubEnv('AWS_ROLE_ARN', 'arn:aws:iam::123456789012:role/exporter')
+    expect(await errorOf(awsTokenProvider('eu-central-1'))).toContain(
+      'AWS_WEB_IDENTITY_TOKEN_FILE cannot be read: ENOENT',
+    )
+  })
+
+  it('in an unknown profile: the error names the variable', async () => {
+    vi.stubEnv('AWS_PROFILE', 'typo')
+    expect(await errorOf(awsTokenProvider('eu-central-1'))).toContain('were found for AWS_PROFILE')
+  })
+
   it('nowhere', async () => {
     expect(await errorOf(awsTokenProvider('eu-central-1'))).toBe(
       'Error: no AWS credentials were found: `aws sts get-caller-identity` shows which ones are in use',

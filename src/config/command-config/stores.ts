@@ -7,7 +7,7 @@ import { isAbsolute } from 'node:path'
 import { decodeText, pemOf } from '../../model/pem.ts'
 import { shellWord } from '../../model/shell.ts'
 import { binaryFormatHint, isJavaKeyStore, isPkcs12, mangledStoreHint } from '../certificate-formats.ts'
-import { checkCertificates, checkPair, isEncryptedKey, validityWarning } from '../certificates.ts'
+import { checkCertificates, checkPair, isEncryptedKey, issuerWarning, validityWarning } from '../certificates.ts'
 import type { KeyPair, PemFile } from '../config.ts'
 import { isInvalid, show, type Invalid } from '../invalid.ts'
 import { identityIn } from '../key-stores/identity.ts'
@@ -66,6 +66,8 @@ class Stores {
     const found = content && ('pem' in content ? content : this.#trustedIn(content))
     if (found === undefined) return undefined
     const checked = this.#files.once(`certificates in ${found.pem}`, () => checkCertificates(found))
+    const warning = isInvalid(checked) ? undefined : issuerWarning(checked, found.path)
+    if (warning !== undefined) this.#properties.warn(found, warning)
     return this.#isValid(found, checked) ? { path: found.path, pem: pemOf('CERTIFICATE', found.pem) } : undefined
   }
 
