@@ -418,10 +418,11 @@ export function viewOf(
   return {
     render(options) {
       const state = trustedState()
-      const { labels } = currentConfig()
+      const { labels, kafkaExporterLabels } = currentConfig()
       const families = [...currentFamilies(), ...withoutCollisions(mntrFamilies(state), labels)]
       const shown = Object.entries(labels).filter(([name]) => name !== 'kafka_cluster' || !options?.omitsClusterLabel)
-      return render(families, state, labelText(Object.fromEntries(shown)))
+      const common = Object.fromEntries(shown)
+      return render(families, state, labelText(common), labelText({ ...common, ...kafkaExporterLabels }))
     },
     readiness: () => {
       const waitingFor = [...store.state.sources.values()].flatMap(({ name, up }) => (up === undefined ? [name] : []))

@@ -22,7 +22,7 @@ import { groupLimitsConfig } from './group-limits.ts'
 import { rolesConfig } from './roles.ts'
 import { saslConfig } from './sasl.ts'
 import { readCaCertificates, readPair } from './certificates.ts'
-import { directoryInsteadOfLog, directoryInsteadOfFile } from './values.ts'
+import { directoryInsteadOfLog, directoryInsteadOfFile, reservedLabels } from './values.ts'
 import { Secret } from './secret.ts'
 import { show } from './invalid.ts'
 import { webAccess } from './web-server.ts'
@@ -65,7 +65,7 @@ export function assemble(
     logs,
     canary,
     stateFile: stateFile(validator, name),
-    labels: Object.fromEntries(settings['kafka.labels']),
+    ...constantLabels(validator),
     topics: { filter: settings['topic.filter'], exclude: settings['topic.exclude'] },
     groups: {
       filter: settings['group.filter'],
@@ -80,6 +80,18 @@ export function assemble(
     ...(shared ?? processConfig(validator)),
     alerts: alertsConfig(validator),
     ruleWaits: validator.settings['alert.wait-in-rules'] ? validator.settings['alert.wait'] : new Map(),
+  }
+}
+
+/** The user's queries need each label on kafka_exporter's families, and our rules need their own labels on the rest. */
+function constantLabels({ settings, warn }: Validator): Pick<Config, 'labels' | 'kafkaExporterLabels'> {
+  const all = settings['kafka.labels']
+  const reserved = all.filter(([name]) => reservedLabels.has(name))
+  for (const [name] of reserved)
+    warn('kafka.labels', `${show(name)} is added only to kafka_exporter's metrics, because other metrics use that label`)
+  return {
+    labels: Object.fromEntries(all.filter((label) => !reserved.includes(label))),
+    ...(reserved.length > 0 && { kafkaExporterLabels: Object.fromEntries(reserved) }),
   }
 }
 
@@ -123,10 +135,18 @@ function clientTls(validator: Validator, prefix: TlsPrefix): ClientTls | undefin
   return {
     serverName: settings[`${prefix}server-name`] || undefined,
     ca: readCaCertificates(validator, `${prefix}ca-file`, settings[`${prefix}ca-file`]),
-    client: keyPairOf(validator, prefix),
+    client: prefix === 'tls.' ? kafkaKeyPair(validator) : keyPairOf(validator, prefix),
     insecureSkipVerify: settings[`${prefix}insecure-skip-tls-verify`],
     ...(prefix === 'tls.' && validator.stored?.tls),
   }
+}
+
+/** As with kafka_exporter, the pair may be absent: its Helm chart names both files even if the Secret has only a CA. */
+function kafkaKeyPair(validator: Validator): KeyPair | undefined {
+  const given = (['tls.cert-file', 'tls.key-file'] as const).filter((name) => validator.settings[name] !== '')
+  if (!given.every((name) => validator.isAbsent(validator.settings[name]))) return keyPairOf(validator, 'tls.')
+  for (const name of given) validator.warn(name, 'no such file, so the exporter connects without a client certificate')
+  return undefined
 }
 
 function keyPairOf(validator: Validator, prefix: TlsPrefix | 'evictions.' | 'alertmanager.tls.'): KeyPair | undefined {

@@ -23,6 +23,8 @@ export interface Config {
   readonly stateFile: string | undefined
   /** Constant labels, added to every series. */
   readonly labels: Readonly<Record<string, string>>
+  /** Constant labels with a reserved name, which only kafka_exporter's families get. */
+  readonly kafkaExporterLabels?: Readonly<Record<string, string>>
   readonly topics: NameFilter
   readonly groups: GroupsConfig
   /**

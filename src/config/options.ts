@@ -20,6 +20,7 @@ import {
   addresses,
   alertWaits,
   alwaysOn,
+  clashingLabels,
   duration,
   identities,
   labels,
@@ -79,8 +80,8 @@ export const OPTIONS = {
     'auto',
   ),
   'kafka.labels': kafka(
-    labels(),
-    "Constant labels for every series. A metric's label of the same name is renamed to exported_NAME.",
+    labels(clashingLabels),
+    "Constant labels for every series. For names that a metric already uses, see docs/metrics.md.",
   ),
   'kafka.client-id': kafka(
     text('ID', checkClientId),
@@ -180,7 +181,7 @@ export const OPTIONS = {
   }),
   'sasl.oauthbearer-token-file': sasl(
     text('FILE'),
-    'File with an OAuth token, re-read for each authentication. Replaces the token URL.',
+    'File with an OAuth token, re-read for each authentication. Replaces the token URL. Without either: SASL_OAUTHBEARER_TOKEN_FILE.',
   ),
   'sasl.oauthbearer-scopes': sasl(words('SCOPE'), 'OAuth scopes to request.'),
   'sasl.oauthbearer-extensions': sasl(saslExtensions(), "SASL extensions, such as Confluent Cloud's logicalCluster."),

@@ -39,8 +39,12 @@ export function readSmallFile(path: string): Uint8Array {
   }
 }
 
+/** Replaces ENOENT for a file that is in use, so that it does not pass for an optional file that never existed. */
+export const removedCode = 'EREMOVED'
+
 const reasons: Readonly<Record<string, string>> = {
   ENOENT: 'no such file',
+  [removedCode]: 'no such file',
   ENOTDIR: 'no such file',
   EACCES: 'permission denied',
   EPERM: 'permission denied',
@@ -48,11 +52,25 @@ const reasons: Readonly<Record<string, string>> = {
   ENOTFILE: 'it is not a regular file',
 }
 
+export function codeOf(error: unknown): string {
+  return error instanceof Error && 'code' in error ? String(error.code) : 'unknown error'
+}
+
+/** False for PEM text in the place of a path, which is a mistake and not an absent file. */
+export function isAbsent(path: string, readFile: ReadFile): boolean {
+  try {
+    readFile(path)
+    return false
+  } catch (error) {
+    return codeOf(error) === 'ENOENT' && !path.includes('-----BEGIN')
+  }
+}
+
 export function readBytes(path: string, readFile: ReadFile): { readonly bytes: Uint8Array } | Invalid {
   try {
     return { bytes: readFile(path) }
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown error'
+    const code = codeOf(error)
     return { problem: `cannot read ${show(path)}: ${reasons[code] ?? code}` }
   }
 }

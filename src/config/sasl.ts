@@ -41,7 +41,7 @@ export function saslConfig(validator: Validator, surroundings: Surroundings): Sa
   if (mechanism === 'awsiam') return awsIamConfig(validator, surroundings)
   validator.warnIfSet(['sasl.aws-region'], reason)
   if (mechanism === 'oauthbearer')
-    return { mechanism, ...tokenSource(validator), extensions: settings['sasl.oauthbearer-extensions'] }
+    return { mechanism, ...tokenSource(validator, surroundings), extensions: settings['sasl.oauthbearer-extensions'] }
   validator.warnIfNotDefault(oauthOptions, reason)
   if (mechanism === 'gssapi') return kerberosConfig(validator)
   requireCredentials(validator, 'sasl.password')
@@ -56,9 +56,15 @@ function requireCredentials({ settings, problem }: Validator, secret: 'sasl.pass
   if (value === '') required(secret)
 }
 
-function tokenSource(validator: Validator): TokenSource {
+/** kafka_exporter's variable never replaces another source of tokens, and its token never reaches several clusters. */
+function defaultTokenFile({ settings, stored }: Validator, { env, isInFleet }: Surroundings): string {
+  const hasOtherSource = settings['sasl.oauthbearer-token-url'] !== '' || stored?.oauth !== undefined
+  return hasOtherSource || isInFleet ? '' : (env['SASL_OAUTHBEARER_TOKEN_FILE'] ?? '')
+}
+
+function tokenSource(validator: Validator, surroundings: Surroundings): TokenSource {
   const { settings } = validator
-  const tokenFile = settings['sasl.oauthbearer-token-file']
+  const tokenFile = settings['sasl.oauthbearer-token-file'] || defaultTokenFile(validator, surroundings)
   if (tokenFile !== '') {
     validator.textOfFile('sasl.oauthbearer-token-file', tokenFile)
     validator.warnIfNotDefault(

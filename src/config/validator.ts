@@ -5,7 +5,7 @@
 import type { Files, Findings, Layer, Once, Stored } from './layer.ts'
 import type { Settings } from './settings.ts'
 import { optionNamed, type OptionName } from './options.ts'
-import { readBytes, readSecretText, readText, type IsDirectory } from './read-file.ts'
+import { isAbsent, readBytes, readSecretText, readText, type IsDirectory } from './read-file.ts'
 import { isInvalid } from './invalid.ts'
 
 export interface Validator {
@@ -14,6 +14,7 @@ export interface Validator {
   readonly isDirectory: IsDirectory
   readonly once: Once
   readonly isGiven: (name: OptionName) => boolean
+  readonly isAbsent: (path: string) => boolean
   readonly isMounted: (path: string) => boolean
   readonly textOfFile: (name: OptionName, path: string) => string | undefined
   readonly problem: (options: readonly [OptionName, ...OptionName[]], text: string) => void
@@ -105,6 +106,7 @@ export function createValidator(
     problem,
     warn,
     textOfFile,
+    isAbsent: (path) => isAbsent(path, readFile),
     isMounted,
     warnIfBlank,
     warnIfUnreadable,

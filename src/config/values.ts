@@ -201,24 +201,27 @@ function unique(list: readonly string[]): readonly string[] {
 }
 
 /**
- * Names that are not allowed for constant labels. Never add a name here, because that would break existing
- * configurations. If a new metric label collides with a constant label, the metric label is renamed to exported_NAME
- * instead.
+ * Labels of the exporter's own metrics that no other label may replace. Never add a name here, because that would break
+ * existing configurations. If a new metric label collides with a constant label, the metric label is renamed to
+ * exported_NAME instead.
  */
-const reservedLabels: ReadonlySet<string> = new Set(
+export const reservedLabels: ReadonlySet<string> = new Set(
   `address api basis broker cause cluster_id component consumergroup controller event family file group guarantee id key kind le level
   log_dir major member minor mode name node operation partition patch phase quantile reason resource revision risk scope server session source space state
   target topic type version zk_host`.split(/\s+/),
 )
 
+/** The reserved labels that not even kafka_exporter's families can take: their own, and those of Prometheus. */
+export const clashingLabels: ReadonlySet<string> = new Set('address consumergroup id le partition quantile topic'.split(' '))
+
 type Label = readonly [name: string, value: string]
 
 /** Labels are given as `a=b,c=d`, as repeated flags, or as a YAML mapping of strings. */
-export function labels(): ValueType<readonly Label[]> {
+export function labels(refused = reservedLabels): ValueType<readonly Label[]> {
   const parse = fromList(
     (given): readonly (string | Invalid | [string, unknown])[] =>
       isMapping(given) ? Object.entries(given) : wordsIn(given),
-    (item) => (typeof item === 'string' ? parseLabel(item) : checkLabel(item)),
+    (item) => (typeof item === 'string' ? parseLabel(item, refused) : checkLabel(item, refused)),
     (list): readonly Label[] | Invalid => {
       const names = list.map(([name]) => name)
       const duplicate = names.find((name, index) => names.indexOf(name) !== index)
@@ -242,19 +245,19 @@ function wordsWithoutName(given: unknown): { value: unknown; note: string } | un
 }
 
 /** One `name=value` of --kafka.labels. */
-function parseLabel(text: string): Label | Invalid {
+function parseLabel(text: string, refused: ReadonlySet<string>): Label | Invalid {
   const equals = text.indexOf('=')
   if (equals < 1) return { problem: `${show(text)} is not a label: write NAME=VALUE` }
-  return checkLabel([text.slice(0, equals).trim(), text.slice(equals + 1)])
+  return checkLabel([text.slice(0, equals).trim(), text.slice(equals + 1)], refused)
 }
 
-export function checkLabel([name, given]: readonly [string, unknown]): Label | Invalid {
+export function checkLabel([name, given]: readonly [string, unknown], refused = reservedLabels): Label | Invalid {
   if (!/^[a-zA-Z_][a-zA-Z0-9_]*$/.test(name)) {
     return { problem: `${show(name)} is not a label name: letters, digits and underscores, not beginning with a digit` }
   }
   if (name.startsWith('__'))
     return { problem: `${show(name)} is reserved: Prometheus uses label names that start with __` }
-  if (reservedLabels.has(name)) {
+  if (refused.has(name)) {
     return { problem: `${show(name)} is already a label of this exporter's metrics: choose another name` }
   }
   const value = asText(given)

@@ -7,7 +7,7 @@
  */
 import { readFile, stat } from 'node:fs/promises'
 import type { Loaded } from '../config/load.ts'
-import { directoryAt, maxFileBytes, readSmallFile, type IsDirectory, type ReadFile } from '../config/read-file.ts'
+import { codeOf, directoryAt, maxFileBytes, readSmallFile, removedCode, type IsDirectory, type ReadFile } from '../config/read-file.ts'
 import { mountsPath } from '../config/validator.ts'
 import { deadline } from '../net/deadline.ts'
 import { DiskSlots } from '../net/disk-slots.ts'
@@ -43,7 +43,7 @@ export class ConfigFiles {
   /** `load` builds the configuration from the original flags and environment, reading files through `readFile`. */
   constructor(load: Load) {
     this.#load = load
-    this.#inUse = this.#attempt(new Map(), new Set())
+    this.#inUse = this.#attempt(new Map(), { contents: new Map(), checkedPaths: new Set() })
   }
 
   /** Only the first configuration can be invalid. */
@@ -57,21 +57,22 @@ export class ConfigFiles {
 
   /** Validates the configuration with these contents, without using it. Other files are read from the disk. */
   attempt(given: Contents): Attempt {
-    return this.#attempt(given, this.#inUse.checkedPaths)
+    return this.#attempt(given, this.#inUse)
   }
 
   /** A path in use is not checked again. The check is synchronous, so one cluster's hung disk would stop all clusters. */
-  #attempt(given: Contents, checkedBefore: ReadonlySet<string>): Attempt {
+  #attempt(given: Contents, before: Omit<Attempt, 'loaded'>): Attempt {
     const contents = new Map<string, Uint8Array | Error>()
     const checkedPaths = new Set<string>()
     const isDirectory: IsDirectory = (path) => {
-      if (!checkedBefore.has(path) && directoryAt(path)) return true
+      if (!before.checkedPaths.has(path) && directoryAt(path)) return true
       checkedPaths.add(path)
       return false
     }
     const read: ReadFile = (path) => {
       const bytes = given.get(path) ?? readNow(path)
       if (path !== mountsPath) contents.set(path, bytes)
+      if (codeOf(bytes) === 'ENOENT' && before.contents.get(path) instanceof Uint8Array) throw fileError(removedCode)
       if (bytes instanceof Error) throw bytes
       return bytes
     }
