@@ -14,6 +14,7 @@ import type {
   ClientTls,
   KeyPair,
   LogsConfig,
+  PemFile,
   ZooKeeperConfig,
 } from './config.ts'
 import type { Validator } from './validator.ts'
@@ -88,7 +89,10 @@ function constantLabels({ settings, warn }: Validator): Pick<Config, 'labels' | 
   const all = settings['kafka.labels']
   const reserved = all.filter(([name]) => reservedLabels.has(name))
   for (const [name] of reserved)
-    warn('kafka.labels', `${show(name)} is added only to kafka_exporter's metrics, because other metrics use that label`)
+    warn(
+      'kafka.labels',
+      `${show(name)} is added only to kafka_exporter's metrics, because other metrics use that label`,
+    )
   return {
     labels: Object.fromEntries(all.filter((label) => !reserved.includes(label))),
     ...(reserved.length > 0 && { kafkaExporterLabels: Object.fromEntries(reserved) }),
@@ -134,11 +138,20 @@ function clientTls(validator: Validator, prefix: TlsPrefix): ClientTls | undefin
   }
   return {
     serverName: settings[`${prefix}server-name`] || undefined,
-    ca: readCaCertificates(validator, `${prefix}ca-file`, settings[`${prefix}ca-file`]),
+    ca: trustedCa(validator, prefix),
     client: prefix === 'tls.' ? kafkaKeyPair(validator) : keyPairOf(validator, prefix),
     insecureSkipVerify: settings[`${prefix}insecure-skip-tls-verify`],
     ...(prefix === 'tls.' && validator.stored?.tls),
   }
+}
+
+/** Without verification the file may be empty: kafka_exporter's Helm chart requires one beside a client certificate. */
+function trustedCa(validator: Validator, prefix: TlsPrefix): PemFile | undefined {
+  const option = `${prefix}ca-file` as const
+  const path = validator.settings[option]
+  const mayBeEmpty = path !== '' && validator.settings[`${prefix}insecure-skip-tls-verify`]
+  if (mayBeEmpty && validator.textOfFile(option, path)?.trim() === '') return undefined
+  return readCaCertificates(validator, option, path)
 }
 
 /** As with kafka_exporter, the pair may be absent: its Helm chart names both files even if the Secret has only a CA. */
