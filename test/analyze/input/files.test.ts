@@ -10,6 +10,7 @@ const read = [
   'gc-kafka-1.log',
   'gcp-kafka.log',
   'kafka-gc-0.log',
+  'kafka-gc-1001.log',
   'kafka-gc1-2.log',
   'kafka.out',
   'kafka1.log_1',
