@@ -91,7 +91,7 @@ function constantLabels({ settings, warn }: Validator): Pick<Config, 'labels' | 
   for (const [name] of reserved)
     warn(
       'kafka.labels',
-      `${show(name)} is added only to kafka_exporter's metrics, because other metrics use that label`,
+      `${show(name)} is added only to kafka_exporter's metrics, because other metrics use that label. Alerts and dashboards cannot use it: name the cluster with kafka_cluster=NAME`,
     )
   return {
     labels: Object.fromEntries(all.filter((label) => !reserved.includes(label))),
@@ -154,11 +154,20 @@ function trustedCa(validator: Validator, prefix: TlsPrefix): PemFile | undefined
   return readCaCertificates(validator, option, path)
 }
 
-/** As with kafka_exporter, the pair may be absent: its Helm chart names both files even if the Secret has only a CA. */
+/**
+ * As with kafka_exporter, the pair may be absent: its Helm chart passes both flags even if the Secret has only a CA.
+ * Paths in a configuration file must exist, so that a typo cannot drop a working pair at a reload.
+ */
 function kafkaKeyPair(validator: Validator): KeyPair | undefined {
   const given = (['tls.cert-file', 'tls.key-file'] as const).filter((name) => validator.settings[name] !== '')
-  if (!given.every((name) => validator.isAbsent(validator.settings[name]))) return keyPairOf(validator, 'tls.')
-  for (const name of given) validator.warn(name, 'no such file, so the exporter connects without a client certificate')
+  const isOptional = (name: (typeof given)[number]): boolean =>
+    validator.isFlag(name) && validator.isAbsent(validator.settings[name])
+  if (!given.every(isOptional)) return keyPairOf(validator, 'tls.')
+  for (const name of given)
+    validator.warn(
+      name,
+      'no such file, so the exporter connects without a client certificate until a restart finds one',
+    )
   return undefined
 }
 

@@ -125,7 +125,7 @@ export function validityWarning(
 }
 
 /** Node exposes neither extension, so these match their DER in hex. The group is the first byte of the usage bits. */
-const basicConstraints = /0603551d13/
+const basicConstraints = '0603551d13'
 const keyUsage = /0603551d0f(?:0101..)?04..03....(..)/
 const keyCertSign = 0x04
 
@@ -135,7 +135,7 @@ export function issuerWarning(trusted: readonly X509Certificate[], path: string)
     if (ca) return false
     const der = raw.toString('hex')
     const usage = Number.parseInt(keyUsage.exec(der)?.[1] ?? '0', 16)
-    return (usage & keyCertSign) !== 0 && !basicConstraints.test(der)
+    return (usage & keyCertSign) !== 0 && !der.includes(basicConstraints)
   })
   if (issuer === undefined) return undefined
   // A certificate that has only alternative names has no subject.

@@ -14,6 +14,7 @@ export interface Validator {
   readonly isDirectory: IsDirectory
   readonly once: Once
   readonly isGiven: (name: OptionName) => boolean
+  readonly isFlag: (name: OptionName) => boolean
   readonly isAbsent: (path: string) => boolean
   readonly isMounted: (path: string) => boolean
   readonly textOfFile: (name: OptionName, path: string) => string | undefined
@@ -106,6 +107,7 @@ export function createValidator(
     problem,
     warn,
     textOfFile,
+    isFlag: (name) => given.get(name)?.origin.startsWith('--') === true,
     isAbsent: (path) => isAbsent(path, readFile),
     isMounted,
     warnIfBlank,

@@ -64,7 +64,7 @@ async function expectToRun(broker: { readonly text: string }, flags: readonly st
   onTestFinished(() => app.stop())
   const metrics = await vi.waitFor(async () => {
     const text = await (await fetch(`${url}metrics`)).text()
-    expect(text.match(/^kafka_brokers\b.*/m)?.[0]).toMatch(/ 1$/)
+    expect(/^kafka_brokers\b.*/m.exec(text)?.[0]).toMatch(/ 1$/)
     return text
   }, 15_000)
   expect((await fetch(url)).status).toBe(200)
@@ -106,6 +106,12 @@ describe('TLS', () => {
     const files = new ConfigFiles((...disk) => loadConfig(tlsFlags(directory), {}, ...disk))
     for (const name of ['tls.crt', 'tls.key']) rmSync(join(directory, name), { force: true })
     expect(files.attempt(new Map()).loaded.ok).toBe(ok)
+  })
+
+  it('refuses a missing pair that a configuration file names', () => {
+    const directory = mount({ 'config.yaml': 'tls: { enabled: true, cert-file: typo.crt, key-file: typo.key }' })
+    const loaded = loadConfig([`--config.file=${directory}/config.yaml`], {})
+    expect(loaded.ok ? '' : loaded.message).toMatch(/cert-file.*no such file/)
   })
 
   it.each([true, false])('serves HTTP, because the chart omits --server.tls.enabled (mutual: %s)', async (mutual) => {
