@@ -314,7 +314,10 @@ describe('a broker on its way out', () => {
 it('the page shows the same steps', () => {
   const state = { ...clusterOf(reference).state, clientFiles: sharedFile('admin.properties') }
   const html = risksView({ state: () => state }).body.toString()
-  const shown = html.replaceAll('&quot;', '"').replace(/&#(\d+);/g, (_, code) => String.fromCharCode(Number(code)))
+  const shown = html
+    .replace(/<\/?span[^>]*>/g, '')
+    .replaceAll('&quot;', '"')
+    .replace(/&#(\d+);/g, (_, code) => String.fromCharCode(Number(code)))
   const { steps } = riskReportOf(state)
   expect(steps).toHaveLength(5)
   for (const { text, commands, properties } of steps) {
