@@ -81,7 +81,7 @@ export const OPTIONS = {
   ),
   'kafka.labels': kafka(
     labels(clashingLabels),
-    "Constant labels for every series. For names that a metric already uses, see docs/metrics.md.",
+    'Constant labels for every series. For names that a metric already uses, see docs/metrics.md.',
   ),
   'kafka.client-id': kafka(
     text('ID', checkClientId),

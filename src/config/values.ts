@@ -212,7 +212,9 @@ export const reservedLabels: ReadonlySet<string> = new Set(
 )
 
 /** The reserved labels that not even kafka_exporter's families can take: their own, and those of Prometheus. */
-export const clashingLabels: ReadonlySet<string> = new Set('address consumergroup id le partition quantile topic'.split(' '))
+export const clashingLabels: ReadonlySet<string> = new Set(
+  'address consumergroup id le partition quantile topic'.split(' '),
+)
 
 type Label = readonly [name: string, value: string]
 

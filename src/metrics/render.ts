@@ -18,7 +18,12 @@ const chunkBytes = { first: 128 * 1024, max: 512 * 1024 }
  * line is longer. Chunks are produced on demand from the same state, so a slow reader blocks nothing. `common` is
  * label text that comes first in every series. kafka_exporter's families get `ofKafkaExporter` instead.
  */
-export function* render(families: readonly Family[], state: State, common = '', ofKafkaExporter = common): Generator<Buffer> {
+export function* render(
+  families: readonly Family[],
+  state: State,
+  common = '',
+  ofKafkaExporter = common,
+): Generator<Buffer> {
   let chunks = 0
   const nextChunk = (minBytes = 0): Bytes =>
     new Bytes(Math.max(minBytes, Math.min(++chunks * chunkBytes.first, chunkBytes.max)))

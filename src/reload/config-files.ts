@@ -7,7 +7,15 @@
  */
 import { readFile, stat } from 'node:fs/promises'
 import type { Loaded } from '../config/load.ts'
-import { codeOf, directoryAt, maxFileBytes, readSmallFile, removedCode, type IsDirectory, type ReadFile } from '../config/read-file.ts'
+import {
+  codeOf,
+  directoryAt,
+  maxFileBytes,
+  readSmallFile,
+  removedCode,
+  type IsDirectory,
+  type ReadFile,
+} from '../config/read-file.ts'
 import { mountsPath } from '../config/validator.ts'
 import { deadline } from '../net/deadline.ts'
 import { DiskSlots } from '../net/disk-slots.ts'

@@ -140,8 +140,9 @@ describe('a constant label that collides with a family’s label', () => {
 
   it('is reported to disable rules exactly if they select series by its value', () => {
     const accepted = labelNames.filter((name) => {
-const loaded = loadConfig([`--kafka.labels=${name}=x`], {})
-return loaded.ok && name in loaded.config.labels})
+      const loaded = loadConfig([`--kafka.labels=${name}=x`], {})
+      return loaded.ok && name in loaded.config.labels
+    })
     // ALERTS is Prometheus' own series, and has no constant labels.
     const expressions = [ruleFile, lagExportersFile]
       .flatMap((file) => rulesIn(file))
