@@ -7,6 +7,7 @@ import { scratch } from '../scratch.ts'
 const { directory } = scratch('files')
 
 const read = [
+  'broker-sgc.log',
   'gc-kafka-1.log',
   'gcp-kafka.log',
   'kafka-gc-0.log',
@@ -30,6 +31,7 @@ const others = [
   'kafkaServer-gc.log.0',
   'gc-2024-02-23_07-00-00.log',
   'kafka_gc_pid42.log.0.current',
+  'verbosegc.log',
   'meta.properties',
   '._server.log',
   '.DS_Store',
