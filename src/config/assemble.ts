@@ -145,12 +145,15 @@ function clientTls(validator: Validator, prefix: TlsPrefix): ClientTls | undefin
   }
 }
 
-/** Without verification the file may be empty: kafka_exporter's Helm chart requires one beside a client certificate. */
+/**
+ * Without verification the file may be a placeholder: kafka_exporter's Helm chart requires one beside a client
+ * certificate.
+ */
 function trustedCa(validator: Validator, prefix: TlsPrefix): PemFile | undefined {
   const option = `${prefix}ca-file` as const
   const path = validator.settings[option]
-  const mayBeEmpty = path !== '' && validator.settings[`${prefix}insecure-skip-tls-verify`]
-  if (mayBeEmpty && validator.textOfFile(option, path)?.trim() === '') return undefined
+  const isUnused = path !== '' && validator.settings[`${prefix}insecure-skip-tls-verify`]
+  if (isUnused && validator.textOfFile(option, path)?.includes('CERTIFICATE-----') === false) return undefined
   return readCaCertificates(validator, option, path)
 }
 

@@ -121,11 +121,17 @@ function kerberosConfig(validator: Validator): Sasl {
   }
 }
 
-function usesKeytab({ settings, problem }: Validator): boolean {
+function usesKeytab({ settings, problem, warn }: Validator): boolean {
   const given = settings['sasl.kerberos-auth-type']
   const authType = given.trim().toLowerCase()
   if (['', 'userauth', 'keytabauth'].includes(authType)) return authType === 'keytabauth'
-  problem(['sasl.kerberos-auth-type'], `${show(given)} is not one of userauth, keytabauth`)
+  const unknown = `${show(given)} is not one of userauth, keytabauth`
+  // kafka_exporter takes every other word to mean a password.
+  if (settings['sasl.password'].reveal() !== '') {
+    warn('sasl.kerberos-auth-type', `${unknown}, so the exporter uses the password`)
+    return false
+  }
+  problem(['sasl.kerberos-auth-type'], unknown)
   // Guess the intended type, so that a typo does not also cause an error about a missing password.
   return settings['sasl.keytab-path'] !== ''
 }

@@ -86,8 +86,8 @@ describe('TLS', () => {
     await expectToRun(await startBroker({ cert, key }), ['--tls.enabled', skipVerify])
   })
 
-  it('accepts an empty CA file only without verification', async () => {
-    const flags = tlsFlags(mount({ ...withPair, 'ca.crt': '' }))
+  it.each(['', 'none\n'])('accepts the CA file %j only without verification', async (placeholder) => {
+    const flags = tlsFlags(mount({ ...withPair, 'ca.crt': placeholder }))
     await expectToRun(await startBroker({ cert, key }), [...flags, skipVerify])
     expect(() => valid(flags)).toThrow('contains no PEM certificate')
   })
@@ -149,12 +149,12 @@ describe('SASL', () => {
     expect([...aws.signers]).toEqual(['Chart'])
   })
 
-  it.each(['keytabAuth', 'userAuth'])('accepts Kerberos with %s', (type) => {
+  it.each(['keytabAuth', 'userAuth', 'password'])('accepts Kerberos with %s', (type) => {
     const at = mount({ 'kerberos.conf': '', 'kerberos.keytab': '' })
     const files = [`--sasl.kerberos-config-path=${at}/kerberos.conf`, `--sasl.keytab-path=${at}/kerberos.keytab`]
     const names = ['--sasl.service-name=kafka', '--sasl.realm=TEST', `--sasl.kerberos-auth-type=${type}`]
     const extraArgs = ['--sasl.mechanism=gssapi', '--sasl.username=monitor']
-    const env = type === 'userAuth' ? { SASL_USER_PASSWORD: 'secret' } : {}
+    const env = type === 'keytabAuth' ? {} : { SASL_USER_PASSWORD: 'secret' }
     const { sasl } = valid(['--sasl.enabled', ...files, ...names, ...extraArgs], env).config.kafka
     expect(sasl).toMatchObject({ mechanism: 'gssapi', principal: 'monitor@TEST' })
   })
