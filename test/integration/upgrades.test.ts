@@ -51,6 +51,7 @@ class Site {
     await this.#launch(build === 'old' ? mainOf(this.#checkout) : BUILT)
     const info = `kafka_ha_exporter_build_info{revision${build === 'old' ? '=' : '!='}"${this.#commit}"}`
     await expect.poll(() => seriesOf(this.#prometheus, `count_over_time(${info}[5s]) >= 5`), soon).toBe(1)
+    expect(await this.exporter.text('/metrics')).toContain('kafka_ha_state_file_up 1')
   }
 
   level = async () => ((await this.exporter.json('/api/v1/status')) as { level: string }).level
@@ -93,7 +94,7 @@ class Site {
 }
 
 let cluster: Cluster
-const sites = [new Site('32626c8'), new Site('9b366c2')]
+const sites = [new Site('32626c8'), new Site('9b366c2'), new Site('9e6f335')]
 const onEachSite = (play: (site: Site) => Promise<void>) => Promise.all(sites.map(play))
 
 beforeAll(async () => {

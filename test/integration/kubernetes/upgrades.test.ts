@@ -24,12 +24,13 @@ import {
 
 const BEFORE_LEASES = '32626c8'
 const WITH_LEASES = '9b366c2'
+const PREVIOUS = '9e6f335'
 const NAME = 'exporter-kafka-ha-exporter'
 const RBAC = '/apis/rbac.authorization.k8s.io/v1'
 const HOW_TO_GET_THE_LEASE = '--set kubernetes.enabled=true'
 
 const releases = mkdtempSync(join(tmpdir(), 'kafka-ha-releases-'))
-beforeAll(() => [BEFORE_LEASES, WITH_LEASES].forEach((commit) => buildRelease(commit, releases)))
+beforeAll(() => [BEFORE_LEASES, WITH_LEASES, PREVIOUS].forEach((commit) => buildRelease(commit, releases)))
 afterAll(() => rmSync(releases, { recursive: true }))
 const createWorld = useWorlds()
 
@@ -84,6 +85,7 @@ describe.concurrent('running exporters', scenarioOptions, () => {
   it.for([
     [BEFORE_LEASES, 'a user who may not create Roles', 3],
     [WITH_LEASES, 'an administrator', 4],
+    [PREVIOUS, 'an administrator', 3],
   ] as const)(
     'of %s protect Kafka after %s upgrades and rolls back with Helm %i',
     async ([commit, user, helm], context) => {
@@ -93,7 +95,7 @@ describe.concurrent('running exporters', scenarioOptions, () => {
       const values = { replicas: 2, config: { kafka: { server: kafka.bootstrap } }, evictions: evictionsOf(world) }
       await world.install(values, { helm, flags, checkout: join(releases, commit) })
       const before = await modeOf(world)
-      expect(before.accounts).toEqual(commit === WITH_LEASES ? [NAME, NAME] : ['default', 'default'])
+      expect(before.accounts).toEqual(commit === BEFORE_LEASES ? ['default', 'default'] : [NAME, NAME])
 
       await world.install(values, { helm, flags })
       expect(await runs(world, commit)).toEqual([false, false])
