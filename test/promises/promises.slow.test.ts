@@ -16,6 +16,7 @@ const releases: Readonly<Record<string, string>> = {
   '3a07be0.txt': '3ab563c8a37afd7cada5df82bdb848198c36839c1e93b93fe42123a315d3c383',
   // Also has what 32626c8 and 9b366c2 added, which both called themselves 1.0.0.
   '1.1.0.txt': '50546beffe66619fceb58687d5bb2b084d2135c1d351921fd13980fff36cf211',
+  '1.2.0.txt': '12a3b464650e8e8ea4a18fddbdee4f0645fee2b342189b38d456c236d4cf2214',
 }
 
 describe('the product', () => {
