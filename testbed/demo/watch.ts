@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Status } from '../../src/status/status-json.ts'
 import { verdictLine } from '../../src/status/text.ts'
+import { fetchText } from '../fetch-text.ts'
 import { diagnosisChanges, readDiagnoses, type Diagnoses } from './diagnoses.ts'
 import { changesBetween, isSameVerdict, readSample, type Sample } from './watched.ts'
 
@@ -103,16 +104,15 @@ export class Watch {
 }
 
 export async function scrape(url: string): Promise<Sample> {
-  const response = await fetch(url, { signal: AbortSignal.timeout(SCRAPE_DEADLINE_MS) })
-  if (!response.ok) throw new Error(`status ${response.status}`)
-  return readSample(await response.text())
+  return readSample(await read(url))
 }
 
 /** Fetches `/api/v1/status` from the exporter that serves `metricsUrl`. */
 export async function readStatus(metricsUrl: string): Promise<Status> {
-  const response = await fetch(new URL('/api/v1/status', metricsUrl), {
-    signal: AbortSignal.timeout(SCRAPE_DEADLINE_MS),
-  })
-  if (!response.ok) throw new Error(`status ${response.status}`)
-  return (await response.json()) as Status
+  return JSON.parse(await read(new URL('/api/v1/status', metricsUrl).href)) as Status
+}
+
+/** Node 20's fetch can stay pending for ever if it is aborted during a compressed body, which would end the polls. */
+function read(url: string): Promise<string> {
+  return fetchText(url, false, AbortSignal.timeout(SCRAPE_DEADLINE_MS))
 }
