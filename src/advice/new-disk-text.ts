@@ -34,6 +34,10 @@ function formatText(situation: Situation): readonly Line[] {
   ]
 }
 
+/** After an election, a broker keeps forwarding changes of voters to the former leader, so a second try fails too. */
+const ifForwardedToFormerLeader =
+  "If Kafka answers with NotLeaderOrFollowerException, use --bootstrap-controller and a controller's address instead of --bootstrap-server."
+
 export function newVoterWords(step: Step, situation: Situation): StepWords {
   const [id = -1] = idsOf(step)
   const oldVoter = situation.judgement.quorums.get('kraft')?.newDisks?.find((each) => each.id === id)?.oldVoter
@@ -46,6 +50,7 @@ export function newVoterWords(step: Step, situation: Situation): StepWords {
     details: [
       ...(oldVoter === undefined ? [] : [withCommand('First remove the old voter:', remove)]),
       withCommand(`On the host of controller ${id}, with its configuration file${login}, run`, add),
+      ifForwardedToFormerLeader,
     ],
     cautions: [],
   }

@@ -231,7 +231,14 @@ it('a dynamic quorum gets back a voter with a new disk by the printed commands',
     }, patiently)
     expect(await margin()).toBe('0')
     await expect.poll(async () => JSON.stringify((await check()).steps), patiently).toContain('no server to spare')
-    await shell([command.replace('CONTROLLER.properties', config)])
+    expect(await ask(exporter, 'status', '--json')).toContain(
+      'NotLeaderOrFollowerException, use --bootstrap-controller',
+    )
+    const viaBroker = command.replace('CONTROLLER.properties', config)
+    await shell([viaBroker]).catch((error: unknown) => {
+      if (!String(error).includes('NotLeaderOrFollowerException')) throw error
+      return shell([viaBroker.replace(/--bootstrap-server \S+/, `--bootstrap-controller ${controllers}`)])
+    })
     expect(await voters()).toHaveLength(votersAfter)
   }
   await expect.poll(margin, patiently).toBe('1')
