@@ -33,7 +33,8 @@ route:
         - matchers: ['consumergroup!=""']
           group_by: [job, namespace, cluster, kafka_cluster, consumergroup]
         # Only the full rules have KafkaOutageWorsened. Without it, an urgent alert must not join an acknowledged incident.
-        # That concerns the plain rules, and the exporter's direct alerts, which have no job.
+        # That concerns the plain rules, and the exporter's direct alerts, which have no job by default.
+        # If you give them a job and do not use the full rules, this route must have no matcher for the job.
         - matchers: ['alertname=~"KafkaHaClusterUnreachable|KafkaQuorumLost|KafkaPartitionsLeaderless"', 'job=""']
           group_by: [job, namespace, cluster, kafka_cluster, alertname]
           group_interval: 15s

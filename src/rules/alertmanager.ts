@@ -91,7 +91,8 @@ route:
         - matchers: ['consumergroup!=""']
           group_by: [${labels}, consumergroup]
         # Only the full rules have ${outageWorsened.alert}. Without it, an urgent alert must not join an acknowledged incident.
-        # That concerns the plain rules, and the exporter's direct alerts, which have no job.
+        # That concerns the plain rules, and the exporter's direct alerts, which have no job by default.
+        # If you give them a job and do not use the full rules, this route must have no matcher for the job.
         - matchers: [${unescalated.join(', ')}]
           group_by: [${labels}, alertname]
           group_interval: 15s
