@@ -46,7 +46,7 @@ const lookalikes: readonly RegExp[] = [
   /^\d{20}[.-]/,
   // Logs of the garbage collector, also with a rotation number, a process id or a time. Any other "gc" may be part of a
   // host's name, as in kafka-gc1-2.log.
-  /(?:(?<![a-z])|verbose|kafka|server|jvm)gc(?:\.\d{1,3}|[._-](?:pid\d|\d{4}[\d_-]|%[pt])[\d._:%pidtz-]*)?\.log/i,
+  /(?:(?<![a-z])z?|verbose|kafka|broker|controller|zookeeper|zk|server|java|jvm)gc(?:\.\d{1,3}|[._-](?:pid\d|\d{4}[\d_-]|%[pt])[\d._:%pidtz-]*)?\.log/i,
   // Metadata of macOS, and swap files of editors.
   /^\._|^\..*\.sw[a-p]$/,
 ]
