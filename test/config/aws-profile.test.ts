@@ -2,7 +2,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
+import { unknownProfileWarning } from '../../src/config/aws-profile.ts'
 import { loadConfig } from '../../src/config/load.ts'
+import { maxFileBytes } from '../../src/config/read-file.ts'
 
 it('starts with a warning if no file defines AWS_PROFILE', () => {
   const home = mkdtempSync(join(tmpdir(), 'aws-'))
@@ -16,4 +18,12 @@ it('starts with a warning if no file defines AWS_PROFILE', () => {
     return loaded.ok && loaded.warnings.some((warning) => warning.includes('AWS_PROFILE'))
   })
   expect(warned).toEqual(['bare', 'old', 'typo'])
+})
+
+it('does not call a profile unknown if a file is too large to read', () => {
+  const home = mkdtempSync(join(tmpdir(), 'aws-'))
+  onTestFinished(() => rmSync(home, { recursive: true }))
+  const config = join(home, 'config')
+  writeFileSync(config, `${'#'.repeat(2 * maxFileBytes)}\n[profile late]\n`)
+  expect(unknownProfileWarning({ HOME: home, AWS_CONFIG_FILE: config, AWS_PROFILE: 'late' })).toBeUndefined()
 })

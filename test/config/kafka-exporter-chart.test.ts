@@ -155,8 +155,11 @@ describe('SASL', () => {
     const names = ['--sasl.service-name=kafka', '--sasl.realm=TEST', `--sasl.kerberos-auth-type=${type}`]
     const extraArgs = ['--sasl.mechanism=gssapi', '--sasl.username=monitor']
     const env = type === 'keytabAuth' ? {} : { SASL_USER_PASSWORD: 'secret' }
-    const { sasl } = valid(['--sasl.enabled', ...files, ...names, ...extraArgs], env).config.kafka
+    const { config, warnings } = valid(['--sasl.enabled', ...files, ...names, ...extraArgs], env)
+    const { sasl } = config.kafka
     expect(sasl).toMatchObject({ mechanism: 'gssapi', principal: 'monitor@TEST' })
+    expect(sasl?.mechanism === 'gssapi' && sasl.password?.reveal()).toBe(env.SASL_USER_PASSWORD)
+    expect(warnings.join().includes('so the exporter uses the password')).toBe(type === 'password')
   })
 
   it('reads SASL_OAUTHBEARER_TOKEN_FILE, unless there is a token URL', async () => {
