@@ -15,7 +15,7 @@ const firstRejectionRetryMs = 60_000
 /** Caps both the doubling delay and a server's `Retry-After`. */
 const maxRetryMs = 3_600_000
 
-interface Message {
+export interface Message {
   readonly body: unknown
   /** The alerts whose status the message reports. */
   readonly alerts?: readonly OutgoingAlert[]

@@ -1,5 +1,6 @@
 /** Decides when a webhook gets a message. message-text.ts has what the message says. */
 import { labelsKey } from '../alert-lifecycle/conditions.ts'
+import type { UndeliveredReason } from '../model/incident.ts'
 import type { Instant } from '../model/instant.ts'
 import {
   isCritical,
@@ -10,7 +11,7 @@ import {
   type Known,
   type News,
 } from './message-text.ts'
-import type { Notifier, Received } from './receiver.ts'
+import type { Message, Notifier, Received } from './receiver.ts'
 import { Relapses } from './relapses.ts'
 import { StepChanges } from './step-changes.ts'
 import { fingerprintOf, isSlack, jsonMessage, slackMessage, slackText } from './webhook-formats.ts'
@@ -38,102 +39,175 @@ export function webhookNotifier(
   url: string,
   context: Pick<AlertContext, 'labels' | 'externalUrl'> = { labels: {} },
 ): Notifier {
-  const sent = new SentMessages()
-  const relapses = new Relapses(minGapMs, criticalRepeatMs)
-  const steps = new StepChanges()
-  let known: Known | undefined
+  return new WebhookNotifier(url, context)
+}
+
+/** The alerts of one evaluation, by what the webhook knows of them. */
+interface Standing {
+  readonly firing: readonly OutgoingAlert[]
+  /** Announced, and not known to be over. */
+  readonly ongoing: readonly OutgoingAlert[]
+  readonly unannounced: readonly OutgoingAlert[]
+  /** What a message announces: an inherited alert counts only once this process has confirmed it. */
+  readonly open: readonly OutgoingAlert[]
+  /** Resolved, and not yet reported as such. */
+  readonly resolved: readonly OutgoingAlert[]
+}
+
+/** The reasons for a message. */
+interface Reasons {
+  readonly isNews: boolean
+  readonly isRelapse: boolean
+  readonly isReminder: boolean
+  readonly isResolution: boolean
+  readonly isNewStep: boolean
+}
+
+const hasAny = (reasons: Reasons): boolean => Object.values(reasons).includes(true)
+
+class WebhookNotifier implements Notifier {
+  readonly #url: string
+  readonly #context: Pick<AlertContext, 'labels' | 'externalUrl'>
+  readonly #sent = new SentMessages()
+  readonly #relapses = new Relapses(minGapMs, criticalRepeatMs)
+  readonly #steps = new StepChanges()
+  #known: Known | undefined
   /** From the state file, until the next evaluation takes it over. */
-  let restored: Received | undefined
-  return {
-    snapshot() {
-      const received = sent.snapshot()
-      return restored ?? (received && { ...received, action: steps.lastSent, incidents: relapses.linked })
-    },
-    restore(received) {
-      restored = received
-    },
-    whyHeldBack(alert) {
-      if (alert.status === 'resolved')
-        return sent.hasAnnounced(alert) || alert.isInherited ? 'other_alerts' : 'never_announced'
-      if (sent.hasAnnounced(alert)) return 'already_reported'
-      return alert.holds === true ? 'rate_limit' : 'no_longer_seen'
-    },
-    next(alerts: readonly OutgoingAlert[], now: Instant, page: () => StatusSummary) {
-      // After a message of this process, the file is out of date.
-      if (restored !== undefined && sent.lastAt === -Infinity) {
-        sent.restore(restored, alerts, now)
-        steps.restore(restored.action)
-        relapses.restore(restored.incidents)
-      }
-      restored = undefined
-      sent.update(alerts)
-      const firing = alerts.filter(({ status }) => status === 'firing')
-      const ongoing = firing.filter((alert) => alert.holds !== false && sent.hasAnnounced(alert))
-      sent.announceListedBrokers(firing)
-      const unannounced = firing.filter((alert) => alert.holds === true && !sent.hasAnnounced(alert))
-      const open = firing.filter(({ holds, isInherited }) => holds === true || (holds === undefined && !isInherited))
-      const resolved = sent.unreportedResolutions(alerts)
-      if (awaitsFirstPolls(firing, unannounced, now)) return undefined
+  #restored: Received | undefined
 
-      const sinceLastMs = now.mono - sent.lastAt
-      const isNews = unannounced.some((alert) => worsensIncident(alert, ongoing) || sinceLastMs >= minGapMs)
-      const isReminder = ongoing.some(isCritical) && sinceLastMs >= criticalRepeatMs
-      // Delay a "resolved" message while a new alert has yet to be announced, or another alert is about to resolve.
-      const isSettled = unannounced.length === 0 && firing.every(({ holds }) => holds !== false)
-      const isResolution = resolved.length > 0 && isSettled && !isAllClearPremature(open, resolved, now, page)
-      const relapsed = relapses.due(ongoing, now)
-      const isRelapse = relapsed.length > 0
-      const withSteps = open.find(({ nextAction, isPlanned }) => nextAction !== undefined && !isPlanned)
-      steps.observe(withSteps?.nextAction?.() ?? '', now)
-      const isStepDue = ongoing.length > 0 && steps.isDue(now) && !alerts.some((alert) => isAboutToFire(alert, now))
-      if (!isNews && !isRelapse && !isReminder && !isResolution && !isStepDue) return undefined
+  constructor(url: string, context: Pick<AlertContext, 'labels' | 'externalUrl'>) {
+    this.#url = url
+    this.#context = context
+  }
 
-      const shown = page()
-      const present: Content = {
-        open: firing.filter(({ holds }) => holds !== false),
-        resolved,
-        page: shown,
-        statusUrl: context.externalUrl,
-        known: isReminder || isRelapse ? undefined : known,
-      }
-      const after = knownAfter(present)
-      // Two steps can have the same words.
-      const isNewStep = isStepDue && after?.steps !== '' && after?.steps !== known?.steps
-      if (!isNews && !isRelapse && !isReminder && !isResolution && !isNewStep) return undefined
+  snapshot(): Received | undefined {
+    const received = this.#sent.snapshot()
+    return (
+      this.#restored ?? (received && { ...received, action: this.#steps.lastSent, incidents: this.#relapses.linked })
+    )
+  }
 
-      const content = { ...present, news: newsOf({ unannounced, relapsed, isNewStep, isResolution, ongoing }) }
-      const linked = present.open.map(({ incident }) => incident?.())
-      // An alert that ended before it was announced would arrive as new, and would never be resolved.
-      const listed = firing.filter((alert) => alert.holds !== false || alert.isInherited || sent.hasAnnounced(alert))
-      const encode = (text: string): string => (isSlack(url) ? slackText(text, url) : text)
-      const text = messageText(content, encode)
-      // Steps that did not fit cannot be referred to by their time.
-      const hasSteps = after === undefined || after.steps === present.known?.steps || text.includes(encode(after.steps))
-      return {
-        body: isSlack(url) ? slackMessage(text) : jsonMessage([...listed, ...resolved], text, context),
-        alerts: [...open, ...resolved],
-        delivered() {
-          known = hasSteps ? after : { ...after, stepsAt: undefined }
-          sent.recordAlerts(open, resolved)
-          relapses.recordMessage(now, linked, isRelapse)
-          steps.recordMessage(withSteps === undefined)
-          if (isNews || isReminder || isNewStep) sent.recordAnnouncement(now, shown.downBrokers)
-        },
-      }
-    },
+  restore(received: Received | undefined): void {
+    this.#restored = received
+  }
+
+  whyHeldBack(alert: OutgoingAlert): UndeliveredReason {
+    const isAnnounced = this.#sent.hasAnnounced(alert)
+    if (alert.status === 'resolved') return isAnnounced || alert.isInherited ? 'other_alerts' : 'never_announced'
+    if (isAnnounced) return 'already_reported'
+    return alert.holds === true ? 'rate_limit' : 'no_longer_seen'
+  }
+
+  next(alerts: readonly OutgoingAlert[], now: Instant, page: () => StatusSummary): Message | undefined {
+    this.#takeOverRestored(alerts, now)
+    const standing = this.#standingOf(alerts)
+    const { firing, ongoing, unannounced, open, resolved } = standing
+    if (awaitsFirstPolls(firing, unannounced, now)) return undefined
+
+    const sinceLastMs = now.mono - this.#sent.lastAt
+    const relapsed = this.#relapses.due(ongoing, now)
+    const withSteps = open.find(({ nextAction, isPlanned }) => nextAction !== undefined && !isPlanned)
+    this.#steps.observe(withSteps?.nextAction?.() ?? '', now)
+    const due: Reasons = {
+      isNews: unannounced.some((alert) => worsensIncident(alert, ongoing) || sinceLastMs >= minGapMs),
+      isRelapse: relapsed.length > 0,
+      isReminder: ongoing.some(isCritical) && sinceLastMs >= criticalRepeatMs,
+      isResolution: isResolutionDue(standing, now, page),
+      isNewStep: ongoing.length > 0 && this.#steps.isDue(now) && !alerts.some((alert) => isAboutToFire(alert, now)),
+    }
+    if (!hasAny(due)) return undefined
+
+    const present: Content = {
+      open: firing.filter(({ holds }) => holds !== false),
+      resolved,
+      page: page(),
+      statusUrl: this.#context.externalUrl,
+      known: due.isReminder || due.isRelapse ? undefined : this.#known,
+    }
+    const after = knownAfter(present)
+    // Two steps can have the same words.
+    const reasons = { ...due, isNewStep: due.isNewStep && after?.steps !== '' && after?.steps !== this.#known?.steps }
+    if (!hasAny(reasons)) return undefined
+
+    const text = messageText({ ...present, news: newsOf(standing, relapsed, reasons) }, (part) => this.#encode(part))
+    const known = this.#knownFrom(text, present, after)
+    const linked = present.open.map(({ incident }) => incident?.())
+    return {
+      body: this.#bodyOf(text, standing),
+      alerts: [...open, ...resolved],
+      delivered: () => {
+        this.#known = known
+        this.#sent.recordAlerts(open, resolved)
+        this.#relapses.recordMessage(now, linked, reasons.isRelapse)
+        this.#steps.recordMessage(withSteps === undefined)
+        if (reasons.isNews || reasons.isReminder || reasons.isNewStep)
+          this.#sent.recordAnnouncement(now, present.page.downBrokers)
+      },
+    }
+  }
+
+  #takeOverRestored(alerts: readonly OutgoingAlert[], now: Instant): void {
+    // After a message of this process, the file is out of date.
+    if (this.#restored !== undefined && this.#sent.lastAt === -Infinity) {
+      this.#sent.restore(this.#restored, alerts, now)
+      this.#steps.restore(this.#restored.action)
+      this.#relapses.restore(this.#restored.incidents)
+    }
+    this.#restored = undefined
+  }
+
+  #standingOf(alerts: readonly OutgoingAlert[]): Standing {
+    const sent = this.#sent
+    sent.update(alerts)
+    const firing = alerts.filter(({ status }) => status === 'firing')
+    const ongoing = firing.filter((alert) => alert.holds !== false && sent.hasAnnounced(alert))
+    sent.announceListedBrokers(firing)
+    return {
+      firing,
+      ongoing,
+      unannounced: firing.filter((alert) => alert.holds === true && !sent.hasAnnounced(alert)),
+      open: firing.filter(({ holds, isInherited }) => holds === true || (holds === undefined && !isInherited)),
+      resolved: sent.unreportedResolutions(alerts),
+    }
+  }
+
+  /** Steps that did not fit into the text cannot be referred to by their time. */
+  #knownFrom(text: string, present: Content, after: Known | undefined): Known | undefined {
+    if (after === undefined) return undefined
+    const hasSteps = after.steps === present.known?.steps || text.includes(this.#encode(after.steps))
+    return hasSteps ? after : { ...after, stepsAt: undefined }
+  }
+
+  #encode(text: string): string {
+    return isSlack(this.#url) ? slackText(text, this.#url) : text
+  }
+
+  #bodyOf(text: string, { firing, resolved }: Standing): Message['body'] {
+    if (isSlack(this.#url)) return slackMessage(text)
+    // An alert that ended before it was announced would arrive as new, and would never be resolved.
+    const listed = firing.filter(
+      (alert) => alert.holds !== false || alert.isInherited || this.#sent.hasAnnounced(alert),
+    )
+    return jsonMessage([...listed, ...resolved], text, this.#context)
   }
 }
 
-interface Changes {
-  readonly unannounced: readonly OutgoingAlert[]
-  readonly relapsed: readonly OutgoingAlert[]
-  readonly isNewStep: boolean
-  readonly isResolution: boolean
-  readonly ongoing: readonly OutgoingAlert[]
+/** A resolution waits while a new alert has yet to be announced, or another alert is about to resolve. */
+function isResolutionDue(
+  { firing, unannounced, open, resolved }: Standing,
+  now: Instant,
+  page: () => StatusSummary,
+): boolean {
+  const isSettled = unannounced.length === 0 && firing.every(({ holds }) => holds !== false)
+  return resolved.length > 0 && isSettled && !isAllClearPremature(open, resolved, now, page)
 }
 
 /** Of several changes, the one that gets the first line. */
-function newsOf({ unannounced, relapsed, isNewStep, isResolution, ongoing }: Changes): News {
+function newsOf(
+  { unannounced, ongoing }: Standing,
+  relapsed: readonly OutgoingAlert[],
+  { isNewStep, isResolution }: Reasons,
+): News {
   if (unannounced.length > 0) return { kind: 'alert', alerts: [...unannounced, ...relapsed] }
   if (relapsed.length > 0) return { kind: 'relapse', alerts: relapsed }
   if (isNewStep) return { kind: 'step', alerts: [] }
