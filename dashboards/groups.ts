@@ -21,6 +21,7 @@ const unread = over('sum', ['consumergroup'], highest('kafka_consumergroup_lag_s
 const skipped = `(${highest('kafka_ha_consumergroup_skipped_records_total')}) > 0`
 const members = lowest('kafka_consumergroup_members')
 const stalled = maxOf('kafka_ha_stalled_consumergroups')
+const overLimit = over('max', ['group_team'], select('kafka_ha_over_limit_consumergroups', 'group_team=~"$team"'))
 
 export function groups(): Dashboard {
   return page({
@@ -43,10 +44,10 @@ function verdicts(): readonly AnyPanel[] {
     verdict(
       {
         ...small,
-        title: 'Over their limit, all teams',
+        title: 'Groups over their limit',
         description:
-          'Groups whose lag exceeds their limit (group.max-lag, group.limits), or that are expected and missing. Idle groups do not count.',
-        queries: [[maxOf('kafka_ha_over_limit_consumergroups'), '']],
+          'Groups whose lag exceeds their limit (group.max-lag, group.limits), or that are expected and missing. Idle groups do not count. A group of several teams counts for each.',
+        queries: [[over('sum', [], overLimit), '']],
       },
       { colours: noneIsGood },
     ),

@@ -3,7 +3,9 @@ import { faultsOf } from '../verdicts/faults/faults.ts'
 import { asProbed } from '../verdicts/brokers/brokers.ts'
 import type { Broker } from '../verdicts/brokers/standing.ts'
 import { exceeds, areAllGroupsKnown } from '../verdicts/groups/breaches.ts'
+import { labelsOf } from '../verdicts/groups/limits.ts'
 import { judgeGroups } from '../verdicts/groups/states.ts'
+import type { GroupVerdict } from '../verdicts/groups/verdict.ts'
 import { writeStates } from '../verdicts/partitions/health.ts'
 import type { State } from '../state/store.ts'
 import { aggregation, gauge, scalarGauge, series, type Family, type Row } from './family.ts'
@@ -28,9 +30,10 @@ export const summaryFamilies: readonly Family[] = [
     `Partitions that have a leader and meet their min ISR, but whose acks=all writes do not complete. Absent instead of 0 while a stall would go unnoticed, or only the canary sees one. ${aggregation.max}`,
     stalledWrites,
   ),
-  scalarGauge(
+  gauge(
     'kafka_ha_over_limit_consumergroups',
-    `Groups that are over a limit for their lag, or are expected and missing. Idle groups do not count. Absent instead of 0 while a group or its lag is unknown. ${aggregation.max}`,
+    `Groups that are over a limit for their lag, or are expected and missing, by the label team in group.limits. Idle groups do not count. Absent instead of 0 while a group or its lag is unknown. ${aggregation.max}`,
+    ['group_team'],
     groupsOverLimit,
   ),
 ]
@@ -78,9 +81,25 @@ function stalledWrites(state: State): number | undefined {
   return countIf(isWatched && faultsOf(state, ['writes_stalled']).every(({ holds }) => holds === false), count)
 }
 
-function groupsOverLimit(state: State): number | undefined {
+function groupsOverLimit(state: State): readonly Row[] {
   const groups = judgeGroups(state)
-  if (groups === undefined) return undefined
-  const answers = groups.filter(({ level }) => level !== 'idle').map((group) => exceeds(group))
-  return countIf(areAllGroupsKnown(state) && !answers.includes(undefined), answers.filter(Boolean).length)
+  if (groups === undefined) return []
+  let isComplete = areAllGroupsKnown(state)
+  const counts = new Map([[noTeam, 0]])
+  for (const group of groups) {
+    const isOver = group.level === 'idle' ? false : exceeds(group)
+    if (isOver === undefined) isComplete = false
+    for (const team of teamsOf(group)) counts.set(team, (counts.get(team) ?? 0) + Number(isOver === true))
+  }
+  return [...counts].flatMap(([team, count]) =>
+    countIf(isComplete, count) === undefined ? [] : [series({ group_team: team }, count)],
+  )
+}
+
+const noTeam = ''
+
+/** The limits of a group's topics may name different teams. */
+function teamsOf({ limits }: GroupVerdict): readonly string[] {
+  const teams = labelsOf(limits).flatMap(([name, value]) => (name === 'team' ? [value] : []))
+  return teams.length === 0 ? [noTeam] : teams
 }

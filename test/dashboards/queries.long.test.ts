@@ -476,6 +476,22 @@ describeWithPromtool('the dashboard of groups', () => {
     expect(failuresOf(input, [{ expr, eval_time, exp_samples }])).toBe('')
   })
 
+  it.each([
+    ['.*', 3],
+    ['payments', 2],
+    ['logistics', 0],
+    ['unknown', Number.NaN],
+  ])('counts for the team %s %d groups over their limit', (team, value) => {
+    const counts = Object.entries({ '': 1, payments: 2, logistics: 0 }).map(([group_team, count]) =>
+      one('over_limit_consumergroups', { group_team }, count),
+    )
+    const [query = ''] = queriesOf(file, 'Groups over their limit', team)
+    // promtool does not match NaN with itself.
+    const expr = Number.isNaN(value) ? `(${query}) != bool (${query})` : query
+    const exp_samples = [{ labels: '{}', value: Number.isNaN(value) ? 1 : value }]
+    expect(failuresOf([...input, ...counts], [{ expr, eval_time, exp_samples }])).toBe('')
+  })
+
   it('has one diagnosis for each group: the worst of all exporters', () => {
     const unknown = { consumergroup: 'shipping', diagnosis: 'unknown' }
     const others = [

@@ -54,6 +54,14 @@ describe('groups over their limit', () => {
     ['a coordinator does not respond', () => running().with({ hidden: true }).run(30).state, undefined],
     ['all brokers have just died', () => calm().kill(1, 2, 3).run(3).store.state, undefined],
   ])('%s', (_, state, count) => {
-    expect(value(exposition(state()), 'kafka_ha_over_limit_consumergroups')).toBe(count)
+    expect(series(exposition(state()), 'kafka_ha_over_limit_consumergroups')?.['group_team=']).toBe(count)
+  })
+
+  it('counts a group for its team', () => {
+    const story = new Story({ labels: { team: 'payments' } }).run(120)
+    const counts = (): unknown => series(exposition(story.state), 'kafka_ha_over_limit_consumergroups')
+    expect(counts()).toEqual({ 'group_team=': 0, 'group_team=payments': 0 })
+    story.set({ reads: 0 }).run(7_500)
+    expect(counts()).toEqual({ 'group_team=': 0, 'group_team=payments': 1 })
   })
 })

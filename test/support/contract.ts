@@ -55,7 +55,7 @@ export const contract: readonly string[] = `
   kafka_ha_held_back_records gauge topic partition producer_id transactional_id
   kafka_ha_hanging_transaction_start_offset gauge topic partition producer_id transactional_id
   kafka_ha_stalled_consumergroups gauge
-  kafka_ha_over_limit_consumergroups gauge
+  kafka_ha_over_limit_consumergroups gauge group_team
   kafka_ha_consumergroup_stalled_since_timestamp_seconds gauge consumergroup offsets_partition
   kafka_ha_certificate_expiry_timestamp_seconds gauge kind member
   kafka_ha_certificate_renewal_overdue gauge kind member
