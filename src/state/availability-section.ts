@@ -3,10 +3,11 @@
  * If it is invalid, counting begins anew, so that it never costs the rest of the file.
  */
 import * as z from 'zod'
+import { arrayOf } from '../model/array-schema.ts'
 import { windowDays, type AvailabilityRecorder } from '../incidents/availability.ts'
 import { shared, type TopicDay } from '../incidents/topic-days.ts'
 import type { Section } from './file.ts'
-import { arrayOf, maxTime } from './schemas.ts'
+import { maxTime } from './schemas.ts'
 
 /** The file is written and read row by row, so no row may be long. */
 const maxNamesInRow = 1_000

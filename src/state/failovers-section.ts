@@ -2,8 +2,9 @@
  * The state file's section for failovers.
  */
 import * as z from 'zod'
+import { arrayOf } from '../model/array-schema.ts'
 import type { Section } from './file.ts'
-import { arrayOf, savedExitCause, savedTime } from './schemas.ts'
+import { savedExitCause, savedTime } from './schemas.ts'
 import type { Store } from './store.ts'
 import type { Failover } from '../verdicts/failovers/failovers.ts'
 import { lossCauses, sourceOfKind } from '../verdicts/failovers/server-loss.ts'

@@ -3,6 +3,7 @@
  * the rest of the file.
  */
 import * as z from 'zod'
+import { arrayOf } from '../model/array-schema.ts'
 import type { Clock } from '../model/instant.ts'
 import { memoize } from '../model/memoize.ts'
 import { noTopicTotals } from '../verdicts/groups/lag-totals.ts'
@@ -13,7 +14,7 @@ import { pausedMs } from '../verdicts/groups/times.ts'
 import { maxUncommitted, type TopicUse } from '../verdicts/groups/topic-use.ts'
 import type { GroupUse, GroupUses } from '../verdicts/groups/use.ts'
 import type { Section } from './file.ts'
-import { arrayOf, decodeTopicId, encodeTopicId, savedTime } from './schemas.ts'
+import { decodeTopicId, encodeTopicId, savedTime } from './schemas.ts'
 import type { State, Store } from './store.ts'
 
 /** About 1.5 MB. Partitions that keep up and commit often come last, because three polls show their rhythm again. */

@@ -3,6 +3,7 @@
  * lanes of the last day. A record that is invalid is skipped, so that the history never costs the rest of the file.
  */
 import * as z from 'zod'
+import { arrayOf } from '../model/array-schema.ts'
 import { recordsOfFailovers } from '../incidents/from-failovers.ts'
 import { undeliveredReasons } from '../model/incident.ts'
 import { exitCauseText } from '../incidents/exit-cause-text.ts'
@@ -14,7 +15,7 @@ import { maxRecords, type IncidentRecorder, type SavedProgress } from '../incide
 import { lossCauses } from '../verdicts/failovers/server-loss.ts'
 import type { FailureReason } from '../model/result.ts'
 import type { Section } from './file.ts'
-import { arrayOf, savedTime as time } from './schemas.ts'
+import { savedTime as time } from './schemas.ts'
 import type { Store } from './store.ts'
 import { memoize } from '../model/memoize.ts'
 import { decodeReason, encodeReason } from './start-reasons.ts'

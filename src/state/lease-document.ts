@@ -2,11 +2,11 @@
  * What a Lease says about turns. Replicas of different releases read it side by side, so fields may only be added.
  */
 import * as z from 'zod'
+import { arrayOf } from '../model/array-schema.ts'
 import type { LeaseContent } from '../model/lease.ts'
 import { truncate } from '../model/text.ts'
 import { isHeld, serversText } from '../model/turns.ts'
-import { arrayOf } from './schemas.ts'
-import { savedTurn } from './turns-section.ts'
+import { savedTurn } from './saved-turns.ts'
 
 /** A turn as in the state file, except that `until` is on the API server's clock. */
 const leasedTurn = savedTurn.extend({ grant: z.string() })

@@ -8,7 +8,7 @@ import { isComplete, isSameServer, isSameTurn, serverText, stopOf, type Turn } f
 import { heldIn, type LeaseDocument, type LeasedTurn } from './lease-document.ts'
 import { firstProgress, progressOf, published, withLeased, type Progress } from './lease-progress.ts'
 import type { Store } from './store.ts'
-import { restoreTurn, saveTurn } from './turns-section.ts'
+import { restoreTurn, saveTurn } from './saved-turns.ts'
 
 /** This replica's knowledge of a turn in the Lease. It outlasts the turn in the store. */
 interface Copy {

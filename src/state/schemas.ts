@@ -9,25 +9,6 @@ export const savedTime = z.number().refine((time) => Math.abs(time) <= maxTime, 
 
 export const savedExitCause = z.enum(Object.keys(exitCauseText) as BrokerExit['cause'][])
 
-/**
- * Like `z.array`, but stops at the first invalid item. A zod error for each of a million items would exhaust the heap.
- */
-export function arrayOf<Item>(item: z.ZodType<Item>): z.ZodType<Item[]> {
-  return z.array(z.unknown()).transform((values, context) => {
-    const items: Item[] = []
-    for (const value of values) {
-      const result = item.safeParse(value)
-      if (!result.success) {
-        const { path = [], message = '' } = result.error.issues[0] ?? {}
-        context.addIssue({ code: 'custom', path: [items.length, ...path], message })
-        return z.NEVER
-      }
-      items.push(result.data)
-    }
-    return items
-  })
-}
-
 /** The file has topic ids in base64url, as Kafka's tools print them. In memory an id is a string of its raw bytes. */
 export function encodeTopicId(id: string | undefined): string | undefined {
   return id && Buffer.from(id, 'latin1').toString('base64url')

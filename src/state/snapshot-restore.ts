@@ -3,6 +3,7 @@
  * snapshot is too old to be trusted.
  */
 import * as z from 'zod'
+import { arrayOf } from '../model/array-schema.ts'
 import { parseAddressText } from '../model/address.ts'
 import type { LogDir } from '../model/disks.ts'
 import type { Instant } from '../model/instant.ts'
@@ -12,7 +13,7 @@ import { times, type ClockStep } from '../model/time-shift.ts'
 import { noLeader, type Topology } from '../model/topology.ts'
 import { plainKafka } from '../model/service.ts'
 import { products } from '../model/configs.ts'
-import { arrayOf, savedExitCause, savedTime } from './schemas.ts'
+import { savedExitCause, savedTime } from './schemas.ts'
 import type { TopicRows } from './snapshot-topics.ts'
 import type { Snapshot, State } from './store.ts'
 import type { BrokerVerdict } from '../verdicts/brokers/brokers.ts'
