@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { gunzipSync } from 'node:zlib'
-import type { LogComponent } from '../src/model/log-event.ts'
-import { createParser } from '../src/logs/parse/line-parser.ts'
-import { allRules } from '../src/logs/rules/all.ts'
+import type { LogComponent } from '../src/model/facts/log-event.ts'
+import { createParser } from '../src/collect/logs/parse/line-parser.ts'
+import { allRules } from '../src/collect/logs/rules/all.ts'
 
 const help = `Log parser throughput: recorded logs of real brokers and ZooKeeper servers, with all rules, on one core.
 

@@ -1,9 +1,9 @@
 /** `npm run bench -- page`: the time and size of each page for 100 brokers and 100,000 partitions. */
 import type { RequestListener } from 'node:http'
 import { parseArgs } from 'node:util'
-import type { Groups } from '../src/model/groups.ts'
-import { routes } from '../src/web/routes.ts'
-import { createWebServer } from '../src/web/server.ts'
+import type { Groups } from '../src/model/facts/groups.ts'
+import { routes } from '../src/outputs/web/routes.ts'
+import { createWebServer } from '../src/outputs/web/http/server.ts'
 import { groupsOf } from '../testbed/scenes/consumer-groups.ts'
 import { cpuMsSince } from '../testbed/cpu.ts'
 import { brokersOfAThird, hugeCluster } from '../testbed/scenes/page-scenes.ts'

@@ -1,6 +1,6 @@
 /** The fleet dashboard: one row for each cluster that Prometheus knows, whichever process watches it, and the worst first. */
 import type { Dashboard } from '@grafana/grafana-foundation-sdk/dashboard'
-import { verdicts } from '../src/status/verdict.ts'
+import { verdicts } from '../src/answers/status/verdict.ts'
 import { page } from './frame.ts'
 import { alerts, brokersDown, failureMargin, serves, unavailablePartitions, verdictNow } from './overview.ts'
 import { clusterTitles, list, margin, redFromOne, total } from './panels.ts'

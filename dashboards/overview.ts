@@ -1,7 +1,7 @@
 /** The overview dashboard, for the first minute of an incident: whether Kafka is serving, what to do first, and what changed. */
 import type { Dashboard } from '@grafana/grafana-foundation-sdk/dashboard'
-import { brokerVerdicts } from '../src/metrics/summaries.ts'
-import { verdicts as allVerdicts, type Verdict } from '../src/status/verdict.ts'
+import { brokerVerdicts } from '../src/outputs/metrics/summaries.ts'
+import { verdicts as allVerdicts, type Verdict } from '../src/answers/status/verdict.ts'
 import { page } from './frame.ts'
 import {
   clusterTitles,

@@ -2,8 +2,8 @@
  * The panel "Next steps". It turns the labels of `kafka_ha_next_step` into sentences with Grafana's value mappings,
  * because a sentence in a label would start a new series whenever its wording changed.
  */
-import type { Action, Reason } from '../src/advice/recovery.ts'
-import { reasons as stepReasons } from '../src/advice/reasons.ts'
+import type { Action, Reason } from '../src/answers/advice/recovery.ts'
+import { reasons as stepReasons } from '../src/answers/advice/reasons.ts'
 import { clusterTitles, list, type AnyPanel, type Texts } from './panels.ts'
 import { maxOf } from './queries.ts'
 

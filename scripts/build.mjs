@@ -11,7 +11,7 @@ const project = readJson('package.json')
 const { version, peerDependencies } = project
 const { metafile } = await build({
   // The Dockerfile, the chart and bcrypt.ts refer to these output files by name.
-  entryPoints: ['src/main.ts', 'src/cli/healthcheck.ts', 'src/web/bcrypt-thread.js'],
+  entryPoints: ['src/main.ts', 'src/commands/cli/healthcheck.ts', 'src/outputs/web/http/bcrypt-thread.js'],
   entryNames: '[name]',
   inject: ['scripts/source-lines.mjs'],
   outdir: 'dist',

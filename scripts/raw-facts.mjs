@@ -1,5 +1,5 @@
 // The ESLint rule that keeps raw facts (`view`) and memory (`history`) inside the engine. Code outside reads the model:
-// the judgement, and the queries in src/verdicts/. It would otherwise work out answers of its own, which then disagree.
+// the judgement, and the queries in src/engine/. It would otherwise work out answers of its own, which then disagree.
 // The rule goes by the two property names, so outside the engine they must not be used for anything else.
 import { join, relative, sep } from 'node:path'
 
@@ -27,10 +27,10 @@ export function readProblem(file, name) {
   const path = relative(source, file).replaceAll(sep, '/')
   if (!outputs.some((prefix) => path.startsWith(prefix))) return undefined
   if (name === 'history')
-    return 'Only the engine reads the history. Read the judgement, or add a query to src/verdicts/.'
+    return 'Only the engine reads the history. Read the judgement, or add a query to src/engine/.'
   // A metric family may export a fact as it is.
   if (name !== 'view' || path.startsWith('metrics/')) return undefined
-  return 'Only the engine reads raw facts. Read the judgement, or add a query to src/verdicts/.'
+  return 'Only the engine reads raw facts. Read the judgement, or add a query to src/engine/.'
 }
 
 export const rawFacts = {

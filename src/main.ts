@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /** The entry point: selects the subcommand, or runs the exporter. */
-import { buildInfo } from './cli/build-info.ts'
-import { surviveHangups } from './cli/signals.ts'
+import { buildInfo } from './commands/cli/build-info.ts'
+import { surviveHangups } from './commands/cli/signals.ts'
 
 const [argv, env] = [process.argv.slice(2), process.env]
 const [name = '', ...rest] = argv
@@ -9,17 +9,17 @@ const [name = '', ...rest] = argv
 /** Each command imports its modules lazily, so that `status` and `may-stop` start quickly. */
 const commands: Readonly<Record<string, () => Promise<number>>> = {
   async check() {
-    const { runCheck } = await import('./cli/check.ts')
+    const { runCheck } = await import('./commands/cli/check.ts')
     // The time limit includes the start of the process, at which `performance.now` is 0.
     process.exit(await runCheck(rest, { out: process.stdout, err: process.stderr, env, startedAt: 0 }))
   },
   async status() {
-    const { runStatus } = await import('./cli/status.ts')
+    const { runStatus } = await import('./commands/cli/status.ts')
     // Exit explicitly, because a pending DNS lookup would keep the process alive.
     process.exit(await runStatus(rest, { out: process.stdout, env }))
   },
   async 'may-stop'() {
-    const { runMayStop } = await import('./cli/may-stop.ts')
+    const { runMayStop } = await import('./commands/cli/may-stop.ts')
     process.exit(
       await runMayStop(rest, {
         write: (text) => process.stdout.write(text),
@@ -29,8 +29,8 @@ const commands: Readonly<Record<string, () => Promise<number>>> = {
     )
   },
   async 'failover-test'() {
-    const { runFailoverTest } = await import('./cli/failover-test.ts')
-    const { stopSignal } = await import('./cli/signals.ts')
+    const { runFailoverTest } = await import('./commands/cli/failover-test.ts')
+    const { stopSignal } = await import('./commands/cli/signals.ts')
     const interruption = new AbortController()
     void stopSignal(3).then(() => interruption.abort())
     process.exit(
@@ -43,19 +43,19 @@ const commands: Readonly<Record<string, () => Promise<number>>> = {
     )
   },
   async 'test-alert'() {
-    const { testAlert } = await import('./cli/test-alert.ts')
+    const { testAlert } = await import('./commands/cli/test-alert.ts')
     process.exit(await testAlert(rest, env, (text) => process.stdout.write(text)))
   },
   async reload() {
-    const { runReload } = await import('./cli/reload.ts')
+    const { runReload } = await import('./commands/cli/reload.ts')
     return runReload(rest, { write: (text) => process.stdout.write(text), env })
   },
   async rules() {
-    const { runRules } = await import('./cli/rules.ts')
+    const { runRules } = await import('./commands/cli/rules.ts')
     return runRules(rest, { write: (text) => process.stdout.write(text), warn: (text) => process.stderr.write(text) })
   },
   async analyze() {
-    const { runAnalyze } = await import('./analyze/analyze.ts')
+    const { runAnalyze } = await import('./commands/analyze/analyze.ts')
     const { versionText } = await import('./config/help.ts')
     const io = { in: process.stdin, out: process.stdout, err: process.stderr }
     return runAnalyze(rest, io, () => versionText(buildInfo))
@@ -63,21 +63,21 @@ const commands: Readonly<Record<string, () => Promise<number>>> = {
   /** Strimzi's operator starts its exporter with this path. */
   async '/opt/kafka-exporter/kafka_exporter_run.sh'() {
     const onHangup = surviveHangups()
-    const { strimziEnvironment } = await import('./cli/strimzi.ts')
+    const { strimziEnvironment } = await import('./commands/cli/strimzi.ts')
     const { run } = await loadExporter()
     return run([], strimziEnvironment(env), onHangup)
   },
 }
 
 async function loadExporter() {
-  const { startWithSmallHeap } = await import('./cli/heap.ts')
+  const { startWithSmallHeap } = await import('./commands/cli/heap.ts')
   startWithSmallHeap()
-  return import('./cli/serve.ts')
+  return import('./commands/cli/serve.ts')
 }
 
 async function runExporter(): Promise<number> {
   const onHangup = surviveHangups()
-  const { parseFlags } = await import('./config/flags.ts')
+  const { parseFlags } = await import('./config/input/flags.ts')
   const { info } = parseFlags(argv)
   if (info) {
     const { fullHelpText, helpText, versionText } = await import('./config/help.ts')

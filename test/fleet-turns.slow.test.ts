@@ -2,8 +2,8 @@
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
-import type { FleetCluster } from '../src/web/fleet-contract.ts'
-import { fleetJudges } from '../src/web/pod-judges.ts'
+import type { FleetCluster } from '../src/outputs/web/fleet-contract.ts'
+import { fleetJudges } from '../src/outputs/web/evictions/pod-judges.ts'
 import { fakeKafka, runningApp, temporaryDirectory } from './reload/running-app.ts'
 import { useFastClock } from './support/stepped-clock.ts'
 

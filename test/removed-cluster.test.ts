@@ -2,9 +2,9 @@ import { setImmediate as nextIteration } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
-import { createCluster } from '../src/cluster.ts'
+import { createCluster } from '../src/server/cluster.ts'
 import { loadConfig } from '../src/config/load.ts'
-import { createLogger } from '../src/journal/logger.ts'
+import { createLogger } from '../src/answers/journal/logger.ts'
 
 // The cluster is never started, so nothing connects to this address.
 const loaded = loadConfig(['--kafka.server=removed.invalid:9092'], {})

@@ -1,6 +1,6 @@
 /** The restart plan of the whole exporter, against fake brokers. */
 import { describe, expect, it } from 'vitest'
-import type { RestartPlan } from '../src/may-stop/answers.ts'
+import type { RestartPlan } from '../src/answers/may-stop/answers.ts'
 import { fakeKafka, runningApp } from './reload/running-app.ts'
 import { useSteppedClock } from './support/stepped-clock.ts'
 

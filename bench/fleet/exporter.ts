@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { createWriteStream, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Status } from '../../src/status/status-json.ts'
+import type { Status } from '../../src/answers/status/status-json.ts'
 import { commandOf, Exporter } from '../../testbed/exporter.ts'
 import { waitUntil, withDeadline } from '../../testbed/wait.ts'
 

@@ -2,9 +2,9 @@
 import { once } from 'node:events'
 import net from 'node:net'
 import { Kafka, logLevel } from 'kafkajs'
-import { Writer } from '../../src/net/writer.ts'
-import { offsetsPartitionOf, offsetsTopic } from '../../src/model/groups.ts'
-import { Framer } from '../../src/net/framer.ts'
+import { Writer } from '../../src/collect/net/writer.ts'
+import { offsetsPartitionOf, offsetsTopic } from '../../src/model/facts/groups.ts'
+import { Framer } from '../../src/collect/net/framer.ts'
 import type { Cluster } from '../../testbed/types.ts'
 import { waitUntil } from '../../testbed/wait.ts'
 

@@ -2,7 +2,7 @@
 import { appendFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { maxPartitionsOfMember } from '../../src/sources/capacity.ts'
+import { maxPartitionsOfMember } from '../../src/collect/sources/capacity.ts'
 import type { RunningFake } from '../../testbed/fake-kafka/cluster/start.ts'
 import { smallCluster, type FleetExporter, type Settings } from '../fleet/exporter.ts'
 import { scrape } from '../limits/scrape.ts'

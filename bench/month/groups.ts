@@ -1,5 +1,5 @@
 /** The fact of the source `groups`: each topic has one consumer group without lag, which comes and goes with it. */
-import { offsetsPartitionOf, offsetsTopic, type Group, type Groups } from '../../src/model/groups.ts'
+import { offsetsPartitionOf, offsetsTopic, type Group, type Groups } from '../../src/model/facts/groups.ts'
 import type { BrokerFacts } from '../../testbed/simulator/sources/brokers.ts'
 
 export function groupsOf(brokers: BrokerFacts): Groups {

@@ -1,17 +1,17 @@
 /**
- * The simulator's exporter with everything else that src/cluster.ts keeps for the life of a process: the journal, the
+ * The simulator's exporter with everything else that src/server/cluster.ts keeps for the life of a process: the journal, the
  * last changes, the lag history and the state file. The invariants see only what happened since `beginStory`.
  */
-import { Journal } from '../../src/journal/journal.ts'
-import { availabilitySection } from '../../src/state/availability-section.ts'
-import { dataLossSection } from '../../src/state/data-loss.ts'
-import { failoverSection } from '../../src/state/failovers-section.ts'
-import { StateFile } from '../../src/state/file.ts'
-import { incidentSection } from '../../src/state/incidents-section.ts'
-import { outageSection } from '../../src/state/snapshot.ts'
-import { turnSection } from '../../src/state/turns-section.ts'
-import { ChangeLog } from '../../src/status/changes.ts'
-import { LagHistory } from '../../src/status/lag-history.ts'
+import { Journal } from '../../src/answers/journal/journal.ts'
+import { availabilitySection } from '../../src/outputs/state-file/availability-section.ts'
+import { dataLossSection } from '../../src/outputs/state-file/data-loss.ts'
+import { failoverSection } from '../../src/outputs/state-file/failovers-section.ts'
+import { StateFile } from '../../src/outputs/state-file/file.ts'
+import { incidentSection } from '../../src/outputs/state-file/incidents-section.ts'
+import { outageSection } from '../../src/outputs/state-file/snapshot.ts'
+import { turnSection } from '../../src/outputs/state-file/turns-section.ts'
+import { ChangeLog } from '../../src/answers/status/changes.ts'
+import { LagHistory } from '../../src/answers/status/lag-history.ts'
 import { Exporter, type ExporterSetup } from '../../testbed/simulator/exporter.ts'
 import { clusterId } from '../../testbed/simulator/sources/world.ts'
 

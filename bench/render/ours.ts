@@ -2,14 +2,14 @@
  * Child process of bench/render.ts: this exporter's web server on a synthetic cluster. Argument: the number of
  * partitions.
  */
-import { buildInfo } from '../../src/cli/build-info.ts'
+import { buildInfo } from '../../src/commands/cli/build-info.ts'
 import { loadConfig } from '../../src/config/load.ts'
-import { createLogger } from '../../src/journal/logger.ts'
-import { catalogue } from '../../src/metrics/catalogue.ts'
-import { labelText } from '../../src/metrics/family.ts'
-import { render } from '../../src/metrics/render.ts'
+import { createLogger } from '../../src/answers/journal/logger.ts'
+import { catalogue } from '../../src/outputs/metrics/catalogue.ts'
+import { labelText } from '../../src/outputs/metrics/family.ts'
+import { render } from '../../src/outputs/metrics/render.ts'
 import { webServers } from '../../src/app.ts'
-import { viewOf } from '../../src/cluster.ts'
+import { viewOf } from '../../src/server/cluster.ts'
 import { sources } from '../../src/model/sources.ts'
 import { serveParent, type Rendering } from './measured.ts'
 import { SyntheticStore } from './synthetic.ts'

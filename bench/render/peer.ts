@@ -2,7 +2,7 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Gauge, Registry } from 'prom-client'
-import { catalogue } from '../../src/metrics/catalogue.ts'
+import { catalogue } from '../../src/outputs/metrics/catalogue.ts'
 import { sources } from '../../src/model/sources.ts'
 import { serveParent, type Rendering } from './measured.ts'
 import { SyntheticStore } from './synthetic.ts'

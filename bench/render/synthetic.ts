@@ -1,10 +1,10 @@
 /** Generates the state of a large cluster without any network traffic. */
-import { intLists } from '../../src/model/int-lists.ts'
-import { systemClock, type Instant } from '../../src/model/instant.ts'
-import type { Liveness } from '../../src/model/liveness.ts'
-import type { Layout, Offsets, Topic, Topology } from '../../src/model/topology.ts'
+import { intLists } from '../../src/model/helpers/int-lists.ts'
+import { systemClock, type Instant } from '../../src/model/time/instant.ts'
+import type { Liveness } from '../../src/model/facts/liveness.ts'
+import type { Layout, Offsets, Topic, Topology } from '../../src/model/facts/topology.ts'
 import type { FactName, Facts } from '../../src/model/view.ts'
-import { Store } from '../../src/state/store.ts'
+import { Store } from '../../src/engine/store.ts'
 
 const brokerIds = [1, 2, 3, 4, 5, 6]
 const clusterId = 'bench'

@@ -3,9 +3,9 @@
  * its growth could not be told from a leak. The records are copies of one cycle of the soak's own faults.
  */
 import { readFileSync } from 'node:fs'
-import { kindOf } from '../../src/incidents/describe.ts'
-import { newId, type IncidentRecord } from '../../src/incidents/record.ts'
-import { maxRecords } from '../../src/incidents/recorder.ts'
+import { kindOf } from '../../src/answers/incidents/describe.ts'
+import { newId, type IncidentRecord } from '../../src/answers/incidents/record.ts'
+import { maxRecords } from '../../src/answers/incidents/recorder.ts'
 
 const recording = new URL('./incidents.json', import.meta.url)
 const intervalMs = 3_600_000

@@ -1,8 +1,8 @@
 /** Judges the records of a soak: its findings, and whether heap, handles and state files are flat. */
-import { maxTopics } from '../../src/incidents/availability.ts'
-import { maxRecords } from '../../src/incidents/recorder.ts'
-import { maxSegments } from '../../src/incidents/timeline.ts'
-import { maxRecords as maxFailovers } from '../../src/verdicts/failovers/failovers.ts'
+import { maxTopics } from '../../src/answers/incidents/availability.ts'
+import { maxRecords } from '../../src/answers/incidents/recorder.ts'
+import { maxSegments } from '../../src/answers/incidents/timeline.ts'
+import { maxRecords as maxFailovers } from '../../src/engine/tracking/failovers/failovers.ts'
 import { mebibyte } from '../fleet/exporter.ts'
 import { hasExited, type Sample, type SoakRecord } from './records.ts'
 import { judgeTrends, resourceMeasures, type Measure, type Outcome } from './trends.ts'

@@ -1,10 +1,10 @@
 /** Turns individually valid settings into `Config`, and validates the options that depend on each other. */
 import { dirname, join } from 'node:path'
 import { factNames, sources, type FactName } from '../model/sources.ts'
-import { clusterLabels } from '../model/alerts.ts'
-import { alertNames, alertRules, isAboutGroup, type AlertName } from '../verdicts/faults/alerts.ts'
-import { maxCanaryIntervalMs, minCanaryIntervalMs } from '../model/canary.ts'
-import { chooseTimeZone } from '../model/time-zone.ts'
+import { clusterLabels } from '../model/settings/alerts.ts'
+import { alertNames, alertRules, isAboutGroup, type AlertName } from '../engine/tracking/faults/alerts.ts'
+import { maxCanaryIntervalMs, minCanaryIntervalMs } from '../model/facts/canary.ts'
+import { chooseTimeZone } from '../model/time/time-zone.ts'
 import type {
   AlertmanagerAccess,
   AlertsConfig,
@@ -19,14 +19,14 @@ import type {
 } from './config.ts'
 import type { Validator } from './validator.ts'
 import { optionsWithPrefix, type OptionName } from './options.ts'
-import { groupLimitsConfig } from './group-limits.ts'
-import { rolesConfig } from './roles.ts'
-import { saslConfig } from './sasl.ts'
-import { readCaCertificates, readPair } from './certificates.ts'
-import { directoryInsteadOfLog, directoryInsteadOfFile, reservedLabels } from './values.ts'
-import { Secret } from './secret.ts'
-import { show } from './invalid.ts'
-import { webAccess } from './web-server.ts'
+import { groupLimitsConfig } from './values/group-limits.ts'
+import { rolesConfig } from './security/roles.ts'
+import { saslConfig } from './security/sasl.ts'
+import { readCaCertificates, readPair } from './security/certificates.ts'
+import { directoryInsteadOfLog, directoryInsteadOfFile, reservedLabels } from './values/values.ts'
+import { Secret } from './values/secret.ts'
+import { show } from './values/invalid.ts'
+import { webAccess } from './security/web-server.ts'
 
 /** The part of `Config` that all clusters of a process share. */
 export type ProcessConfig = Pick<Config, 'web' | 'kubernetes' | 'evictions' | 'log' | 'reload'>
@@ -193,7 +193,7 @@ function evictionsConfig(validator: Validator): EvictionsConfig | undefined {
   const { 'evictions.listen-address': listen, 'evictions.service': service } = validator.settings
   const ca =
     pair && readCaCertificates(validator, 'evictions.client-ca-file', validator.settings['evictions.client-ca-file'])
-  // The handshake must succeed without a certificate too: see web/eviction-callers.ts.
+  // The handshake must succeed without a certificate too: see outputs/web/evictions/eviction-callers.ts.
   return pair && { listen, service, tls: { pair, ca, clientAuth: ca ? 'request' : 'none', minVersion: 'TLSv1.2' } }
 }
 

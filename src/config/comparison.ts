@@ -1,6 +1,6 @@
 /** Compares parts of two configurations. `isDeepStrictEqual` cannot, because it does not see the value of a `Secret`. */
-import { GoPattern } from './go-regex.ts'
-import { Secret } from './secret.ts'
+import { GoPattern } from './values/go-regex.ts'
+import { Secret } from './values/secret.ts'
 
 export function isSame(a: unknown, b: unknown): boolean {
   return a === b || textOf(a, true) === textOf(b, true)

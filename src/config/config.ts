@@ -2,15 +2,15 @@
  * The validated configuration, as the rest of the program sees it. Certificates and keys are already read from their
  * files.
  */
-import type { Address } from '../model/address.ts'
-import type { GroupLimits } from '../model/group-limits.ts'
-import type { JwtTemplate } from '../model/jwt-template.ts'
-import type { KerberosUser } from '../model/kerberos-user.ts'
-import type { Roles } from '../model/roles.ts'
+import type { Address } from '../model/helpers/address.ts'
+import type { GroupLimits } from '../model/settings/group-limits.ts'
+import type { JwtTemplate } from '../model/settings/jwt-template.ts'
+import type { KerberosUser } from '../model/settings/kerberos-user.ts'
+import type { Roles } from '../model/settings/roles.ts'
 import type { FactName } from '../model/sources.ts'
-import type { ServiceName } from '../model/service.ts'
-import type { Pattern } from './go-regex.ts'
-import type { Secret } from './secret.ts'
+import type { ServiceName } from '../model/facts/service.ts'
+import type { Pattern } from './values/go-regex.ts'
+import type { Secret } from './values/secret.ts'
 
 export interface Config {
   /** The cluster's key under `clusters:`; undefined without `clusters:`, and in the configuration of the process. */

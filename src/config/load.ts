@@ -4,19 +4,19 @@
  */
 import type { Config } from './config.ts'
 import { createValidator } from './validator.ts'
-import { parseEnvironment } from './environment.ts'
-import { extensionPrefix, isClientProperties, parseConfigFile, type FileValues } from './config-file.ts'
+import { parseEnvironment } from './input/environment.ts'
+import { extensionPrefix, isClientProperties, parseConfigFile, type FileValues } from './input/config-file.ts'
 import { readLayerWithCommandConfig } from './command-config/read.ts'
-import { parseFlags, type Flags } from './flags.ts'
-import { assembleFleet } from './fleet.ts'
-import { cutWarning, overlay, readLayer, type Files, type Once } from './layer.ts'
-import type { GivenValue, GivenValues } from './settings.ts'
+import { parseFlags, type Flags } from './input/flags.ts'
+import { assembleFleet } from './fleet/fleet.ts'
+import { cutWarning, overlay, readLayer, type Files, type Once } from './input/layer.ts'
+import type { GivenValue, GivenValues } from './input/settings.ts'
 import { assemble } from './assemble.ts'
 import type { OptionName } from './options.ts'
-import { directoryAt, readSmallFile, readText, type IsDirectory, type ReadFile } from './read-file.ts'
+import { directoryAt, readSmallFile, readText, type IsDirectory, type ReadFile } from './input/read-file.ts'
 import { asConfigFile } from './redacted.ts'
-import { isInvalid, show, type Invalid } from './invalid.ts'
-import { invisibleSyntax, parseYaml, type Yaml } from './yaml.ts'
+import { isInvalid, show, type Invalid } from './values/invalid.ts'
+import { invisibleSyntax, parseYaml, type Yaml } from './input/yaml.ts'
 
 export type Loaded =
   | {

@@ -1,6 +1,6 @@
 /** The table of all options, with their types, help texts and defaults. */
 import { factNames, sources, type FactName } from '../model/sources.ts'
-import { serviceNames } from '../model/service.ts'
+import { serviceNames } from '../model/facts/service.ts'
 import {
   type ValueType,
   checkClientId,
@@ -33,9 +33,9 @@ import {
   toggle,
   urls,
   words,
-} from './values.ts'
-import { lagLimit, limitEntries } from './group-limits.ts'
-import { saslExtensions } from './sasl-extensions.ts'
+} from './values/values.ts'
+import { lagLimit, limitEntries } from './values/group-limits.ts'
+import { saslExtensions } from './values/sasl-extensions.ts'
 
 /** The same as kafka_exporter's. */
 export const defaultBootstrapServer = 'kafka:9092'

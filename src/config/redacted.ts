@@ -1,13 +1,13 @@
 /** The output of `--config.check`: the configuration as YAML, without secrets. */
 import { stringify } from 'yaml'
-import { addressText } from '../model/address.ts'
+import { addressText } from '../model/helpers/address.ts'
 import type { Config, ListenAddress } from './config.ts'
-import { GoPattern } from './go-regex.ts'
-import { identifyingOptions } from './fleet.ts'
-import { isEmpty, type Layer } from './layer.ts'
+import { GoPattern } from './values/go-regex.ts'
+import { identifyingOptions } from './fleet/fleet.ts'
+import { isEmpty, type Layer } from './input/layer.ts'
 import type { Loaded } from './load.ts'
 import { OPTION_NAMES, optionNamed, type OptionName } from './options.ts'
-import { hiddenText, Secret, withoutCredentials } from './secret.ts'
+import { hiddenText, Secret, withoutCredentials } from './values/secret.ts'
 
 /**
  * The settings as a loadable configuration file. A secret becomes a comment, because a placeholder would be loaded as

@@ -2,11 +2,11 @@
  * Collects errors and warnings about options that are valid individually but conflict. Messages spell each option as
  * the user did: as a flag, a variable or a YAML key.
  */
-import type { Files, Findings, Layer, Once, Stored } from './layer.ts'
-import type { Settings } from './settings.ts'
+import type { Files, Findings, Layer, Once, Stored } from './input/layer.ts'
+import type { Settings } from './input/settings.ts'
 import { optionNamed, type OptionName } from './options.ts'
-import { isAbsent, readBytes, readSecretText, readText, type IsDirectory } from './read-file.ts'
-import { isInvalid } from './invalid.ts'
+import { isAbsent, readBytes, readSecretText, readText, type IsDirectory } from './input/read-file.ts'
+import { isInvalid } from './values/invalid.ts'
 
 export interface Validator {
   readonly settings: Settings

@@ -2,7 +2,7 @@
  * Limits on the age of the facts that may-stop uses when it grants a turn. sources/refresh.ts re-reads facts to meet
  * these limits, and `isTopologyFresh` and `isMinIsrFresh` check that the limits are met.
  */
-import type { Configs } from './configs.ts'
+import type { Configs } from './facts/configs.ts'
 
 /**
  * A may-stop request also accepts data from a read that started up to this long before the request arrived. Concurrent

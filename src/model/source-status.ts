@@ -1,4 +1,4 @@
-import type { Instant } from './instant.ts'
+import type { Instant } from './time/instant.ts'
 
 /** The health of one source. */
 export interface SourceStatus {

@@ -1,21 +1,21 @@
 /**
  * The table of all sources: how often each polls, what triggers it, and its option.
  */
-import type { Canary } from './canary.ts'
-import type { Certificates } from './certificates.ts'
-import { configMaxAgeMs, type Configs } from './configs.ts'
-import type { CoordinatorLoads } from './coordinators.ts'
-import type { Disks } from './disks.ts'
-import type { EpochEnds } from './epochs.ts'
-import type { Groups } from './groups.ts'
-import type { KraftQuorum } from './kraft.ts'
-import type { Liveness } from './liveness.ts'
-import type { Logs } from './logs.ts'
-import type { Sessions } from './sessions.ts'
-import type { Elr, Offsets, Reassignments, ReplicaEnds, Topology } from './topology.ts'
-import type { Transactions } from './transactions.ts'
-import type { Znodes } from './znodes.ts'
-import type { Ensemble } from './zookeeper.ts'
+import type { Canary } from './facts/canary.ts'
+import type { Certificates } from './facts/certificates.ts'
+import { configMaxAgeMs, type Configs } from './facts/configs.ts'
+import type { CoordinatorLoads } from './facts/coordinators.ts'
+import type { Disks } from './facts/disks.ts'
+import type { EpochEnds } from './facts/epochs.ts'
+import type { Groups } from './facts/groups.ts'
+import type { KraftQuorum } from './facts/kraft.ts'
+import type { Liveness } from './facts/liveness.ts'
+import type { Logs } from './facts/logs.ts'
+import type { Sessions } from './facts/sessions.ts'
+import type { Elr, Offsets, Reassignments, ReplicaEnds, Topology } from './facts/topology.ts'
+import type { Transactions } from './facts/transactions.ts'
+import type { Znodes } from './facts/znodes.ts'
+import type { Ensemble } from './facts/zookeeper.ts'
 
 /**
  * How often a source polls, how long a poll may take, and how long its fact is valid. The help texts of the metrics

@@ -1,12 +1,12 @@
 /**
  * The `View` holds the newest fact of every source. It is the input of the verdicts, and sources read it too.
  */
-import type { EpochQueries } from './epochs.ts'
-import type { GroupLimits } from './group-limits.ts'
-import type { Instant } from './instant.ts'
-import type { KnownBrokers } from './liveness.ts'
+import type { EpochQueries } from './facts/epochs.ts'
+import type { GroupLimits } from './settings/group-limits.ts'
+import type { Instant } from './time/instant.ts'
+import type { KnownBrokers } from './facts/liveness.ts'
 import { factNames, type FactName, type Facts } from './sources.ts'
-import { plainKafka, type Service } from './service.ts'
+import { plainKafka, type Service } from './facts/service.ts'
 
 export { factNames, type FactName, type Facts }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { LogDir } from '../../src/model/disks.ts'
+import type { LogDir } from '../../src/model/facts/disks.ts'
 import { dead, ensemble, follows, notServing, leads } from '../../testbed/scenes/coordinators.ts'
 import type { PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { all, onlyAnswering, offlineDir, rf3, running, statusIn, stepsIn } from '../support/outages.ts'

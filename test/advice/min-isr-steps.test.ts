@@ -1,10 +1,10 @@
 /** A partition is under min ISR: broker 1 leads, broker 2 runs outside the ISR, and broker 3 is down. */
 import { expect, it } from 'vitest'
-import { briefAdviceOf } from '../../src/advice/full-advice.ts'
-import { nextSteps, problemsOf } from '../../src/advice/next-steps.ts'
-import { idsOf } from '../../src/advice/recovery.ts'
-import type { State } from '../../src/state/store.ts'
-import { findingOf } from '../../src/status/problem-text.ts'
+import { briefAdviceOf } from '../../src/answers/advice/full-advice.ts'
+import { nextSteps, problemsOf } from '../../src/answers/advice/next-steps.ts'
+import { idsOf } from '../../src/answers/advice/recovery.ts'
+import type { State } from '../../src/engine/store.ts'
+import { findingOf } from '../../src/answers/status/problem-text.ts'
 import { offlineDir, onlyAnswering, rf3, running } from '../support/outages.ts'
 
 const outage = (minIsr: number) => onlyAnswering(running([rf3(1)], { minIsr }), [1, 2], [rf3(1, [1])])

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import type { State } from '../../src/state/store.ts'
-import { adviceOf } from '../../src/advice/step-text.ts'
-import type { DiskProblem } from '../../src/verdicts/brokers/disks.ts'
-import type { ExitCause } from '../../src/verdicts/brokers/exit-causes.ts'
+import type { State } from '../../src/engine/store.ts'
+import { adviceOf } from '../../src/answers/advice/step-text.ts'
+import type { DiskProblem } from '../../src/engine/subjects/brokers/disks.ts'
+import type { ExitCause } from '../../src/engine/subjects/brokers/exit-causes.ts'
 import { down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import {
   beforeAnything,
@@ -14,7 +14,7 @@ import {
   totalOutage,
 } from '../../testbed/scenes/scenes.ts'
 import type { TestStore } from '../../testbed/scenes/state.ts'
-import { nextSteps } from '../../src/advice/next-steps.ts'
+import { nextSteps } from '../../src/answers/advice/next-steps.ts'
 import { withJudgement } from '../support/judgement.ts'
 
 /** The next steps in short form. `start broker 2|3 (awaited)` means either broker, and `2&3` means both. */

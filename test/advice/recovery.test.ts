@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { QuorumReplica } from '../../src/model/kraft.ts'
-import type { FailureReason } from '../../src/model/result.ts'
+import type { QuorumReplica } from '../../src/model/facts/kraft.ts'
+import type { FailureReason } from '../../src/model/helpers/result.ts'
 import { described, kraftQuorum, notLeader, replica, silent } from '../../testbed/scenes/coordinators.ts'
 import { down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import { offlineDir, rf3, statusIn, stepsIn } from '../support/outages.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { nextSteps } from '../../src/advice/next-steps.ts'
-import { idsOf, isRecovery } from '../../src/advice/recovery.ts'
+import { nextSteps } from '../../src/answers/advice/next-steps.ts'
+import { idsOf, isRecovery } from '../../src/answers/advice/recovery.ts'
 import { down, liveness, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { all, allDown, onlyAnswering, rf3, running, statusIn, stepsIn, storedInZookeeper } from '../support/outages.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'

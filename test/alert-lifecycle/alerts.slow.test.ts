@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { nextAlerts, withInherited, type Alert } from '../../src/alert-lifecycle/alerts.ts'
-import { noDataLoss } from '../../src/model/data-loss.ts'
+import { nextAlerts, withInherited, type Alert } from '../../src/engine/tracking/alert-lifecycle/alerts.ts'
+import { noDataLoss } from '../../src/model/records/data-loss.ts'
 import { down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 

@@ -1,9 +1,9 @@
 /** Direct alerts for stalled writes, degraded brokers and the canary, from given conditions and verdicts. */
 import { describe, expect, it } from 'vitest'
-import { isFiring, nextAlerts, withInherited, type Alert } from '../../src/alert-lifecycle/alerts.ts'
-import type { State } from '../../src/state/store.ts'
-import type { CanaryVerdict } from '../../src/verdicts/canary/canary.ts'
-import type { ConditionName, ConditionState } from '../../src/verdicts/faults/conditions.ts'
+import { isFiring, nextAlerts, withInherited, type Alert } from '../../src/engine/tracking/alert-lifecycle/alerts.ts'
+import type { State } from '../../src/engine/store.ts'
+import type { CanaryVerdict } from '../../src/engine/subjects/canary/canary.ts'
+import type { ConditionName, ConditionState } from '../../src/engine/tracking/faults/conditions.ts'
 import { liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 

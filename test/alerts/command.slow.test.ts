@@ -1,7 +1,7 @@
 /** The `rules` command. */
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
-import { runRules } from '../../src/cli/rules.ts'
+import { runRules } from '../../src/commands/cli/rules.ts'
 import { describeWithPromtool, promtoolTest } from '../support/promtool.ts'
 import { printedRules, type Recording, type Rule } from './rules.ts'
 

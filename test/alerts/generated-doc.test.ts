@@ -1,11 +1,11 @@
-/** Generates the shipped rule files from the table in src/rules. `npm run docs` rewrites them. */
+/** Generates the shipped rule files from the table in src/outputs/rules. `npm run docs` rewrites them. */
 import { expect, it } from 'vitest'
 import { stringify } from 'yaml'
-import { replicaLabels } from '../../src/model/alerts.ts'
-import { allAlerts, canarySloGroups, mainGroups } from '../../src/rules/groups.ts'
-import { plainGroups } from '../../src/rules/plain.ts'
-import { printOptions, templateOf } from '../../src/rules/rule-file.ts'
-import { defaultSettings, reservedLabels } from '../../src/rules/settings.ts'
+import { replicaLabels } from '../../src/model/settings/alerts.ts'
+import { allAlerts, canarySloGroups, mainGroups } from '../../src/outputs/rules/groups.ts'
+import { plainGroups } from '../../src/outputs/rules/plain.ts'
+import { printOptions, templateOf } from '../../src/outputs/rules/rule-file.ts'
+import { defaultSettings, reservedLabels } from '../../src/outputs/rules/settings.ts'
 import { printedRules } from './rules.ts'
 
 it.each([
@@ -30,7 +30,7 @@ it("the chart's table of rules is current", async () => {
       'canary-slo': templateOf(canarySloGroups),
     },
   }
-  const header = '# Generated from src/rules by `npm run docs`. templates/_rules.tpl fills in the placeholders.\n'
+  const header = '# Generated from src/outputs/rules by `npm run docs`. templates/_rules.tpl fills in the placeholders.\n'
   await expect(header + stringify(table, printOptions)).toMatchFileSnapshot(
     '../../deploy/helm/kafka-ha-exporter/files/rules.yaml',
   )

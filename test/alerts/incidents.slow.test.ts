@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { AlertSender } from '../../src/alerts/sender.ts'
+import { AlertSender } from '../../src/outputs/alerts/sender.ts'
 import { loadConfig } from '../../src/config/load.ts'
-import { IncidentLog } from '../../src/state/incident-log.ts'
+import { IncidentLog } from '../../src/answers/incidents/incident-log.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 import { find, receiver, textsOf, type Found } from './watched.ts'
 

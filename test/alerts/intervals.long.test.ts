@@ -3,7 +3,7 @@
  * has its alert's fault twice: first for 25 s, like a normal failover, and later for 21 minutes.
  */
 import { expect, it } from 'vitest'
-import { alertNames, alertRules, type AlertName } from '../../src/verdicts/faults/alerts.ts'
+import { alertNames, alertRules, type AlertName } from '../../src/engine/tracking/faults/alerts.ts'
 import { describeWithPromtool, promtoolTest } from '../support/promtool.ts'
 import { ruleFile, rules, rulesFor, rulesIn } from './rules.ts'
 

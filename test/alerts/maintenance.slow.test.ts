@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { Turn } from '../../src/model/turns.ts'
-import { turnsOf } from '../../src/status/turns.ts'
+import type { Turn } from '../../src/model/records/turns.ts'
+import { turnsOf } from '../../src/answers/status/turns.ts'
 import { clusterId } from '../../testbed/scenes/facts.ts'
 import { startedAt } from '../../testbed/scenes/state.ts'
 import { turnFor } from '../../testbed/scenes/turns.ts'

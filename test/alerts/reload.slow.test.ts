@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { WebhookMessage } from '../../src/alerts/webhook-formats.ts'
+import type { WebhookMessage } from '../../src/outputs/alerts/webhook-formats.ts'
 import type { Config } from '../../src/config/config.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { receiver, serve, textsOf, watched } from './watched.ts'

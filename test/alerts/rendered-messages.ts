@@ -1,5 +1,5 @@
 /** The messages of a recording: the exporter's own, and those that the shipped rules and templates make of its scrapes. */
-import { groupBy } from '../../src/model/group-by.ts'
+import { groupBy } from '../../src/model/helpers/group-by.ts'
 import { checkMessage } from '../../testbed/monitoring/transcripts/message-checks.ts'
 import { messageOf, type Labels, type Message } from '../../testbed/monitoring/transcripts/message.ts'
 import { promtoolTest } from '../support/promtool.ts'

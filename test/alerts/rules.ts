@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parse } from 'yaml'
-import { runRules } from '../../src/cli/rules.ts'
+import { runRules } from '../../src/commands/cli/rules.ts'
 
 export interface Rule {
   readonly alert: string

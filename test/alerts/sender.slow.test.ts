@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { testAlert } from '../../src/cli/test-alert.ts'
-import { webhookNotifier } from '../../src/alerts/webhook.ts'
-import { alertRules } from '../../src/verdicts/faults/alerts.ts'
-import { calmSummary, type OutgoingAlert } from '../../src/alerts/outgoing-alerts.ts'
+import { testAlert } from '../../src/commands/cli/test-alert.ts'
+import { webhookNotifier } from '../../src/outputs/alerts/webhook.ts'
+import { alertRules } from '../../src/engine/tracking/faults/alerts.ts'
+import { calmSummary, type OutgoingAlert } from '../../src/outputs/alerts/outgoing-alerts.ts'
 import { liveness } from '../../testbed/scenes/facts.ts'
 import { receiver, serve, textsOf, watched } from './watched.ts'
 

@@ -1,6 +1,6 @@
 /** Receivers get the current steps during a repair, although no alert fires or resolves. */
 import { expect, it } from 'vitest'
-import { StepChanges } from '../../src/alerts/step-changes.ts'
+import { StepChanges } from '../../src/outputs/alerts/step-changes.ts'
 import { receiver, serve, textsOf, watched } from './watched.ts'
 
 it('a webhook gets a changed next step within 20 s, and only once', async () => {

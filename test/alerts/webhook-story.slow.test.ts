@@ -1,8 +1,8 @@
 /** A webhook's messages tell a story: each begins with what has changed, and none is sent without news. */
 import { describe, expect, it } from 'vitest'
-import { messageText } from '../../src/alerts/message-text.ts'
-import { outgoingAlerts, statusSummaryOf } from '../../src/alerts/outgoing-alerts.ts'
-import type { AlertName } from '../../src/verdicts/faults/alerts.ts'
+import { messageText } from '../../src/outputs/alerts/message-text.ts'
+import { outgoingAlerts, statusSummaryOf } from '../../src/outputs/alerts/outgoing-alerts.ts'
+import type { AlertName } from '../../src/engine/tracking/faults/alerts.ts'
 import { onlyAnswering, rf3, running } from '../support/outages.ts'
 import { receiver, textsOf, watched, type Found } from './watched.ts'
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { runAnalyze } from '../../src/analyze/analyze.ts'
+import { runAnalyze } from '../../src/commands/analyze/analyze.ts'
 import { analyzeFiles, expired, run } from '../../testbed/analyze.ts'
 import { Readable, Writable } from 'node:stream'
 

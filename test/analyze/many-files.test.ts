@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { findMixedClusters } from '../../src/analyze/input/clusters.ts'
-import { inOneTimeZone } from '../../src/analyze/input/time-zones.ts'
-import type { TimedEvent, LogFileFacts, ParsedLogs } from '../../src/analyze/parsed-logs.ts'
-import { timelineOf } from '../../src/analyze/timeline/timeline.ts'
+import { findMixedClusters } from '../../src/commands/analyze/input/clusters.ts'
+import { inOneTimeZone } from '../../src/commands/analyze/input/time-zones.ts'
+import type { TimedEvent, LogFileFacts, ParsedLogs } from '../../src/commands/analyze/parsed-logs.ts'
+import { timelineOf } from '../../src/commands/analyze/timeline/timeline.ts'
 
 /**
  * Logs of one broker, `stepMs` apart, each with a silence and an event. `onRead` counts the reads of `lastAt`, as a

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { parseOptions } from '../../src/analyze/options.ts'
+import { parseOptions } from '../../src/commands/analyze/options.ts'
 
 /** Ten past midnight in Berlin. */
 const now = Date.parse('2026-11-26T23:10:00Z')

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { formats } from '../../src/analyze/options.ts'
+import { formats } from '../../src/commands/analyze/options.ts'
 import { analyzeInput, run } from '../../testbed/analyze.ts'
 
 const line = (message: string, level = 'ERROR', time = '10:00:00'): string =>

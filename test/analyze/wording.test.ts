@@ -1,10 +1,10 @@
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { scratch } from './scratch.ts'
-import { analyzeHelp } from '../../src/analyze/analyze.ts'
-import { count } from '../../src/model/text.ts'
-import { bytesText } from '../../src/analyze/wording.ts'
-import { allRules } from '../../src/logs/rules/all.ts'
+import { analyzeHelp } from '../../src/commands/analyze/analyze.ts'
+import { count } from '../../src/model/text/text.ts'
+import { bytesText } from '../../src/commands/analyze/wording.ts'
+import { allRules } from '../../src/collect/logs/rules/all.ts'
 import { run } from '../../testbed/analyze.ts'
 
 const root = join(import.meta.dirname, '../fixtures/logs')

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { fullHistory } from '../../bench/soak/full-history.ts'
-import { IncidentRecorder, maxRecords, retentionMs } from '../../src/incidents/recorder.ts'
-import { incidentSection } from '../../src/state/incidents-section.ts'
-import { Store } from '../../src/state/store.ts'
+import { IncidentRecorder, maxRecords, retentionMs } from '../../src/answers/incidents/recorder.ts'
+import { incidentSection } from '../../src/outputs/state-file/incidents-section.ts'
+import { Store } from '../../src/engine/store.ts'
 
 it('fills the list with distinct incidents that have ended and not expired', () => {
   const now = Date.UTC(2031, 0, 1)

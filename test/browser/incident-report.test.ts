@@ -2,9 +2,9 @@
 import axe from 'axe-core'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { Html } from '../../src/model/html.ts'
-import { colourCss, reportCss } from '../../src/report/style.ts'
-import { incidentListView, incidentView } from '../../src/web/incidents.ts'
+import type { Html } from '../../src/model/text/html.ts'
+import { colourCss, reportCss } from '../../src/outputs/report/style.ts'
+import { incidentListView, incidentView } from '../../src/outputs/web/pages/incidents.ts'
 import { openBrowser } from '../../testbed/pictures/browser.ts'
 import * as sample from '../support/sample-incidents.ts'
 

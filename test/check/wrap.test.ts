@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { expect, it } from 'vitest'
-import { splitCommands, wrapCommand, wrapText } from '../../src/check/wrap.ts'
+import { splitCommands, wrapCommand, wrapText } from '../../src/commands/check/wrap.ts'
 
 const output = (script: string): string => execFileSync('sh', ['-c', script], { encoding: 'utf8' })
 

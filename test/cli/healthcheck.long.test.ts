@@ -23,7 +23,7 @@ async function runCheck(server: Server, settings: Readonly<Record<string, string
   await once(server, 'listening')
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`
   const env = { PATH: process.env['PATH'], KAFKA_HA_WEB_LISTEN_ADDRESS: address, ...settings }
-  const check = spawn(process.execPath, ['--import', 'tsx', 'src/cli/healthcheck.ts'], { env, stdio: 'inherit' })
+  const check = spawn(process.execPath, ['--import', 'tsx', 'src/commands/cli/healthcheck.ts'], { env, stdio: 'inherit' })
   const [code] = (await once(check, 'exit')) as [number | null]
   server.closeAllConnections()
   server.close()
@@ -109,7 +109,7 @@ describe.runIf(process.platform === 'linux')('beside a running exporter', () => 
       ${server}.listen(0, '127.0.0.1', () => { require('node:fs').writeSync(1, 'listening'); ${afterwards} })`
     writeFileSync(at('main.js'), script)
     writeFileSync(at('c.yml'), file)
-    symlinkSync(resolve('src/cli/healthcheck.ts'), at('healthcheck.ts'))
+    symlinkSync(resolve('src/commands/cli/healthcheck.ts'), at('healthcheck.ts'))
     const exporter = spawn(process.execPath, [at('main.js')], { env: { CERT: keyPair.cert, KEY: keyPair.key } })
     onTestFinished(() => {
       exporter.kill('SIGKILL')

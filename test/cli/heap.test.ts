@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { growHeapAsNeeded, startWithSmallHeap } from '../../src/cli/heap.ts'
+import { growHeapAsNeeded, startWithSmallHeap } from '../../src/commands/cli/heap.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())

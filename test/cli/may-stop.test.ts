@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { acceptableReasons } from '../../src/verdicts/what-if/objections.ts'
-import { runMayStop } from '../../src/cli/may-stop.ts'
-import type { RestartPlan, StopAnswer } from '../../src/may-stop/answers.ts'
-import { routes } from '../../src/web/routes.ts'
+import { acceptableReasons } from '../../src/engine/questions/what-if/objections.ts'
+import { runMayStop } from '../../src/commands/cli/may-stop.ts'
+import type { RestartPlan, StopAnswer } from '../../src/answers/may-stop/answers.ts'
+import { routes } from '../../src/outputs/web/routes.ts'
 import { depsWith } from '../../testbed/scenes/web-deps.ts'
 import { serve } from '../support/serve.ts'
 

@@ -1,9 +1,9 @@
 import { linkSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { runReload } from '../../src/cli/reload.ts'
-import { serveReloads } from '../../src/reload/socket.ts'
-import type { ReloadResult } from '../../src/web/contract.ts'
+import { runReload } from '../../src/commands/cli/reload.ts'
+import { serveReloads } from '../../src/server/reload/socket.ts'
+import type { ReloadResult } from '../../src/outputs/web/contract.ts'
 import { temporaryDirectory } from '../reload/running-app.ts'
 
 const reloaded: ReloadResult = { ok: true, added: [], changed: [], removed: [], needsRestart: [], text: 'Reloaded.' }

@@ -37,7 +37,7 @@ it('SIGHUP does not terminate the exporter if its log cannot be written', async 
 it('a SIGHUP that arrives before there is a logger is reported afterwards', () => {
   const script = `
     import { once } from 'node:events'
-    import { surviveHangups } from './src/cli/signals.ts'
+    import { surviveHangups } from './src/commands/cli/signals.ts'
     const onHangup = surviveHangups()
     const keepAlive = setTimeout(() => undefined, 60_000)
     process.kill(process.pid, 'SIGHUP')

@@ -1,7 +1,7 @@
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { strimziEnvironment } from '../../src/cli/strimzi.ts'
+import { strimziEnvironment } from '../../src/commands/cli/strimzi.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { makeTlsMaterial, type TlsMaterial } from '../web/tls-material.ts'
 

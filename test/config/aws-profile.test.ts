@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { unknownProfileWarning } from '../../src/config/aws-profile.ts'
+import { unknownProfileWarning } from '../../src/config/security/aws-profile.ts'
 import { loadConfig } from '../../src/config/load.ts'
-import { maxFileBytes } from '../../src/config/read-file.ts'
+import { maxFileBytes } from '../../src/config/input/read-file.ts'
 
 it('starts with a warning if no file defines AWS_PROFILE', () => {
   const home = mkdtempSync(join(tmpdir(), 'aws-'))

@@ -4,8 +4,8 @@ import { stringify } from 'yaml'
 import type { Config } from '../../src/config/config.ts'
 import { loadConfig, type Loaded } from '../../src/config/load.ts'
 import { checkOutput } from '../../src/config/redacted.ts'
-import { Secret } from '../../src/config/secret.ts'
-import { maxClusters } from '../../src/model/fleet.ts'
+import { Secret } from '../../src/config/values/secret.ts'
+import { maxClusters } from '../../src/model/settings/fleet.ts'
 import { errorReport } from './error-report.ts'
 
 const FILES: Readonly<Record<string, string>> = {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { parseGoRegex } from '../../src/config/go-regex.ts'
+import { parseGoRegex } from '../../src/config/values/go-regex.ts'
 
 /** A pattern, the names that it matches in Go, and the names that it does not match. */
 const MEANINGS: [string, string[], string[]][] = [

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { isSame } from '../../src/config/comparison.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { factNames } from '../../src/model/sources.ts'
-import { settingsOf } from '../../src/sources/create.ts'
+import { settingsOf } from '../../src/server/create-sources.ts'
 
 const load = (file: string, ...argv: string[]) =>
   loadConfig(['--config.file=c.yml', ...argv], {}, () => Buffer.from(file))

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import type { Config } from '../../src/config/config.ts'
-import { parseFlags } from '../../src/config/flags.ts'
+import { parseFlags } from '../../src/config/input/flags.ts'
 import { type Loaded, loadConfig } from '../../src/config/load.ts'
-import { defaultLimits } from '../../src/model/group-limits.ts'
+import { defaultLimits } from '../../src/model/settings/group-limits.ts'
 import { errorReport } from './error-report.ts'
 
 const KAFKA_EXPORTER_FLAGS = readFileSync(

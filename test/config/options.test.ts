@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { stringify } from 'yaml'
-import { parseFlags } from '../../src/config/flags.ts'
+import { parseFlags } from '../../src/config/input/flags.ts'
 import { fullHelpText, helpText, versionText } from '../../src/config/help.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { environmentName, OPTION_NAMES, type OptionName, optionNamed, GROUPS } from '../../src/config/options.ts'

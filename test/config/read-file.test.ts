@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { readSmallFile, readText } from '../../src/config/read-file.ts'
+import { readSmallFile, readText } from '../../src/config/input/read-file.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'read-'))
 const at = (name: string) => join(directory, name)

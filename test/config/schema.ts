@@ -3,11 +3,11 @@
  * exporter accepts, so it checks only keys, types and words. Helm evaluates the patterns in Go and editors in
  * JavaScript, so they use no flags.
  */
-import { extensionPrefix } from '../../src/config/config-file.ts'
-import type { LimitKey } from '../../src/config/group-limits.ts'
+import { extensionPrefix } from '../../src/config/input/config-file.ts'
+import type { LimitKey } from '../../src/config/values/group-limits.ts'
 import { OPTION_NAMES, optionNamed, type OptionName } from '../../src/config/options.ts'
-import { switchWords, type Shape } from '../../src/config/values.ts'
-import { clusterNamePattern } from '../../src/model/fleet.ts'
+import { switchWords, type Shape } from '../../src/config/values/values.ts'
+import { clusterNamePattern } from '../../src/model/settings/fleet.ts'
 
 type Schema = Readonly<Record<string, unknown>> & { readonly type?: readonly string[] }
 /** In Helm's values, null removes a key. The exporter refuses an option without a value. */

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { dashboards } from '../../dashboards/all.ts'
-import { verdicts, type Verdict } from '../../src/status/verdict.ts'
+import { verdicts, type Verdict } from '../../src/answers/status/verdict.ts'
 import { describeWithPromtool, promtoolTest } from '../support/promtool.ts'
 
 interface Panel {

@@ -1,10 +1,10 @@
 /** Generates the manual's lists of alerts from the Prometheus rules and the table of faults. */
 import { expect, it } from 'vitest'
-import { parseDuration } from '../../src/model/instant.ts'
-import { lostAfterMs } from '../../src/verdicts/brokers/registrations.ts'
-import { alertingKinds } from '../../src/verdicts/faults/alerts.ts'
-import { conditionNames, faultKinds, type ConditionName, type KindWith } from '../../src/verdicts/faults/kinds.ts'
-import { catchUpUnknownSeconds, smallQuorumWaitSeconds } from '../../src/verdicts/faults/readings.ts'
+import { parseDuration } from '../../src/model/time/instant.ts'
+import { lostAfterMs } from '../../src/engine/subjects/brokers/registrations.ts'
+import { alertingKinds } from '../../src/engine/tracking/faults/alerts.ts'
+import { conditionNames, faultKinds, type ConditionName, type KindWith } from '../../src/engine/tracking/faults/kinds.ts'
+import { catchUpUnknownSeconds, smallQuorumWaitSeconds } from '../../src/engine/tracking/faults/readings.ts'
 import { optionalRules, rules, type Rule } from '../alerts/rules.ts'
 import { expectParts, table } from './generated.ts'
 

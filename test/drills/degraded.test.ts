@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { StepStatus } from '../../src/status/status-json.ts'
+import type { StepStatus } from '../../src/answers/status/status-json.ts'
 import { CHECKS, judge, type Trial } from '../../testbed/drills/degraded/judge.ts'
 import type { Sample } from '../../testbed/drills/degraded/outage.ts'
 

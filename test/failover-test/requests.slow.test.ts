@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { FailoverTestStatus } from '../../src/model/failover-test.ts'
-import { memoize } from '../../src/model/memoize.ts'
+import type { FailoverTestStatus } from '../../src/model/records/failover-test.ts'
+import { memoize } from '../../src/model/helpers/memoize.ts'
 import { crash, Scene, type Script } from './scene.ts'
 
 const caller = { name: 'ops@laptop', signal: new AbortController().signal }

@@ -1,8 +1,8 @@
 /** Three brokers with a canary and the exporter's side of a failover test, on a clock that only the test advances. */
-import { FailoverTests } from '../../src/failover-test/requests.ts'
-import { IncidentRecorder } from '../../src/incidents/recorder.ts'
-import type { CanaryAttempt, CanaryError } from '../../src/model/canary.ts'
-import { turnRequests } from '../../src/may-stop/turn-requests.ts'
+import { FailoverTests } from '../../src/answers/failover-test/requests.ts'
+import { IncidentRecorder } from '../../src/answers/incidents/recorder.ts'
+import type { CanaryAttempt, CanaryError } from '../../src/model/facts/canary.ts'
+import { turnRequests } from '../../src/answers/may-stop/turn-requests.ts'
 import { dead, described, ensemble, follows, kraftQuorum, leads, replica } from '../../testbed/scenes/coordinators.ts'
 import { addressOf, configs, down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { saslAuthenticator } from '../../src/kafka/sasl.ts'
+import { saslAuthenticator } from '../../src/collect/kafka/sasl.ts'
 import { waitUntil } from '../../testbed/wait.ts'
 import { useSteppedClock } from '../support/stepped-clock.ts'
 import { decoderCase, newTally, randomOf, truncated } from './decoders.ts'

@@ -2,19 +2,19 @@
  * The invariants that the rest of the exporter relies on in decoded values. Each function describes the first
  * violation, or returns undefined if there is none.
  */
-import type { DescribedCluster } from '../../src/kafka/describe-cluster.ts'
-import type { DescribedQuorum } from '../../src/kafka/describe-quorum.ts'
-import type { DescribedPartitions } from '../../src/kafka/describe-topic-partitions.ts'
-import type { Features } from '../../src/kafka/api-versions.ts'
-import type { DescribedResource } from '../../src/kafka/describe-configs.ts'
-import type { ListedReassignments } from '../../src/kafka/list-reassignments.ts'
-import type { IntLists } from '../../src/model/int-lists.ts'
-import type { ClusterMetadata, Layout, Partitions } from '../../src/model/topology.ts'
-import type { ApiVersions } from '../../src/kafka/api.ts'
-import type { ListedOffsets } from '../../src/kafka/list-offsets.ts'
+import type { DescribedCluster } from '../../src/collect/kafka/describe-cluster.ts'
+import type { DescribedQuorum } from '../../src/collect/kafka/describe-quorum.ts'
+import type { DescribedPartitions } from '../../src/collect/kafka/describe-topic-partitions.ts'
+import type { Features } from '../../src/collect/kafka/api-versions.ts'
+import type { DescribedResource } from '../../src/collect/kafka/describe-configs.ts'
+import type { ListedReassignments } from '../../src/collect/kafka/list-reassignments.ts'
+import type { IntLists } from '../../src/model/helpers/int-lists.ts'
+import type { ClusterMetadata, Layout, Partitions } from '../../src/model/facts/topology.ts'
+import type { ApiVersions } from '../../src/collect/kafka/api.ts'
+import type { ListedOffsets } from '../../src/collect/kafka/list-offsets.ts'
 import { topicsOf } from '../support/listed-offsets.ts'
-import { topologyFrom } from '../../src/sources/merge-metadata.ts'
-import { mergeMetadata } from '../../src/sources/merge-metadata.ts'
+import { topologyFrom } from '../../src/collect/sources/merge-metadata.ts'
+import { mergeMetadata } from '../../src/collect/sources/merge-metadata.ts'
 
 const longestString = 0x7fff
 

@@ -1,4 +1,4 @@
-import { Writer } from '../../src/net/writer.ts'
+import { Writer } from '../../src/collect/net/writer.ts'
 import type { Prng } from '../../testbed/prng.ts'
 
 /** Corrupts a valid response, as a hostile or broken peer might. A mutation never modifies its argument. */

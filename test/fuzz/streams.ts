@@ -1,4 +1,4 @@
-import { Framer, unauthenticatedFrameLimit } from '../../src/net/framer.ts'
+import { Framer, unauthenticatedFrameLimit } from '../../src/collect/net/framer.ts'
 import { cpuMsSince } from '../../testbed/cpu.ts'
 import type { Prng } from '../../testbed/prng.ts'
 import { maxMs, randomOf, type Tally } from './decoders.ts'

@@ -1,18 +1,18 @@
-import { failed, success, type FailureReason, type Result } from '../../src/model/result.ts'
-import { apiVersionsCall, decodeFeatures } from '../../src/kafka/api-versions.ts'
-import { decodeDescribeConfigs } from '../../src/kafka/describe-configs.ts'
-import { decodeDescribeCluster } from '../../src/kafka/describe-cluster.ts'
-import { decodeDescribeProducers } from '../../src/kafka/describe-producers.ts'
-import { decodeDescribeQuorum } from '../../src/kafka/describe-quorum.ts'
-import { decodeDescribeTopicPartitions } from '../../src/kafka/describe-topic-partitions.ts'
-import { decodeListOffsets } from '../../src/kafka/list-offsets.ts'
-import { decodeListReassignments } from '../../src/kafka/list-reassignments.ts'
-import { decodeListTransactions } from '../../src/kafka/list-transactions.ts'
-import { decodeMetadata } from '../../src/kafka/metadata.ts'
-import { readToken } from '../../src/kafka/oauth-token.ts'
-import { authenticateCall, handshakeCall } from '../../src/kafka/sasl.ts'
-import { Reader } from '../../src/net/reader.ts'
-import { Writer } from '../../src/net/writer.ts'
+import { failed, success, type FailureReason, type Result } from '../../src/model/helpers/result.ts'
+import { apiVersionsCall, decodeFeatures } from '../../src/collect/kafka/api-versions.ts'
+import { decodeDescribeConfigs } from '../../src/collect/kafka/describe-configs.ts'
+import { decodeDescribeCluster } from '../../src/collect/kafka/describe-cluster.ts'
+import { decodeDescribeProducers } from '../../src/collect/kafka/describe-producers.ts'
+import { decodeDescribeQuorum } from '../../src/collect/kafka/describe-quorum.ts'
+import { decodeDescribeTopicPartitions } from '../../src/collect/kafka/describe-topic-partitions.ts'
+import { decodeListOffsets } from '../../src/collect/kafka/list-offsets.ts'
+import { decodeListReassignments } from '../../src/collect/kafka/list-reassignments.ts'
+import { decodeListTransactions } from '../../src/collect/kafka/list-transactions.ts'
+import { decodeMetadata } from '../../src/collect/kafka/metadata.ts'
+import { readToken } from '../../src/collect/kafka/oauth-token.ts'
+import { authenticateCall, handshakeCall } from '../../src/collect/kafka/sasl.ts'
+import { Reader } from '../../src/collect/net/reader.ts'
+import { Writer } from '../../src/collect/net/writer.ts'
 import {
   getChildren,
   getData,
@@ -20,7 +20,7 @@ import {
   readHeader,
   readWatcherEvent,
   type Query,
-} from '../../src/zookeeper/protocol.ts'
+} from '../../src/collect/zookeeper/protocol.ts'
 import { readRecording } from '../fixtures/kafka/recording.ts'
 import { JuteWriter } from '../support/jute.ts'
 import {

@@ -1,9 +1,9 @@
 /** Only a fact ends an alert or an incident. Each case takes a fact away, and then shows the real end. */
 import { expect, it } from 'vitest'
-import { isFiring, nextAlerts, type Alert } from '../../src/alert-lifecycle/alerts.ts'
-import type { TargetState } from '../../src/model/liveness.ts'
-import { IncidentLog } from '../../src/state/incident-log.ts'
-import type { AlertName } from '../../src/verdicts/faults/alerts.ts'
+import { isFiring, nextAlerts, type Alert } from '../../src/engine/tracking/alert-lifecycle/alerts.ts'
+import type { TargetState } from '../../src/model/facts/liveness.ts'
+import { IncidentLog } from '../../src/answers/incidents/incident-log.ts'
+import type { AlertName } from '../../src/engine/tracking/faults/alerts.ts'
 import { withGroups, type GroupSpec } from '../../testbed/scenes/consumer-groups.ts'
 import { configs, down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import { offsetsWith } from '../support/stalls.ts'

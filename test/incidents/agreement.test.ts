@@ -1,9 +1,9 @@
 /** The parts of a report agree with each other, and claim nothing about what was not seen. */
 import { expect, it } from 'vitest'
-import { ClientImpact } from '../../src/incidents/client-impact.ts'
-import { sampleOf } from '../../src/incidents/sample.ts'
-import { incidentMarkdown } from '../../src/report/markdown.ts'
-import { nothingAffected } from '../../src/verdicts/ledger/account.ts'
+import { ClientImpact } from '../../src/answers/incidents/client-impact.ts'
+import { sampleOf } from '../../src/answers/incidents/sample.ts'
+import { incidentMarkdown } from '../../src/outputs/report/markdown.ts'
+import { nothingAffected } from '../../src/engine/tracking/ledger/account.ts'
 import { dead, ensemble, follows, leads } from '../../testbed/scenes/coordinators.ts'
 import { WatchedCluster, watchedCluster } from './watched-cluster.ts'
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { AvailabilityRecorder } from '../../src/incidents/availability.ts'
-import type { Observed } from '../../src/incidents/sample.ts'
-import { availabilityHtml, availabilityJson, percentText } from '../../src/report/availability.ts'
-import { availabilitySection } from '../../src/state/availability-section.ts'
-import { emptyLedger } from '../../src/verdicts/ledger/ledger.ts'
-import { writeStates, type PartitionHealth } from '../../src/verdicts/partitions/health.ts'
+import { AvailabilityRecorder } from '../../src/answers/incidents/availability.ts'
+import type { Observed } from '../../src/answers/incidents/sample.ts'
+import { availabilityHtml, availabilityJson, percentText } from '../../src/outputs/report/availability.ts'
+import { availabilitySection } from '../../src/outputs/state-file/availability-section.ts'
+import { emptyLedger } from '../../src/engine/tracking/ledger/ledger.ts'
+import { writeStates, type PartitionHealth } from '../../src/engine/subjects/partitions/health.ts'
 import { watchedCluster } from './watched-cluster.ts'
 
 const hour = 3_600_000

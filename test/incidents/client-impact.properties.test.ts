@@ -1,8 +1,8 @@
 /** The arithmetic of an incident's impact, against sums that are taken sample by sample. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { ClientImpact, type Dating, type SavedImpact } from '../../src/incidents/client-impact.ts'
-import { nothingAffected, type AffectedByName } from '../../src/verdicts/ledger/account.ts'
+import { ClientImpact, type Dating, type SavedImpact } from '../../src/answers/incidents/client-impact.ts'
+import { nothingAffected, type AffectedByName } from '../../src/engine/tracking/ledger/account.ts'
 import {
   keepEnds,
   lengthOf,
@@ -10,10 +10,10 @@ import {
   noDataLossRecord,
   type ImpactRecord,
   type IncidentRecord,
-} from '../../src/incidents/record.ts'
-import { joined } from '../../src/incidents/rolling-restart.ts'
-import type { Sample } from '../../src/incidents/sample.ts'
-import { shiftImpact } from '../../src/incidents/time-shift.ts'
+} from '../../src/answers/incidents/record.ts'
+import { joined } from '../../src/answers/incidents/rolling-restart.ts'
+import type { Sample } from '../../src/answers/incidents/sample.ts'
+import { shiftImpact } from '../../src/answers/incidents/time-shift.ts'
 import { runs } from '../support/property-runs.ts'
 
 /** A state that holds for `ms`, from one sample to the next. */

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { describeIncident } from '../../src/incidents/describe.ts'
+import { describeIncident } from '../../src/answers/incidents/describe.ts'
 import {
   bounded,
   maxItems,
@@ -12,10 +12,10 @@ import {
   type IncidentRecord,
   type Loss,
   type Run,
-} from '../../src/incidents/record.ts'
-import { unionOf } from '../../src/incidents/story.ts'
-import type { CauseKind } from '../../src/incidents/cause-kinds.ts'
-import type { Category, Ending, Incident } from '../../src/model/incident.ts'
+} from '../../src/answers/incidents/record.ts'
+import { unionOf } from '../../src/answers/incidents/story.ts'
+import type { CauseKind } from '../../src/answers/incidents/cause-kinds.ts'
+import type { Category, Ending, Incident } from '../../src/model/records/incident.ts'
 import { withoutDiskDeadlines } from '../support/slow-disk.ts'
 import { watchedCluster } from './watched-cluster.ts'
 

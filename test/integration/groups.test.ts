@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { offsetsPartitionOf, offsetsTopic } from '../../src/model/groups.ts'
+import { offsetsPartitionOf, offsetsTopic } from '../../src/model/facts/groups.ts'
 import { startCluster } from '../../testbed/cluster.ts'
 import type { Cluster } from '../../testbed/types.ts'
 import { startExporter, type ExporterProcess } from '../support/exporter-process.ts'

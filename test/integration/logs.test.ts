@@ -2,8 +2,8 @@ import { appendFileSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmS
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { LogComponent } from '../../src/model/log-event.ts'
-import { createParser } from '../../src/logs/parse/line-parser.ts'
+import type { LogComponent } from '../../src/model/facts/log-event.ts'
+import { createParser } from '../../src/collect/logs/parse/line-parser.ts'
 import { eventually, startExporter, type ExporterProcess } from '../support/exporter-process.ts'
 import { series } from '../../testbed/scenes/exposition.ts'
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { coordinatorEntries, electionEntries, quorumEntries } from '../../src/journal/coordinators.ts'
-import { LoggedState } from '../../src/journal/logged-state.ts'
-import type { EnsembleServer, Ensemble } from '../../src/model/zookeeper.ts'
-import { failed, type FailureReason } from '../../src/model/result.ts'
+import { coordinatorEntries, electionEntries, quorumEntries } from '../../src/answers/journal/coordinators.ts'
+import { LoggedState } from '../../src/answers/journal/logged-state.ts'
+import type { EnsembleServer, Ensemble } from '../../src/model/facts/zookeeper.ts'
+import { failed, type FailureReason } from '../../src/model/helpers/result.ts'
 import {
   kraftQuorum,
   dead,
@@ -19,7 +19,7 @@ import {
 import { server } from '../support/synced-server.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 import { down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
-import type { Znodes } from '../../src/model/znodes.ts'
+import type { Znodes } from '../../src/model/facts/znodes.ts'
 
 const unreachable = (reason: FailureReason, detail: string): EnsembleServer => ({
   ...server('unreachable'),

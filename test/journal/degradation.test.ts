@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { DegradationJournal } from '../../src/journal/degradation.ts'
-import type { State } from '../../src/state/store.ts'
-import type { CanaryVerdict } from '../../src/verdicts/canary/canary.ts'
-import type { Judgement } from '../../src/verdicts/judgement.ts'
+import { DegradationJournal } from '../../src/answers/journal/degradation.ts'
+import type { State } from '../../src/engine/store.ts'
+import type { CanaryVerdict } from '../../src/engine/subjects/canary/canary.ts'
+import type { Judgement } from '../../src/engine/judgement.ts'
 import { down, layoutOf } from '../../testbed/scenes/facts.ts'
 import { ReplicatingCluster } from '../support/replicating-cluster.ts'
 

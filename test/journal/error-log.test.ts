@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { errorLog } from '../../src/journal/error-log.ts'
-import type { Logger } from '../../src/journal/logger.ts'
+import { errorLog } from '../../src/answers/journal/error-log.ts'
+import type { Logger } from '../../src/answers/journal/logger.ts'
 
 it('logs a repeated error once a minute with a count, and another error at once', () => {
   const lines: object[] = []

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { LoggedState } from '../../src/journal/logged-state.ts'
-import { addressEntries, Journal } from '../../src/journal/journal.ts'
+import { LoggedState } from '../../src/answers/journal/logged-state.ts'
+import { addressEntries, Journal } from '../../src/answers/journal/journal.ts'
 import {
   brokerView,
   configs,

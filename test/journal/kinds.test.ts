@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { entry, pageText } from '../../src/journal/kinds.ts'
+import { entry, pageText } from '../../src/answers/journal/kinds.ts'
 
 const turn = { servers: 'broker 2', holder: 'ops' }
 const voters = { kind: 'zookeeper', serving: 2, voters: 3, majority: 2 } as const

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { loadConfig } from '../../src/config/load.ts'
-import { LimitsJournal } from '../../src/journal/limits.ts'
-import type { Groups } from '../../src/model/groups.ts'
+import { LimitsJournal } from '../../src/answers/journal/limits.ts'
+import type { Groups } from '../../src/model/facts/groups.ts'
 import { withGroups } from '../../testbed/scenes/consumer-groups.ts'
 import { healthy } from '../../testbed/scenes/scenes.ts'
 

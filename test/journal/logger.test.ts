@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { logfmt } from '../../src/journal/logger.ts'
+import { logfmt } from '../../src/answers/journal/logger.ts'
 
 const line = (fields: object): string => logfmt(JSON.stringify({ level: 'warn', time: 'T', ...fields, msg: 'm' }))
 
@@ -52,7 +52,7 @@ describe('a logfmt line', () => {
 describe('createLogger', () => {
   /** Runs in a child process, because the logger writes directly to file descriptor 2. */
   function written(options: string): readonly string[] {
-    const log = fileURLToPath(new URL('../../src/journal/logger.ts', import.meta.url))
+    const log = fileURLToPath(new URL('../../src/answers/journal/logger.ts', import.meta.url))
     const script = `import { createLogger } from ${JSON.stringify(log)}
       const logger = createLogger(${options})
       logger.debug('unseen')

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { LogsJournal } from '../../src/journal/logs.ts'
-import type { Logs } from '../../src/model/logs.ts'
+import { LogsJournal } from '../../src/answers/journal/logs.ts'
+import type { Logs } from '../../src/model/facts/logs.ts'
 import { znodes } from '../../testbed/scenes/coordinators.ts'
 import { logEvent, logFile, logsOf } from '../../testbed/scenes/logs.ts'
 import { startedAt, TestStore } from '../../testbed/scenes/state.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { MemberJournal } from '../../src/journal/members.ts'
-import { pageText } from '../../src/journal/kinds.ts'
+import { MemberJournal } from '../../src/answers/journal/members.ts'
+import { pageText } from '../../src/answers/journal/kinds.ts'
 import { topology, type PartitionSpec, type TopologySpec } from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 

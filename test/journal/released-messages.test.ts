@@ -2,10 +2,10 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, it, onTestFinished } from 'vitest'
 import { loadConfig } from '../../src/config/load.ts'
-import { kindOf } from '../../src/journal/kinds.ts'
-import type { Logger } from '../../src/journal/logger.ts'
-import { logStartupMessage } from '../../src/journal/released-wording.ts'
-import { listenError } from '../../src/web/server.ts'
+import { kindOf } from '../../src/answers/journal/kinds.ts'
+import type { Logger } from '../../src/answers/journal/logger.ts'
+import { logStartupMessage } from '../../src/answers/journal/released-wording.ts'
+import { listenError } from '../../src/outputs/web/http/server.ts'
 import { makeTlsMaterial } from '../web/tls-material.ts'
 
 const released = JSON.parse(readFileSync(new URL('released-messages.json', import.meta.url), 'utf8')) as Readonly<

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { awsTokenProvider, signedToken, type AwsCredentials } from '../../src/kafka/aws-iam.ts'
+import { awsTokenProvider, signedToken, type AwsCredentials } from '../../src/collect/kafka/aws-iam.ts'
 
 const now = new Date('2026-03-01T08:05:09Z')
 const key = { accessKeyId: 'AKIAFAKEFAKEFAKEFAKE', secretAccessKey: 'fake/secret+key' }

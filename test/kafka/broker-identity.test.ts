@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { Connection } from '../../src/kafka/connection.ts'
-import { BrokerIdentity } from '../../src/kafka/broker-identity.ts'
+import { Connection } from '../../src/collect/kafka/connection.ts'
+import { BrokerIdentity } from '../../src/collect/kafka/broker-identity.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { longTimeoutMs, plain } from '../support/connections.ts'
 import { silent } from '../../testbed/fake-kafka/behaviours.ts'

@@ -1,6 +1,6 @@
 import net from 'node:net'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { Connection } from '../../src/kafka/connection.ts'
+import { Connection } from '../../src/collect/kafka/connection.ts'
 import { waitUntil } from '../../testbed/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { askMetadata, opened, longTimeoutMs, plain, timed, EventLog } from '../support/connections.ts'

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { ConnectionLimiter, type Permit } from '../../src/kafka/connection-limiter.ts'
-import { failed } from '../../src/model/result.ts'
-import { isThrottled, throttled } from '../../src/model/throttling.ts'
+import { ConnectionLimiter, type Permit } from '../../src/collect/kafka/connection-limiter.ts'
+import { failed } from '../../src/model/helpers/result.ts'
+import { isThrottled, throttled } from '../../src/model/facts/throttling.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 
 const broker = { host: 'b-1', port: 9098 }

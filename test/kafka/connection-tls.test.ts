@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import type tls from 'node:tls'
 import { afterAll, describe, expect, it } from 'vitest'
-import { Connection, type ConnectionOptions } from '../../src/kafka/connection.ts'
+import { Connection, type ConnectionOptions } from '../../src/collect/kafka/connection.ts'
 import { waitUntil } from '../../testbed/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { askMetadata, opened, longTimeoutMs, plain, EventLog } from '../support/connections.ts'

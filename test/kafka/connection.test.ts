@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { Connection } from '../../src/kafka/connection.ts'
-import { apiVersionsCall } from '../../src/kafka/api-versions.ts'
+import { Connection } from '../../src/collect/kafka/connection.ts'
+import { apiVersionsCall } from '../../src/collect/kafka/api-versions.ts'
 import { waitUntil } from '../../testbed/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { askMetadata, opened, longTimeoutMs, plain, EventLog } from '../support/connections.ts'

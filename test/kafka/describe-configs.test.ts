@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { apiKeys } from '../../src/kafka/api.ts'
-import { decodeDescribeConfigs, describeConfigsCall } from '../../src/kafka/describe-configs.ts'
+import { apiKeys } from '../../src/collect/kafka/api.ts'
+import { decodeDescribeConfigs, describeConfigsCall } from '../../src/collect/kafka/describe-configs.ts'
 import { describeConfigsBody, unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'
 import { requestedConfigs } from '../../testbed/fake-kafka/protocol/requests.ts'
 import { failureOf, valueOf } from '../support/results.ts'

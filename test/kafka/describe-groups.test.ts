@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { apiKeys } from '../../src/kafka/api.ts'
-import { decodeDescribeGroups, describeGroupsCall } from '../../src/kafka/describe-groups.ts'
+import { apiKeys } from '../../src/collect/kafka/api.ts'
+import { decodeDescribeGroups, describeGroupsCall } from '../../src/collect/kafka/describe-groups.ts'
 import { describeGroupsBody } from '../../testbed/fake-kafka/protocol/group-replies.ts'
 import { expectRejectsBadLengths } from '../support/hostile.ts'
 import { noTags, unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'

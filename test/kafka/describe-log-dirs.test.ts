@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { apiKeys } from '../../src/kafka/api.ts'
-import { decodeDescribeLogDirs, describeLogDirsCall } from '../../src/kafka/describe-log-dirs.ts'
+import { apiKeys } from '../../src/collect/kafka/api.ts'
+import { decodeDescribeLogDirs, describeLogDirsCall } from '../../src/collect/kafka/describe-log-dirs.ts'
 import { describeLogDirsBody } from '../../testbed/fake-kafka/protocol/group-replies.ts'
 import { expectRejectsBadLengths } from '../support/hostile.ts'
 import { unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'

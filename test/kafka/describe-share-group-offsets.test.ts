@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { apiKeys } from '../../src/kafka/api.ts'
+import { apiKeys } from '../../src/collect/kafka/api.ts'
 import {
   decodeDescribeShareGroupOffsets,
   describeShareGroupOffsetsCall,
-} from '../../src/kafka/describe-share-group-offsets.ts'
+} from '../../src/collect/kafka/describe-share-group-offsets.ts'
 import { shareGroupOffsetsBody } from '../../testbed/fake-kafka/protocol/group-replies.ts'
 import { expectRejectsBadLengths } from '../support/hostile.ts'
 import { unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { apiKeys } from '../../src/kafka/api.ts'
-import { decodeFetchBatchHeaders, fetchBatchHeadersCall } from '../../src/kafka/fetch-batch-header.ts'
-import { Writer } from '../../src/net/writer.ts'
+import { apiKeys } from '../../src/collect/kafka/api.ts'
+import { decodeFetchBatchHeaders, fetchBatchHeadersCall } from '../../src/collect/kafka/fetch-batch-header.ts'
+import { Writer } from '../../src/collect/net/writer.ts'
 import { expectRejectsBadLengths } from '../support/hostile.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { apiKeys } from '../../src/kafka/api.ts'
-import { decodeListGroups, listGroupsCall } from '../../src/kafka/list-groups.ts'
+import { apiKeys } from '../../src/collect/kafka/api.ts'
+import { decodeListGroups, listGroupsCall } from '../../src/collect/kafka/list-groups.ts'
 import { listGroupsBody } from '../../testbed/fake-kafka/protocol/group-replies.ts'
 import { expectRejectsBadLengths } from '../support/hostile.ts'
 import { unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'

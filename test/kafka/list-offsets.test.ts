@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { apiKeys } from '../../src/kafka/api.ts'
-import { apiVersionsCall } from '../../src/kafka/api-versions.ts'
+import { apiKeys } from '../../src/collect/kafka/api.ts'
+import { apiVersionsCall } from '../../src/collect/kafka/api-versions.ts'
 import {
   decodeListOffsets,
   earliest,
@@ -8,7 +8,7 @@ import {
   listOffsetsCall,
   listOffsetsVersion,
   newestTimestamp,
-} from '../../src/kafka/list-offsets.ts'
+} from '../../src/collect/kafka/list-offsets.ts'
 import { apiVersionsBody, listOffsetsBody, noTags, unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'
 import { requestedOffsets } from '../../testbed/fake-kafka/protocol/requests.ts'
 import { topicsOf } from '../support/listed-offsets.ts'

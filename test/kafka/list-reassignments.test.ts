@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { apiKeys } from '../../src/kafka/api.ts'
-import { decodeListReassignments, listReassignmentsCall } from '../../src/kafka/list-reassignments.ts'
+import { apiKeys } from '../../src/collect/kafka/api.ts'
+import { decodeListReassignments, listReassignmentsCall } from '../../src/collect/kafka/list-reassignments.ts'
 import { listReassignmentsBody, unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 

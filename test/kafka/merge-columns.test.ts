@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { listOf } from '../../src/model/int-lists.ts'
-import type { Partitions } from '../../src/model/topology.ts'
-import { type MetadataResponse } from '../../src/sources/merge-metadata.ts'
-import { mergeMetadata } from '../../src/sources/merge-metadata.ts'
+import { listOf } from '../../src/model/helpers/int-lists.ts'
+import type { Partitions } from '../../src/model/facts/topology.ts'
+import { type MetadataResponse } from '../../src/collect/sources/merge-metadata.ts'
+import { mergeMetadata } from '../../src/collect/sources/merge-metadata.ts'
 import { Prng, seeds } from '../../testbed/prng.ts'
 import { metadataOf, type PartitionFacts } from '../support/views.ts'
 

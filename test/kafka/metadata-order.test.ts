@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { findRow } from '../../src/model/topology.ts'
-import { PartitionRows } from '../../src/kafka/metadata.ts'
+import { findRow } from '../../src/model/facts/topology.ts'
+import { PartitionRows } from '../../src/collect/kafka/metadata.ts'
 import { seeded } from '../support/random.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 

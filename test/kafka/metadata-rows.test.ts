@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { listOf } from '../../src/model/int-lists.ts'
-import { decodeMetadata } from '../../src/kafka/metadata.ts'
+import { listOf } from '../../src/model/helpers/int-lists.ts'
+import { decodeMetadata } from '../../src/collect/kafka/metadata.ts'
 import { Prng, seeds } from '../../testbed/prng.ts'
 import {
   metadataBody,

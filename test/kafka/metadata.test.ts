@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { listOf } from '../../src/model/int-lists.ts'
-import type { Partitions } from '../../src/model/topology.ts'
-import { apiKeys, commonVersion, type ApiVersions } from '../../src/kafka/api.ts'
-import { hiddenLeader } from '../../src/model/topology.ts'
-import { decodeMetadata, metadataCall } from '../../src/kafka/metadata.ts'
+import { listOf } from '../../src/model/helpers/int-lists.ts'
+import type { Partitions } from '../../src/model/facts/topology.ts'
+import { apiKeys, commonVersion, type ApiVersions } from '../../src/collect/kafka/api.ts'
+import { hiddenLeader } from '../../src/model/facts/topology.ts'
+import { decodeMetadata, metadataCall } from '../../src/collect/kafka/metadata.ts'
 import {
   metadataBody,
   noTags,

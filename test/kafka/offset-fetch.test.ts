@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { apiKeys } from '../../src/kafka/api.ts'
-import { canFetchMany, decodeOffsetFetch, offsetFetchCall } from '../../src/kafka/offset-fetch.ts'
+import { apiKeys } from '../../src/collect/kafka/api.ts'
+import { canFetchMany, decodeOffsetFetch, offsetFetchCall } from '../../src/collect/kafka/offset-fetch.ts'
 import { offsetFetchBody } from '../../testbed/fake-kafka/protocol/group-replies.ts'
 import { expectRejectsBadLengths } from '../support/hostile.ts'
 import { noTags, unknownTags } from '../../testbed/fake-kafka/protocol/replies.ts'

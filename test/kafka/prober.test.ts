@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi, type MockInstance } from 'vitest'
-import { Connection } from '../../src/kafka/connection.ts'
+import { Connection } from '../../src/collect/kafka/connection.ts'
 import { waitUntil } from '../../testbed/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { openHandles, longTimeoutMs } from '../support/connections.ts'

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { apiKeys } from '../../src/kafka/api.ts'
-import { decodeProduce, produceCall } from '../../src/kafka/produce.ts'
-import { crc32c, recordBatch } from '../../src/kafka/record-batch.ts'
-import { Writer } from '../../src/net/writer.ts'
+import { apiKeys } from '../../src/collect/kafka/api.ts'
+import { decodeProduce, produceCall } from '../../src/collect/kafka/produce.ts'
+import { crc32c, recordBatch } from '../../src/collect/kafka/record-batch.ts'
+import { Writer } from '../../src/collect/net/writer.ts'
 
 const record = { key: 'k', value: 'v', timestamp: 1_000 }
 

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { decodeDescribeCluster } from '../../src/kafka/describe-cluster.ts'
-import { decodeDescribeQuorum } from '../../src/kafka/describe-quorum.ts'
-import { decodeDescribeTopicPartitions } from '../../src/kafka/describe-topic-partitions.ts'
-import { decodeFeatures } from '../../src/kafka/api-versions.ts'
+import { decodeDescribeCluster } from '../../src/collect/kafka/describe-cluster.ts'
+import { decodeDescribeQuorum } from '../../src/collect/kafka/describe-quorum.ts'
+import { decodeDescribeTopicPartitions } from '../../src/collect/kafka/describe-topic-partitions.ts'
+import { decodeFeatures } from '../../src/collect/kafka/api-versions.ts'
 import { valueOf } from '../support/results.ts'
 
 interface Exchange {

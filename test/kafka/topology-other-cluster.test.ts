@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest'
-import type { Topology } from '../../src/model/topology.ts'
-import { TopologySource } from '../../src/sources/topology.ts'
+import type { Topology } from '../../src/model/facts/topology.ts'
+import { TopologySource } from '../../src/collect/sources/topology.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { allUp, livenessOf, knownBrokersOf } from '../support/clusters.ts'
 import { longTimeoutMs, plain } from '../support/connections.ts'

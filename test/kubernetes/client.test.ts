@@ -5,7 +5,7 @@ import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
-import { inClusterClient, type KubernetesClient } from '../../src/kubernetes/client.ts'
+import { inClusterClient, type KubernetesClient } from '../../src/collect/kubernetes/client.ts'
 import { makeTlsMaterial } from '../web/tls-material.ts'
 
 const files = makeTlsMaterial()

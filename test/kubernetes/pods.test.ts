@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { apiFailure, type ApiResult, type KubernetesClient } from '../../src/kubernetes/client.ts'
-import { podOf } from '../../src/kubernetes/pod-object.ts'
-import { PodWatch } from '../../src/kubernetes/pods.ts'
+import { apiFailure, type ApiResult, type KubernetesClient } from '../../src/collect/kubernetes/client.ts'
+import { podOf } from '../../src/collect/kubernetes/pod-object.ts'
+import { PodWatch } from '../../src/collect/kubernetes/pods.ts'
 
 const name = { namespace: 'kafka', name: 'kafka-0' }
 const object = (metadata = {}, spec = {}, phase = 'Running') => ({

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { apiFailure, type ApiFailure, type ApiResult, type KubernetesClient } from '../../src/kubernetes/client.ts'
-import { watch } from '../../src/kubernetes/watch.ts'
+import { apiFailure, type ApiFailure, type ApiResult, type KubernetesClient } from '../../src/collect/kubernetes/client.ts'
+import { watch } from '../../src/collect/kubernetes/watch.ts'
 
 const object = (name: string, resourceVersion = '1') => ({ metadata: { name, resourceVersion } })
 const page = (names: readonly string[], next = ''): ApiResult<unknown> => ({

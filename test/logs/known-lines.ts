@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import type { EventFields } from '../../src/model/log-event.ts'
+import type { EventFields } from '../../src/model/facts/log-event.ts'
 
 /** A real log line, with the version that wrote it and the fields expected from it. */
 export interface KnownLine {

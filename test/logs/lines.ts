@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
-import type { LogEvent } from '../../src/model/log-event.ts'
-import { createParser } from '../../src/logs/parse/line-parser.ts'
-import type { Coverage, ParserOptions, ReadLine } from '../../src/logs/parse/parser.ts'
+import type { LogEvent } from '../../src/model/facts/log-event.ts'
+import { createParser } from '../../src/collect/logs/parse/line-parser.ts'
+import type { Coverage, ParserOptions, ReadLine } from '../../src/collect/logs/parse/parser.ts'
 
 export const fixtures = new URL('../fixtures/logs/', import.meta.url)
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { eventClasses } from '../../src/model/log-event.ts'
-import type { Rule } from '../../src/logs/rules/rule.ts'
-import { allRules } from '../../src/logs/rules/all.ts'
+import { eventClasses } from '../../src/model/facts/log-event.ts'
+import type { Rule } from '../../src/collect/logs/rules/rule.ts'
+import { allRules } from '../../src/collect/logs/rules/all.ts'
 
 const page = new URL('../../docs/log-events.md', import.meta.url).pathname
 
@@ -12,7 +12,7 @@ of \`kafka_ha_log_events_total\`. An event has the same name in all versions, an
 rates a single line; alerts and \`analyze\` judge lines in context. Events of severity \`noise\` are read by \`analyze\` but not counted.
 
 \`test/fixtures/logs/known-lines.txt\` has the tested lines of each version.
-This page is generated from \`src/logs/rules/\` by \`npx vitest run test/logs/log-events-doc.test.ts -u\`.
+This page is generated from \`src/collect/logs/rules/\` by \`npx vitest run test/logs/log-events-doc.test.ts -u\`.
 `
 
 function row({ component, event, severity, meaning }: Rule): string {

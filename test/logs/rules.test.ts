@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import type { Rule } from '../../src/logs/rules/rule.ts'
-import { allRules, countedEvents } from '../../src/logs/rules/all.ts'
-import type { Wording } from '../../src/logs/rules/line-pattern.ts'
+import type { Rule } from '../../src/collect/logs/rules/rule.ts'
+import { allRules, countedEvents } from '../../src/collect/logs/rules/all.ts'
+import type { Wording } from '../../src/collect/logs/rules/line-pattern.ts'
 import { knownLines, linesOf, type KnownLine } from './known-lines.ts'
 import { parseText } from './lines.ts'
 

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { stoppableBrokers } from '../../src/may-stop/may-stop.ts'
-import type { Configs } from '../../src/model/configs.ts'
+import { stoppableBrokers } from '../../src/answers/may-stop/may-stop.ts'
+import type { Configs } from '../../src/model/facts/configs.ts'
 import { groupsOf } from '../../testbed/scenes/consumer-groups.ts'
-import type { KraftQuorum } from '../../src/model/kraft.ts'
-import type { EnsembleServer } from '../../src/model/zookeeper.ts'
-import { runsServer } from '../../src/may-stop/server-names.ts'
-import { decideStop, type StopAnswer } from '../../src/may-stop/answers.ts'
+import type { KraftQuorum } from '../../src/model/facts/kraft.ts'
+import type { EnsembleServer } from '../../src/model/facts/zookeeper.ts'
+import { runsServer } from '../../src/answers/may-stop/server-names.ts'
+import { decideStop, type StopAnswer } from '../../src/answers/may-stop/answers.ts'
 import {
   dead,
   described,
@@ -35,7 +35,7 @@ import { answerTo, ask, cluster, everywhere, on, outcome, take } from '../../tes
 import type { TestStore } from '../../testbed/scenes/state.ts'
 import { turnFor } from '../../testbed/scenes/turns.ts'
 import { wordingOf } from '../support/wording.ts'
-import { grantAdvice } from '../../src/model/acl-advice.ts'
+import { grantAdvice } from '../../src/model/text/acl-advice.ts'
 
 const allUp = liveness({ 1: up(), 2: up(), 3: up() })
 const oneGone = liveness({ 1: up(), 2: up(), 3: down() })

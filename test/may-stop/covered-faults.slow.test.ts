@@ -3,11 +3,11 @@
  * stop unsafe, and the named premise must refuse it. A kind without such a case must block stops in its row.
  */
 import { describe, expect, it } from 'vitest'
-import { coordinatorRoles } from '../../src/model/coordinators.ts'
-import { outageSection } from '../../src/state/snapshot.ts'
-import { faultsOf } from '../../src/verdicts/faults/faults.ts'
-import { allKinds, faultKinds, type FaultKind } from '../../src/verdicts/faults/kinds.ts'
-import { maxTimelyPartitions } from '../../src/verdicts/faults/unknowns.ts'
+import { coordinatorRoles } from '../../src/model/facts/coordinators.ts'
+import { outageSection } from '../../src/outputs/state-file/snapshot.ts'
+import { faultsOf } from '../../src/engine/tracking/faults/faults.ts'
+import { allKinds, faultKinds, type FaultKind } from '../../src/engine/tracking/faults/kinds.ts'
+import { maxTimelyPartitions } from '../../src/engine/tracking/faults/unknowns.ts'
 import {
   dead,
   described,

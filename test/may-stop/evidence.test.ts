@@ -1,6 +1,6 @@
 /** A yes needs a controller that responds, and no open fault that puts the stop in doubt. */
 import { describe, expect, it } from 'vitest'
-import { findingsOf, headlineOf } from '../../src/status/findings.ts'
+import { findingsOf, headlineOf } from '../../src/answers/status/findings.ts'
 import { described, kraftQuorum, notLeader, replica, silent, znodes } from '../../testbed/scenes/coordinators.ts'
 import { addressOf, configs, down, liveness, replicaEnds, offsets, topology, up } from '../../testbed/scenes/facts.ts'
 import type { TestStore } from '../../testbed/scenes/state.ts'

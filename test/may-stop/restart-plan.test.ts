@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { restartPlanOf } from '../../src/may-stop/answers.ts'
+import { restartPlanOf } from '../../src/answers/may-stop/answers.ts'
 import { described, kraftQuorum, replica } from '../../testbed/scenes/coordinators.ts'
 import { addressOf, down, liveness, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { beforeAnything } from '../../testbed/scenes/scenes.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { hostsOfPod } from '../../src/may-stop/server-names.ts'
+import { hostsOfPod } from '../../src/answers/may-stop/server-names.ts'
 import { topology } from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { pageText, type Entry } from '../../src/journal/kinds.ts'
-import { turnEntries } from '../../src/journal/turns.ts'
-import { maintenanceFamily } from '../../src/metrics/maintenance.ts'
-import { turnsOf } from '../../src/status/turns.ts'
+import { pageText, type Entry } from '../../src/answers/journal/kinds.ts'
+import { turnEntries } from '../../src/answers/journal/turns.ts'
+import { maintenanceFamily } from '../../src/outputs/metrics/maintenance.ts'
+import { turnsOf } from '../../src/answers/status/turns.ts'
 import { killed, running, stopped, type Restarts } from '../support/restarts.ts'
 
 const query = (text: string): URLSearchParams => new URLSearchParams(text)

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { KraftQuorum } from '../../src/model/kraft.ts'
+import type { KraftQuorum } from '../../src/model/facts/kraft.ts'
 import { described, kraftQuorum, replica } from '../../testbed/scenes/coordinators.ts'
 import { liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import { exposition, series } from '../../testbed/scenes/exposition.ts'

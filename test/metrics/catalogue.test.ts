@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { catalogue } from '../../src/metrics/catalogue.ts'
-import type { Family } from '../../src/metrics/family.ts'
+import { catalogue } from '../../src/outputs/metrics/catalogue.ts'
+import type { Family } from '../../src/outputs/metrics/family.ts'
 import { parseExposition } from '../../testbed/drills/exposition.ts'
 import { contract } from '../support/contract.ts'
 import { catalogueOptions, exposition } from '../../testbed/scenes/exposition.ts'

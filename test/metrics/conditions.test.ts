@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { conditionFamilies } from '../../src/metrics/conditions.ts'
+import { conditionFamilies } from '../../src/outputs/metrics/conditions.ts'
 import { configs, down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 

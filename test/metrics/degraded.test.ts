@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { degradedFamilies } from '../../src/metrics/degraded.ts'
+import { degradedFamilies } from '../../src/outputs/metrics/degraded.ts'
 import { configs } from '../../testbed/scenes/facts.ts'
 import { ReplicatingCluster } from '../support/replicating-cluster.ts'
 

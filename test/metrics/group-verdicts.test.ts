@@ -1,7 +1,7 @@
 /** The series on a group's past: its last progress, and whether it is in use. */
 import { expect, it } from 'vitest'
-import { groupVerdictFamilies } from '../../src/metrics/group-verdicts.ts'
-import type { State } from '../../src/state/store.ts'
+import { groupVerdictFamilies } from '../../src/outputs/metrics/group-verdicts.ts'
+import type { State } from '../../src/engine/store.ts'
 import { Story } from '../verdicts/groups/story.ts'
 
 function valueOf(suffix: string, state: State): number | undefined {

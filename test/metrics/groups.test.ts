@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Groups } from '../../src/model/groups.ts'
+import type { Groups } from '../../src/model/facts/groups.ts'
 import { configs, down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { exposition, series, value } from '../../testbed/scenes/exposition.ts'
 import { startedAt, TestStore } from '../../testbed/scenes/state.ts'

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { histogram } from '../../src/metrics/family.ts'
-import { render } from '../../src/metrics/render.ts'
-import { emptyHistogram, observe } from '../../src/model/histogram.ts'
+import { histogram } from '../../src/outputs/metrics/family.ts'
+import { render } from '../../src/outputs/metrics/render.ts'
+import { emptyHistogram, observe } from '../../src/model/helpers/histogram.ts'
 import { promtool, describeWithPromtool } from '../support/promtool.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { LogFile } from '../../src/model/logs.ts'
+import type { LogFile } from '../../src/model/facts/logs.ts'
 import { logFile, logsOf } from '../../testbed/scenes/logs.ts'
 import { exposition, series } from '../../testbed/scenes/exposition.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'

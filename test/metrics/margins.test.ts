@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Reassignments } from '../../src/model/topology.ts'
+import type { Reassignments } from '../../src/model/facts/topology.ts'
 import {
   configs,
   down,

@@ -1,9 +1,9 @@
 /** Keeps the tables of docs/metrics.md equal to the catalogue and the table of sources. */
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { catalogue } from '../../src/metrics/catalogue.ts'
-import { fleetFamilies, reloadFamilies } from '../../src/metrics/exporter.ts'
-import type { Family } from '../../src/metrics/family.ts'
+import { catalogue } from '../../src/outputs/metrics/catalogue.ts'
+import { fleetFamilies, reloadFamilies } from '../../src/outputs/metrics/exporter.ts'
+import type { Family } from '../../src/outputs/metrics/family.ts'
 import { factNames, sources, type FactName } from '../../src/model/sources.ts'
 import { expectParts, pathOfPage, table } from '../docs/generated.ts'
 

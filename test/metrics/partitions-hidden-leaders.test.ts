@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { TargetState } from '../../src/model/liveness.ts'
-import { hiddenLeader } from '../../src/model/topology.ts'
+import type { TargetState } from '../../src/model/facts/liveness.ts'
+import { hiddenLeader } from '../../src/model/facts/topology.ts'
 import { down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import { exposition, series, value } from '../../testbed/scenes/exposition.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { worstRows } from '../../src/metrics/partitions.ts'
-import { type PartitionHealth } from '../../src/verdicts/partitions/health.ts'
-import { health } from '../../src/verdicts/partitions/health.ts'
+import { worstRows } from '../../src/outputs/metrics/partitions.ts'
+import { type PartitionHealth } from '../../src/engine/subjects/partitions/health.ts'
+import { health } from '../../src/engine/subjects/partitions/health.ts'
 import { layoutOf } from '../../testbed/scenes/facts.ts'
 
 /** `[state, since]` of each row. */

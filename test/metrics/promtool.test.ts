@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { processMetrics } from '../../src/metrics/process.ts'
+import { processMetrics } from '../../src/outputs/metrics/process.ts'
 import { describeWithPromtool, promtool } from '../support/promtool.ts'
 
 const goldens = new URL('../golden/', import.meta.url)

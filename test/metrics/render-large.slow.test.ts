@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { catalogue } from '../../src/metrics/catalogue.ts'
-import { render } from '../../src/metrics/render.ts'
+import { catalogue } from '../../src/outputs/metrics/catalogue.ts'
+import { render } from '../../src/outputs/metrics/render.ts'
 import { liveness, offsets, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { catalogueOptions } from '../../testbed/scenes/exposition.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'

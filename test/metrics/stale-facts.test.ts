@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { TargetState } from '../../src/model/liveness.ts'
+import type { TargetState } from '../../src/model/facts/liveness.ts'
 import { addressOf, down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { exposition, series, value } from '../../testbed/scenes/exposition.ts'
 import { healthy, totalOutage } from '../../testbed/scenes/scenes.ts'

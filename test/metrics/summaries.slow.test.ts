@@ -1,6 +1,6 @@
 /** The families that dashboards display as they are. None may give good news without the facts for it. */
 import { describe, expect, it } from 'vitest'
-import type { State } from '../../src/state/store.ts'
+import type { State } from '../../src/engine/store.ts'
 import { exposition, series, value } from '../../testbed/scenes/exposition.ts'
 import { beforeAnything, healthy, rightAfterTheKill } from '../../testbed/scenes/scenes.ts'
 import { SimulatedCluster } from '../../testbed/scenes/simulated-cluster.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { serverStates, type Ensemble, type EnsembleServer } from '../../src/model/zookeeper.ts'
-import { parseMntr } from '../../src/zookeeper/server-report.ts'
+import { serverStates, type Ensemble, type EnsembleServer } from '../../src/model/facts/zookeeper.ts'
+import { parseMntr } from '../../src/collect/zookeeper/server-report.ts'
 import { parseExposition } from '../../testbed/drills/exposition.ts'
 import { server } from '../../testbed/scenes/coordinators.ts'
 import { exposition, series } from '../../testbed/scenes/exposition.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { assignReplicas, canaryTopicConfigs } from '../../src/model/canary-topic.ts'
+import { assignReplicas, canaryTopicConfigs } from '../../src/model/facts/canary-topic.ts'
 
 /** One letter for each broker's rack, or a dash for none. */
 const brokersIn = (racks: string) =>

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { countIds, intLists, listHas, listLength, listOf, pickLists, sameInts } from '../../src/model/int-lists.ts'
+import { countIds, intLists, listHas, listLength, listOf, pickLists, sameInts } from '../../src/model/helpers/int-lists.ts'
 import { Prng, seeds } from '../../testbed/prng.ts'
 
 function randomLists(random: Prng): number[][] {

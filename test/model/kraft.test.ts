@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { metadataVersionName } from '../../src/model/kraft.ts'
+import { metadataVersionName } from '../../src/model/facts/kraft.ts'
 
 describe('metadata.version', () => {
   it.each([

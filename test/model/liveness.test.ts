@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { prevailingCluster, sameView, type BrokerView } from '../../src/model/liveness.ts'
-import { addressText } from '../../src/model/address.ts'
+import { prevailingCluster, sameView, type BrokerView } from '../../src/model/facts/liveness.ts'
+import { addressText } from '../../src/model/helpers/address.ts'
 import { brokerView, down, liveness, up } from '../../testbed/scenes/facts.ts'
 
 describe('prevailingCluster', () => {

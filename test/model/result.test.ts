@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { failed } from '../../src/model/result.ts'
+import { failed } from '../../src/model/helpers/result.ts'
 
 describe('a failure', () => {
   it('truncates a long detail', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { chooseTimeZone, parseOffset, parseTimeZone } from '../../src/model/time-zone.ts'
+import { chooseTimeZone, parseOffset, parseTimeZone } from '../../src/model/time/time-zone.ts'
 
 const summer = Date.UTC(2024, 6, 1)
 

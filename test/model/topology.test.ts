@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { findRow, mapRows, sameLayout, type Layout } from '../../src/model/topology.ts'
+import { findRow, mapRows, sameLayout, type Layout } from '../../src/model/facts/topology.ts'
 import { layoutOf } from '../../testbed/scenes/facts.ts'
 import { Prng, seeds } from '../../testbed/prng.ts'
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Backoff } from '../../src/net/backoff.ts'
+import { Backoff } from '../../src/collect/net/backoff.ts'
 
 /** Records a failure at `now`, and returns how long the backoff then lasts. */
 function waitAfterFailure(backoff: Backoff, now: number): number {

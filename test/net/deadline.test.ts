@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { deadline, unblockedNow } from '../../src/net/deadline.ts'
+import { deadline, unblockedNow } from '../../src/collect/net/deadline.ts'
 
 const never = new Promise<never>(() => undefined)
 /** How far `performance.now` is ahead of the timers. It only grows, as a real clock does. */

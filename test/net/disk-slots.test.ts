@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { DiskSlots } from '../../src/net/disk-slots.ts'
+import { DiskSlots } from '../../src/collect/net/disk-slots.ts'
 
 it('one hung operation blocks no other, and two take no further thread', async () => {
   const disk = new DiskSlots(2)

@@ -1,6 +1,6 @@
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { nextLongSlice, Overload, runInSlice, nextSlice } from '../../src/net/event-loop.ts'
+import { nextLongSlice, Overload, runInSlice, nextSlice } from '../../src/collect/net/event-loop.ts'
 
 describe('event-loop slices', () => {
   it('run in order from one queue, and other work runs between them', async () => {

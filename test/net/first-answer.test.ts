@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { failed, success, type Result } from '../../src/model/result.ts'
-import { firstAnswer } from '../../src/net/first-answer.ts'
+import { failed, success, type Result } from '../../src/model/helpers/result.ts'
+import { firstAnswer } from '../../src/collect/net/first-answer.ts'
 
 const staggerMs = 750
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { frameLimit, Framer, unauthenticatedFrameLimit } from '../../src/net/framer.ts'
+import { frameLimit, Framer, unauthenticatedFrameLimit } from '../../src/collect/net/framer.ts'
 import { randomBytes, seeded } from '../support/random.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 

@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { authenticate, kerberosAuthenticator } from '../../src/net/gssapi.ts'
+import { authenticate, kerberosAuthenticator } from '../../src/collect/net/gssapi.ts'
 
 /**
  * These tests use fake `kinit` and `kvno` scripts, which print the messages of MIT Kerberos 1.20 and record their

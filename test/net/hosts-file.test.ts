@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { HostsFile } from '../../src/net/hosts-file.ts'
+import { HostsFile } from '../../src/collect/net/hosts-file.ts'
 import { longTimeoutMs } from '../support/connections.ts'
 
 const text = [

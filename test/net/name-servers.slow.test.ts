@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { deadDomain, startNameServer } from '../../testbed/name-server.ts'
-import { askNameServers, namesToTry } from '../../src/net/name-servers.ts'
+import { askNameServers, namesToTry } from '../../src/collect/net/name-servers.ts'
 
 describe('the names that are tried', () => {
   it.each([

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { destinationsOf } from '../../src/config/destinations.ts'
 import { loadConfig } from '../../src/config/load.ts'
-import { bypassesProxy, proxyWarnings, type ProxySupport } from '../../src/net/proxy.ts'
+import { bypassesProxy, proxyWarnings, type ProxySupport } from '../../src/collect/net/proxy.ts'
 
 it.each([
   ['', 'http://am', false],

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { scrapeSlices } from '../../src/net/event-loop.ts'
+import { scrapeSlices } from '../../src/collect/net/event-loop.ts'
 
 afterEach(() => vi.useRealTimers())
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { Reader } from '../../src/net/reader.ts'
-import { Writer } from '../../src/net/writer.ts'
+import { Reader } from '../../src/collect/net/reader.ts'
+import { Writer } from '../../src/collect/net/writer.ts'
 
 const hexOf = (writer: Writer): string => writer.finish().toString('hex')
 

@@ -7,8 +7,8 @@ import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { fileURLToPath } from 'node:url'
-import { testAlert } from '../../src/cli/test-alert.ts'
-import { routes } from '../../src/web/routes.ts'
+import { testAlert } from '../../src/commands/cli/test-alert.ts'
+import { routes } from '../../src/outputs/web/routes.ts'
 import { depsWith, STATUS } from '../../testbed/scenes/web-deps.ts'
 
 export type Run = (name: string, argv: readonly string[], input?: string) => Promise<{ readonly code?: number }>

@@ -35,7 +35,7 @@ const { values: flags, positionals } = parseArgs({
     folder: {
       type: 'string',
       multiple: true,
-      default: ['src/verdicts', 'src/advice', 'src/may-stop', 'src/incidents', 'src/status'],
+      default: ['src/engine', 'src/answers/advice', 'src/answers/may-stop', 'src/answers/incidents', 'src/answers/status'],
     },
     help: { type: 'boolean' },
   },

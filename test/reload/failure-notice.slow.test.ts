@@ -1,7 +1,7 @@
 /** What the pages and the `status` command show after a reload has failed. */
 import { Writable } from 'node:stream'
 import { expect, it } from 'vitest'
-import { runStatus } from '../../src/cli/status.ts'
+import { runStatus } from '../../src/commands/cli/status.ts'
 import { withoutDiskDeadlines } from '../support/slow-disk.ts'
 import { fakeKafka, runningApp } from './running-app.ts'
 

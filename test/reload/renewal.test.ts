@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { afterAll, beforeEach, describe, expect, it } from 'vitest'
 import type { Config } from '../../src/config/config.ts'
 import { loadConfig } from '../../src/config/load.ts'
-import { ConfigFiles, type Valid } from '../../src/reload/config-files.ts'
-import { Renewal } from '../../src/reload/renewal.ts'
+import { ConfigFiles, type Valid } from '../../src/server/reload/config-files.ts'
+import { Renewal } from '../../src/server/reload/renewal.ts'
 import { makeTlsMaterial } from '../web/tls-material.ts'
 
 const material = makeTlsMaterial()

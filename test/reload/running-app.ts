@@ -8,9 +8,9 @@ import { FakeCluster } from '../../testbed/fake-kafka/cluster/cluster.ts'
 import { run, type Command } from '../../testbed/fake-kafka/cluster/commands.ts'
 import { createApp } from '../../src/app.ts'
 import { loadConfig } from '../../src/config/load.ts'
-import { ConfigFiles } from '../../src/reload/config-files.ts'
-import type { Status } from '../../src/status/status-json.ts'
-import type { StopAnswer } from '../../src/may-stop/answers.ts'
+import { ConfigFiles } from '../../src/server/reload/config-files.ts'
+import type { Status } from '../../src/answers/status/status-json.ts'
+import type { StopAnswer } from '../../src/answers/may-stop/answers.ts'
 import { build } from '../../testbed/scenes/exposition.ts'
 
 export function temporaryDirectory(): string {

@@ -2,8 +2,8 @@
 import fc from 'fast-check'
 import { Marked } from 'marked'
 import { expect, it } from 'vitest'
-import { incidentMarkdown } from '../../src/report/markdown.ts'
-import { incidentListView, incidentView } from '../../src/web/incidents.ts'
+import { incidentMarkdown } from '../../src/outputs/report/markdown.ts'
+import { incidentListView, incidentView } from '../../src/outputs/web/pages/incidents.ts'
 import { runs } from '../support/property-runs.ts'
 import { hostileIncident, sampleNow } from '../support/sample-incidents.ts'
 

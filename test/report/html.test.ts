@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import type { Html } from '../../src/model/html.ts'
-import type { Incident } from '../../src/model/incident.ts'
-import { incidentStrip, outcomeOf } from '../../src/report/history.ts'
-import { incidentHtml } from '../../src/report/html.ts'
-import { dayMs } from '../../src/report/time.ts'
-import { incidentHref, incidentListView, incidentView } from '../../src/web/incidents.ts'
+import type { Html } from '../../src/model/text/html.ts'
+import type { Incident } from '../../src/model/records/incident.ts'
+import { incidentStrip, outcomeOf } from '../../src/outputs/report/history.ts'
+import { incidentHtml } from '../../src/outputs/report/html.ts'
+import { dayMs } from '../../src/outputs/report/time.ts'
+import { incidentHref, incidentListView, incidentView } from '../../src/outputs/web/pages/incidents.ts'
 import * as sample from '../support/sample-incidents.ts'
 
 const { after, daysEarlier, sampleIncident, sampleNow, totalOutage } = sample

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { incidentJson, incidentListJson } from '../../src/report/json.ts'
+import { incidentJson, incidentListJson } from '../../src/outputs/report/json.ts'
 import * as sample from '../support/sample-incidents.ts'
 
 const now = sample.after(180)

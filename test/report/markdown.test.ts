@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { Marked } from 'marked'
 import { expect, it } from 'vitest'
-import { markdownTable, markdownText } from '../../src/report/markdown-text.ts'
-import { incidentMarkdown } from '../../src/report/markdown.ts'
+import { markdownTable, markdownText } from '../../src/outputs/report/markdown-text.ts'
+import { incidentMarkdown } from '../../src/outputs/report/markdown.ts'
 import * as sample from '../support/sample-incidents.ts'
 
 const marked = new Marked({ gfm: true })

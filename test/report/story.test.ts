@@ -1,12 +1,12 @@
 /** How the page, the Markdown and the JSON present an incident's story. */
 import { expect, it } from 'vitest'
-import { markup } from '../../src/model/html.ts'
-import { incidentHtml } from '../../src/report/html.ts'
-import { incidentJson } from '../../src/report/json.ts'
-import { incidentMarkdown } from '../../src/report/markdown.ts'
-import { sentence } from '../../src/report/sentence.ts'
-import { incidentListView } from '../../src/web/incidents.ts'
-import { brokerCount } from '../../src/web/overview/counts.ts'
+import { markup } from '../../src/model/text/html.ts'
+import { incidentHtml } from '../../src/outputs/report/html.ts'
+import { incidentJson } from '../../src/outputs/report/json.ts'
+import { incidentMarkdown } from '../../src/outputs/report/markdown.ts'
+import { sentence } from '../../src/outputs/report/sentence.ts'
+import { incidentListView } from '../../src/outputs/web/pages/incidents.ts'
+import { brokerCount } from '../../src/outputs/web/pages/overview/counts.ts'
 import { after, brokerEpisode, sampleNow as now, totalOutage } from '../support/sample-incidents.ts'
 
 it('begins with the three sentences', () => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { Incident } from '../../src/model/incident.ts'
-import { outcomeOf } from '../../src/report/history.ts'
+import type { Incident } from '../../src/model/records/incident.ts'
+import { outcomeOf } from '../../src/outputs/report/history.ts'
 import {
   chronologyOf,
   figuresOf,
@@ -9,8 +9,8 @@ import {
   openingOf,
   statementsOf,
   timesOf,
-} from '../../src/report/summary.ts'
-import { utc } from '../../src/report/time.ts'
+} from '../../src/outputs/report/summary.ts'
+import { utc } from '../../src/outputs/report/time.ts'
 import * as sample from '../support/sample-incidents.ts'
 
 const { after, sampleIncident, totalOutage, ongoingOutage, incidentFromLogs } = sample

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { elapsedText } from '../../src/model/elapsed.ts'
-import { momentText, timeSince, utc } from '../../src/report/time.ts'
+import { elapsedText } from '../../src/model/text/elapsed.ts'
+import { momentText, timeSince, utc } from '../../src/outputs/report/time.ts'
 import { after, sampleStart } from '../support/sample-incidents.ts'
 
 it.each([

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { Lane } from '../../src/model/incident.ts'
-import { columnCount, rowsOf, statesByRank, type Row } from '../../src/report/timeline-rows.ts'
-import { timelineSvg } from '../../src/report/timeline.ts'
+import type { Lane } from '../../src/model/records/incident.ts'
+import { columnCount, rowsOf, statesByRank, type Row } from '../../src/outputs/report/timeline-rows.ts'
+import { timelineSvg } from '../../src/outputs/report/timeline.ts'
 import { after, laneOf, rollingRestart, totalOutage } from '../support/sample-incidents.ts'
 
 /** One column is one second. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { planCost, planCostText } from '../../src/risks/plan-cost.ts'
+import { planCost, planCostText } from '../../src/answers/risks/plan-cost.ts'
 import { topologyOf } from '../support/views.ts'
 
 /** Ten minutes at the throttle. */

@@ -1,10 +1,10 @@
 /** Properties of reassignment plans, and of the changes of min ISR around them, on generated clusters. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { placeReplicas, reassignmentJson, type Move } from '../../src/risks/replica-placement.ts'
-import { maxMovesInPlan, maxTopicsInCommand, topicFixes } from '../../src/risks/topic-fixes.ts'
-import { countIds } from '../../src/model/int-lists.ts'
-import type { Racks } from '../../src/verdicts/brokers/racks.ts'
+import { placeReplicas, reassignmentJson, type Move } from '../../src/answers/risks/replica-placement.ts'
+import { maxMovesInPlan, maxTopicsInCommand, topicFixes } from '../../src/answers/risks/topic-fixes.ts'
+import { countIds } from '../../src/model/helpers/int-lists.ts'
+import type { Racks } from '../../src/engine/subjects/brokers/racks.ts'
 import { cpuMsOf, isCheap } from '../../testbed/cpu.ts'
 import { topology } from '../../testbed/scenes/facts.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Incident } from '../../src/model/incident.ts'
+import type { Incident } from '../../src/model/records/incident.ts'
 import { play } from '../../testbed/simulator/play.ts'
 import type { Setup, TimedAct } from '../../testbed/simulator/story.ts'
 import { checkExtents } from '../../testbed/story/cost.ts'

@@ -2,12 +2,12 @@
  * Compares the rules in kafka/ with a recording of a real cluster. A recording has only what the exporter polled, so a
  * transition is compared only where two polls are close enough to show a single one.
  */
-import { addressText } from '../../src/model/address.ts'
-import type { Canary } from '../../src/model/canary.ts'
-import { highestMinIsr, type Configs } from '../../src/model/configs.ts'
-import { listOf } from '../../src/model/int-lists.ts'
-import type { Liveness } from '../../src/model/liveness.ts'
-import { isBehind, type Elr, type Offsets, type Topology } from '../../src/model/topology.ts'
+import { addressText } from '../../src/model/helpers/address.ts'
+import type { Canary } from '../../src/model/facts/canary.ts'
+import { highestMinIsr, type Configs } from '../../src/model/facts/configs.ts'
+import { listOf } from '../../src/model/helpers/int-lists.ts'
+import type { Liveness } from '../../src/model/facts/liveness.ts'
+import { isBehind, type Elr, type Offsets, type Topology } from '../../src/model/facts/topology.ts'
 import type { Input } from '../../testbed/recordings/recording.ts'
 import { bounds } from '../../testbed/simulator/bounds.ts'
 import { heartbeatMsOf } from '../../testbed/simulator/kafka/cluster.ts'

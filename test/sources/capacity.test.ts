@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { FleetCapacity } from '../../src/sources/capacity.ts'
+import { FleetCapacity } from '../../src/collect/sources/capacity.ts'
 
 const mebibyte = 2 ** 20
 /** With two or three clusters. */

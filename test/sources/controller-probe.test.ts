@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { apiKeys } from '../../src/kafka/api.ts'
-import type { Connection } from '../../src/kafka/connection.ts'
-import { failed, success } from '../../src/model/result.ts'
-import { loadedMetadataVersion, probeController } from '../../src/sources/controller-probe.ts'
+import { apiKeys } from '../../src/collect/kafka/api.ts'
+import type { Connection } from '../../src/collect/kafka/connection.ts'
+import { failed, success } from '../../src/model/helpers/result.ts'
+import { loadedMetadataVersion, probeController } from '../../src/collect/sources/controller-probe.ts'
 
 const featuresAt = (level: number) => ({ zkMigrationReady: true, finalized: new Map([['metadata.version', level]]) })
 

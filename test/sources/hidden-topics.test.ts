@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { HiddenTopics } from '../../src/sources/hidden-topics.ts'
+import { HiddenTopics } from '../../src/collect/sources/hidden-topics.ts'
 import { layoutOf } from '../support/views.ts'
 
 const listing = (...names: readonly string[]) =>

@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
-import type { KraftQuorum, QuorumAnswer } from '../../src/model/kraft.ts'
-import { KraftSource } from '../../src/sources/kraft.ts'
+import type { KraftQuorum, QuorumAnswer } from '../../src/model/facts/kraft.ts'
+import { KraftSource } from '../../src/collect/sources/kraft.ts'
 import { waitUntil } from '../../testbed/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { livenessOf, knownBrokersOf } from '../support/clusters.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { listOf } from '../../src/model/int-lists.ts'
-import type { Topology } from '../../src/model/topology.ts'
-import { LeaderEpochGuard, maxLowerEpochMs } from '../../src/sources/leader-epoch-guard.ts'
+import { listOf } from '../../src/model/helpers/int-lists.ts'
+import type { Topology } from '../../src/model/facts/topology.ts'
+import { LeaderEpochGuard, maxLowerEpochMs } from '../../src/collect/sources/leader-epoch-guard.ts'
 import { topologyOf } from '../support/views.ts'
 
 const led = (leader: number, epoch: number) => ({ leader, epoch, replicas: [3, 2], isr: [leader] })

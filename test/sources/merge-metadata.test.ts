@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { listOf } from '../../src/model/int-lists.ts'
-import { hiddenLeader, type ClusterMetadata, type Topology } from '../../src/model/topology.ts'
-import { mergeMetadata, topologyFrom, type MetadataResponse } from '../../src/sources/merge-metadata.ts'
+import { listOf } from '../../src/model/helpers/int-lists.ts'
+import { hiddenLeader, type ClusterMetadata, type Topology } from '../../src/model/facts/topology.ts'
+import { mergeMetadata, topologyFrom, type MetadataResponse } from '../../src/collect/sources/merge-metadata.ts'
 import { metadataOf } from '../support/views.ts'
 
 type Topics = Parameters<typeof metadataOf>[0]

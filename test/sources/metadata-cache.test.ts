@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
-import { decodeMetadata } from '../../src/kafka/metadata.ts'
-import { MetadataCache } from '../../src/sources/metadata-cache.ts'
+import { decodeMetadata } from '../../src/collect/kafka/metadata.ts'
+import { MetadataCache } from '../../src/collect/sources/metadata-cache.ts'
 import { metadataBody } from '../../testbed/fake-kafka/protocol/replies.ts'
 import { failureOf, valueOf } from '../support/results.ts'
 

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
-import type { Connection } from '../../src/kafka/connection.ts'
-import { hiddenValue } from '../../src/model/controller-settings.ts'
-import { success } from '../../src/model/result.ts'
-import { withoutConfigs } from '../../src/sources/configs/draft.ts'
-import type { ControllerView } from '../../src/sources/controller-probe.ts'
-import { settingsIn, SettingsOfControllers } from '../../src/sources/migration/settings.ts'
+import type { Connection } from '../../src/collect/kafka/connection.ts'
+import { hiddenValue } from '../../src/model/facts/controller-settings.ts'
+import { success } from '../../src/model/helpers/result.ts'
+import { withoutConfigs } from '../../src/collect/sources/configs/draft.ts'
+import type { ControllerView } from '../../src/collect/sources/controller-probe.ts'
+import { settingsIn, SettingsOfControllers } from '../../src/collect/sources/migration/settings.ts'
 
 const resource = {
   ...withoutConfigs('101'),

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { FactName } from '../../src/model/sources.ts'
-import { refresh } from '../../src/sources/refresh.ts'
+import { refresh } from '../../src/collect/sources/refresh.ts'
 import { after, never, Polls } from '../support/polls.ts'
 
 beforeEach(() => void vi.useFakeTimers())

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { paceForSize, sources } from '../../src/model/sources.ts'
 import { emptyView } from '../../src/model/view.ts'
-import { Runner, type RunnerDeps } from '../../src/sources/runner.ts'
+import { Runner, type RunnerDeps } from '../../src/collect/sources/runner.ts'
 import { after, Polls, never } from '../support/polls.ts'
 
 // Keep `setImmediate` real, because on vitest's clock it would take a millisecond.

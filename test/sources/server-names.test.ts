@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { failed, success } from '../../src/model/result.ts'
-import { ServerNames } from '../../src/sources/server-names.ts'
+import { failed, success } from '../../src/model/helpers/result.ts'
+import { ServerNames } from '../../src/collect/sources/server-names.ts'
 import { ensemble, follows, leads } from '../../testbed/scenes/coordinators.ts'
 import { configs } from '../../testbed/scenes/facts.ts'
 import { seen, viewOf } from '../support/views.ts'

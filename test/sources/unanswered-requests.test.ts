@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { UnansweredRequests, type AskedBroker } from '../../src/sources/unanswered-requests.ts'
+import { UnansweredRequests, type AskedBroker } from '../../src/collect/sources/unanswered-requests.ts'
 
 const minute = 60_000
 const broker = (text: string, returnedAt?: number): AskedBroker => ({ text, returnedAt })

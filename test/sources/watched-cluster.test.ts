@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import type { TargetState } from '../../src/model/liveness.ts'
-import { nextLastAddresses } from '../../src/sources/liveness.ts'
+import type { TargetState } from '../../src/model/facts/liveness.ts'
+import { nextLastAddresses } from '../../src/collect/sources/liveness.ts'
 import {
   firstCluster,
   isFirstClusterCertain,
   WatchedCluster,
   watchedCluster,
-} from '../../src/sources/watched-cluster.ts'
+} from '../../src/collect/sources/watched-cluster.ts'
 import { down, liveness, knownBrokersOf, up } from '../../testbed/scenes/facts.ts'
 
 describe('watchedCluster', () => {

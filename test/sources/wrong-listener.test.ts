@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { afterAll, afterEach, expect, it } from 'vitest'
-import { wrongListener } from '../../src/sources/wrong-listener.ts'
+import { wrongListener } from '../../src/collect/sources/wrong-listener.ts'
 import * as fake from '../support/fake-zookeeper.ts'
 import { makeTlsMaterial } from '../web/tls-material.ts'
 

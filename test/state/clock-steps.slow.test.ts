@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { countingSuspension } from '../../src/model/instant.ts'
+import { countingSuspension } from '../../src/model/time/instant.ts'
 import { watchedCluster, type WatchedCluster } from '../incidents/watched-cluster.ts'
 import { withoutDiskDeadlines } from '../support/slow-disk.ts'
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { groupSection, maxSavedPartitions } from '../../src/state/groups-section.ts'
+import { groupSection, maxSavedPartitions } from '../../src/outputs/state-file/groups-section.ts'
 import { withGroups } from '../../testbed/scenes/consumer-groups.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 

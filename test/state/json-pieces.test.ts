@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { JsonSplitter, parseJson } from '../../src/state/json-pieces.ts'
+import { JsonSplitter, parseJson } from '../../src/outputs/state-file/json-pieces.ts'
 
 /** Splits the text, and reassembles the object from its pieces. */
 function split(text: string, chunkLength: number, freeHeapBytes = Infinity): unknown {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { TurnServer } from '../../src/model/turns.ts'
-import { firstProgress, progressOf, published } from '../../src/state/lease-progress.ts'
+import type { TurnServer } from '../../src/model/records/turns.ts'
+import { firstProgress, progressOf, published } from '../../src/answers/turns/lease-progress.ts'
 import { Restarts, running } from '../support/restarts.ts'
 
 const voter: TurnServer = { kind: 'controller', id: '3000', phase: 'down', since: 0 }

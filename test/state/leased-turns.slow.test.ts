@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { SharedTurns } from '../../src/may-stop/shared-turns.ts'
-import { turnSection } from '../../src/state/turns-section.ts'
+import { SharedTurns } from '../../src/answers/may-stop/shared-turns.ts'
+import { turnSection } from '../../src/outputs/state-file/turns-section.ts'
 import { LeaseWorld, type Replica } from '../support/leases.ts'
 import { killed, Restarts, stopped } from '../support/restarts.ts'
 

@@ -1,7 +1,7 @@
 /** A reload disables a source. What it reported last must not stay for ever. */
 import { expect, it } from 'vitest'
-import { isFiring, nextAlerts, type Alert } from '../../src/alert-lifecycle/alerts.ts'
-import { IncidentLog } from '../../src/state/incident-log.ts'
+import { isFiring, nextAlerts, type Alert } from '../../src/engine/tracking/alert-lifecycle/alerts.ts'
+import { IncidentLog } from '../../src/answers/incidents/incident-log.ts'
 import { dead, ensemble, follows, leads, notServing } from '../../testbed/scenes/coordinators.ts'
 import { running } from '../support/restarts.ts'
 

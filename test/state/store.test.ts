@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { State } from '../../src/state/store.ts'
+import type { State } from '../../src/engine/store.ts'
 import { down, liveness, offsets, topology, up } from '../../testbed/scenes/facts.ts'
 import { startedAt, TestStore, kafkaSources } from '../../testbed/scenes/state.ts'
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import type { State } from '../../src/state/store.ts'
-import { findingsOf } from '../../src/status/findings.ts'
-import { noticesOf } from '../../src/status/notice-text.ts'
+import type { State } from '../../src/engine/store.ts'
+import { findingsOf } from '../../src/answers/status/findings.ts'
+import { noticesOf } from '../../src/answers/status/notice-text.ts'
 import { CanaryScene, only } from '../support/canary-scene.ts'
 
 const canaryFindings = (state: State) =>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { countedEvents } from '../../src/logs/rules/all.ts'
-import { entry, pageText } from '../../src/journal/kinds.ts'
-import { ChangeLog, lastChanges, notableEvents } from '../../src/status/changes.ts'
+import { countedEvents } from '../../src/collect/logs/rules/all.ts'
+import { entry, pageText } from '../../src/answers/journal/kinds.ts'
+import { ChangeLog, lastChanges, notableEvents } from '../../src/answers/status/changes.ts'
 import { logEvent } from '../../testbed/scenes/logs.ts'
 import { wordingOf } from '../support/wording.ts'
 

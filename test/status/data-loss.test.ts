@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { newTruncations } from '../../src/journal/data-loss.ts'
-import { dataLossTimestamps, truncatedRecords } from '../../src/metrics/data-loss.ts'
-import type { State } from '../../src/state/store.ts'
-import { failoversOf } from '../../src/status/failovers.ts'
-import { noticesOf } from '../../src/status/notice-text.ts'
+import { newTruncations } from '../../src/answers/journal/data-loss.ts'
+import { dataLossTimestamps, truncatedRecords } from '../../src/outputs/metrics/data-loss.ts'
+import type { State } from '../../src/engine/store.ts'
+import { failoversOf } from '../../src/answers/status/failovers.ts'
+import { noticesOf } from '../../src/answers/status/notice-text.ts'
 import { divergedLogs, twoReplicas } from '../support/replicated-log.ts'
 
 const dataLossFindings = (state: State) => noticesOf(state, ['records_truncated', 'unclean_election', 'loss_unchecked'])

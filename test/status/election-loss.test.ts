@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { maxSeries } from '../../src/metrics/family.ts'
+import { maxSeries } from '../../src/outputs/metrics/family.ts'
 import { down, liveness, offsets, replicaEnds, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { exposition, series } from '../../testbed/scenes/exposition.ts'
 import { statusIn } from '../support/outages.ts'

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { failoverLine, failoversOf } from '../../src/status/failovers.ts'
-import type { Failover, FailoverCost } from '../../src/verdicts/failovers/failovers.ts'
-import type { LostMember } from '../../src/verdicts/failovers/server-loss.ts'
+import { failoverLine, failoversOf } from '../../src/answers/status/failovers.ts'
+import type { Failover, FailoverCost } from '../../src/engine/tracking/failovers/failovers.ts'
+import type { LostMember } from '../../src/engine/tracking/failovers/server-loss.ts'
 import { wordingOf } from '../support/wording.ts'
 
 const lostAt = Date.UTC(2026, 1, 3, 3)

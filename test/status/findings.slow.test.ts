@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { findingsOf } from '../../src/status/findings.ts'
+import { findingsOf } from '../../src/answers/status/findings.ts'
 import { withJudgement } from '../support/judgement.ts'
 import { wordingOf } from '../support/wording.ts'
 import { offlineDir, statusIn, stepsIn } from '../support/outages.ts'
-import { statusOf } from '../../src/status/status.ts'
-import { type Status } from '../../src/status/status-json.ts'
-import { failed } from '../../src/model/result.ts'
-import { throttled } from '../../src/model/throttling.ts'
+import { statusOf } from '../../src/answers/status/status.ts'
+import { type Status } from '../../src/answers/status/status-json.ts'
+import { failed } from '../../src/model/helpers/result.ts'
+import { throttled } from '../../src/model/facts/throttling.ts'
 import { failureOf } from '../support/results.ts'
 import {
   dead,
@@ -42,7 +42,7 @@ import {
   totalOutage,
 } from '../../testbed/scenes/scenes.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
-import type { State } from '../../src/state/store.ts'
+import type { State } from '../../src/engine/store.ts'
 
 const headlineIn = (store: TestStore): string => {
   const { level, summary, advice } = statusIn(store)

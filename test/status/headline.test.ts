@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { noDataLoss } from '../../src/model/data-loss.ts'
-import type { Turn } from '../../src/model/turns.ts'
-import { findingsOfAlert } from '../../src/alerts/alert-text.ts'
-import { headlineOf } from '../../src/status/findings.ts'
-import { verdictLine } from '../../src/status/text.ts'
+import { noDataLoss } from '../../src/model/records/data-loss.ts'
+import type { Turn } from '../../src/model/records/turns.ts'
+import { findingsOfAlert } from '../../src/outputs/alerts/alert-text.ts'
+import { headlineOf } from '../../src/answers/status/findings.ts'
+import { verdictLine } from '../../src/answers/status/text.ts'
 import {
   dead,
   described,

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { headlineOf } from '../../src/status/findings.ts'
-import { toleratedFailures } from '../../src/verdicts/what-if/tolerance.ts'
+import { headlineOf } from '../../src/answers/status/findings.ts'
+import { toleratedFailures } from '../../src/engine/questions/what-if/tolerance.ts'
 import { watchedCluster } from '../incidents/watched-cluster.ts'
 import { liveness, up } from '../../testbed/scenes/facts.ts'
 

@@ -1,9 +1,9 @@
 /** The nodes and the affected partitions of the overview. */
 import { describe, expect, it } from 'vitest'
-import { overviewNodes } from '../../src/status/overview-nodes.ts'
-import { affectedPartitions, type AffectedTopic } from '../../src/status/overview-partitions.ts'
-import { decideStop } from '../../src/may-stop/answers.ts'
-import type { State } from '../../src/state/store.ts'
+import { overviewNodes } from '../../src/answers/status/overview-nodes.ts'
+import { affectedPartitions, type AffectedTopic } from '../../src/answers/status/overview-partitions.ts'
+import { decideStop } from '../../src/answers/may-stop/answers.ts'
+import type { State } from '../../src/engine/store.ts'
 import { described, kraftQuorum, notLeader, replica } from '../../testbed/scenes/coordinators.ts'
 import { offlineDir } from '../support/outages.ts'
 import { pageScenes, played } from '../../testbed/scenes/page-scenes.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { statusOf } from '../../src/status/status.ts'
+import { statusOf } from '../../src/answers/status/status.ts'
 import { down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { nodesOf } from '../../src/status/servers.ts'
-import { statusText } from '../../src/status/text.ts'
+import { nodesOf } from '../../src/answers/status/servers.ts'
+import { statusText } from '../../src/answers/status/text.ts'
 import { described, kraftQuorum, notLeader, replica } from '../../testbed/scenes/coordinators.ts'
 import { configs } from '../../testbed/scenes/facts.ts'
 import { statusIn } from '../support/outages.ts'

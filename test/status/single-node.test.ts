@@ -1,15 +1,15 @@
 /** One KRaft node that goes down, and returns with its disk or with an empty one. */
 import { expect, it } from 'vitest'
-import type { Topology } from '../../src/model/topology.ts'
-import { headlineOf } from '../../src/status/findings.ts'
+import type { Topology } from '../../src/model/facts/topology.ts'
+import { headlineOf } from '../../src/answers/status/findings.ts'
 import { described, kraftQuorum, replica } from '../../testbed/scenes/coordinators.ts'
 import { down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 import { offsetsWith } from '../support/stalls.ts'
-import { IncidentLog } from '../../src/state/incident-log.ts'
-import { answerText } from '../../src/may-stop/stop-text.ts'
-import { judgeStop } from '../../src/may-stop/may-stop.ts'
-import { noServers } from '../../src/verdicts/what-if/processes.ts'
+import { IncidentLog } from '../../src/answers/incidents/incident-log.ts'
+import { answerText } from '../../src/answers/may-stop/stop-text.ts'
+import { judgeStop } from '../../src/answers/may-stop/may-stop.ts'
+import { noServers } from '../../src/engine/questions/what-if/processes.ts'
 
 const withOrders = (id: string) =>
   topology({ brokers: [1], topics: { orders: [{ leader: 1, replicas: [1], epoch: 0 }] }, topicIds: { orders: id } })

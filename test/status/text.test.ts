@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { statusOf } from '../../src/status/status.ts'
-import { statusText } from '../../src/status/text.ts'
+import { statusOf } from '../../src/answers/status/status.ts'
+import { statusText } from '../../src/answers/status/text.ts'
 import { allDown, onlyAnswering, rf3, running, statusIn } from '../support/outages.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 

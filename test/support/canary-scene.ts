@@ -1,7 +1,7 @@
 /** A cluster with a canary, played one second at a time. Each broker leads one partition of the topic `canary`. */
-import type { Canary, CanaryAttempt, CanaryBroker } from '../../src/model/canary.ts'
-import type { Instant } from '../../src/model/instant.ts'
-import type { TargetState } from '../../src/model/liveness.ts'
+import type { Canary, CanaryAttempt, CanaryBroker } from '../../src/model/facts/canary.ts'
+import type { Instant } from '../../src/model/time/instant.ts'
+import type { TargetState } from '../../src/model/facts/liveness.ts'
 import { liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 

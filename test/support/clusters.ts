@@ -1,4 +1,4 @@
-import type { Liveness, KnownBrokers, TargetState } from '../../src/model/liveness.ts'
+import type { Liveness, KnownBrokers, TargetState } from '../../src/model/facts/liveness.ts'
 import type { FakeBroker } from '../../testbed/fake-kafka/broker.ts'
 import { refused, upWith } from './views.ts'
 

@@ -1,8 +1,8 @@
-import type { Address } from '../../src/model/address.ts'
-import type { Failure, Result } from '../../src/model/result.ts'
-import { Connection, type ConnectionOptions } from '../../src/kafka/connection.ts'
-import { metadataCall } from '../../src/kafka/metadata.ts'
-import type { ClusterMetadata } from '../../src/model/topology.ts'
+import type { Address } from '../../src/model/helpers/address.ts'
+import type { Failure, Result } from '../../src/model/helpers/result.ts'
+import { Connection, type ConnectionOptions } from '../../src/collect/kafka/connection.ts'
+import { metadataCall } from '../../src/collect/kafka/metadata.ts'
+import type { ClusterMetadata } from '../../src/model/facts/topology.ts'
 import { valueOf } from './results.ts'
 
 export const plain: ConnectionOptions = { clientId: 'test', tls: undefined, authenticator: undefined }

@@ -1,5 +1,5 @@
-import type { Failure } from '../../src/model/result.ts'
-import type { Poll, Counters, Pace } from '../../src/sources/source.ts'
+import type { Failure } from '../../src/model/helpers/result.ts'
+import type { Poll, Counters, Pace } from '../../src/collect/sources/source.ts'
 import type { View } from '../../src/model/view.ts'
 
 /** Records the requests and failures that a source counts. */

@@ -2,13 +2,13 @@
  * States in which brokers respond but do not work, for the tests of the advice and of the status. The verdicts on
  * stalls, degraded brokers and the canary are given directly, because their own tests show how they arise.
  */
-import type { State } from '../../src/state/store.ts'
-import type { Degradation, DegradedBroker, DegradedReason } from '../../src/verdicts/brokers/degraded.ts'
-import { judgeStandings } from '../../src/verdicts/brokers/standing.ts'
-import type { CanaryCause, CanaryVerdict } from '../../src/verdicts/canary/canary.ts'
-import { writeStates } from '../../src/verdicts/partitions/health.ts'
-import { judgeMargins } from '../../src/verdicts/what-if/margins.ts'
-import { judgeReplicas } from '../../src/verdicts/what-if/replicas.ts'
+import type { State } from '../../src/engine/store.ts'
+import type { Degradation, DegradedBroker, DegradedReason } from '../../src/engine/subjects/brokers/degraded.ts'
+import { judgeStandings } from '../../src/engine/subjects/brokers/standing.ts'
+import type { CanaryCause, CanaryVerdict } from '../../src/engine/subjects/canary/canary.ts'
+import { writeStates } from '../../src/engine/subjects/partitions/health.ts'
+import { judgeMargins } from '../../src/engine/questions/what-if/margins.ts'
+import { judgeReplicas } from '../../src/engine/questions/what-if/replicas.ts'
 import type { TestStore } from '../../testbed/scenes/state.ts'
 
 export interface Symptoms extends Partial<Omit<Degradation, 'brokers'>> {

@@ -1,9 +1,9 @@
 import net from 'node:net'
 import tls from 'node:tls'
 import { afterEach } from 'vitest'
-import type { Address } from '../../src/model/address.ts'
-import { addressText } from '../../src/model/address.ts'
-import { Framer } from '../../src/net/framer.ts'
+import type { Address } from '../../src/model/helpers/address.ts'
+import { addressText } from '../../src/model/helpers/address.ts'
+import { Framer } from '../../src/collect/net/framer.ts'
 import { JuteReader, JuteWriter } from './jute.ts'
 import { useSteppedClock } from './stepped-clock.ts'
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import net from 'node:net'
 import tls from 'node:tls'
-import type { Address } from '../../src/model/address.ts'
+import type { Address } from '../../src/model/helpers/address.ts'
 
 /** How the server reacts to a four-letter word. */
 export type Behaviour = (socket: net.Socket, word: string) => void

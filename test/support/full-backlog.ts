@@ -1,7 +1,7 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import net from 'node:net'
-import type { Address } from '../../src/model/address.ts'
+import type { Address } from '../../src/model/helpers/address.ts'
 
 /**
  * A script that listens with a backlog of 1 and pauses itself (SIGSTOP) before it accepts anything, like a paused

@@ -1,5 +1,5 @@
 import { expect } from 'vitest'
-import type { Result } from '../../src/model/result.ts'
+import type { Result } from '../../src/model/helpers/result.ts'
 import { failureOf } from './results.ts'
 
 const hugeNumbers = [

@@ -1,11 +1,11 @@
 /** Gives verdicts directly, for tests that are not about how those verdicts arise. */
-import type { State } from '../../src/state/store.ts'
-import { nextConditions } from '../../src/verdicts/faults/conditions.ts'
-import type { Judgement } from '../../src/verdicts/judgement.ts'
-import { serversInMaintenance } from '../../src/verdicts/turn-phases.ts'
-import { withMaintenance } from '../../src/verdicts/faults/maintenance.ts'
-import { decidesFailover } from '../../src/verdicts/quorum/metadata-mode.ts'
-import type { QuorumKind } from '../../src/verdicts/quorum/quorum.ts'
+import type { State } from '../../src/engine/store.ts'
+import { nextConditions } from '../../src/engine/tracking/faults/conditions.ts'
+import type { Judgement } from '../../src/engine/judgement.ts'
+import { serversInMaintenance } from '../../src/engine/tracking/turn-phases.ts'
+import { withMaintenance } from '../../src/engine/tracking/faults/maintenance.ts'
+import { decidesFailover } from '../../src/engine/subjects/quorum/metadata-mode.ts'
+import type { QuorumKind } from '../../src/engine/subjects/quorum/quorum.ts'
 
 /** The state with these verdicts, and with the conditions that follow from them. */
 export function withJudgement(state: State, verdicts: Partial<Judgement>): State {

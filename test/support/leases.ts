@@ -1,10 +1,10 @@
 /** A Lease in memory, and exporter replicas that share it while they watch one three-broker cluster. */
 import { setImmediate as settled } from 'node:timers/promises'
-import { SharedTurns } from '../../src/may-stop/shared-turns.ts'
-import { foreignEntries } from '../../src/may-stop/turn-requests.ts'
-import type { LeaseAccess, LeaseFailure, LeaseResult, StoredLease } from '../../src/model/lease.ts'
+import { SharedTurns } from '../../src/answers/may-stop/shared-turns.ts'
+import { foreignEntries } from '../../src/answers/may-stop/turn-requests.ts'
+import type { LeaseAccess, LeaseFailure, LeaseResult, StoredLease } from '../../src/model/records/lease.ts'
 import { freshSince } from '../../src/model/refresh.ts'
-import { LeasedTurns } from '../../src/state/leased-turns.ts'
+import { LeasedTurns } from '../../src/answers/turns/leased-turns.ts'
 import { Restarts } from './restarts.ts'
 import { startedAt } from '../../testbed/scenes/state.ts'
 

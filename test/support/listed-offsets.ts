@@ -1,4 +1,4 @@
-import type { ListedOffsets } from '../../src/kafka/list-offsets.ts'
+import type { ListedOffsets } from '../../src/collect/kafka/list-offsets.ts'
 
 interface Topic {
   readonly topic: string

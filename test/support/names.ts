@@ -1,5 +1,5 @@
-import { fleetFamilies, reloadFamilies } from '../../src/metrics/exporter.ts'
-import { replicaLabels } from '../../src/model/alerts.ts'
+import { fleetFamilies, reloadFamilies } from '../../src/outputs/metrics/exporter.ts'
+import { replicaLabels } from '../../src/model/settings/alerts.ts'
 import { contract, labelsOf } from './contract.ts'
 import { namesUsedBy } from './promql.ts'
 

@@ -1,12 +1,12 @@
 /**
  * Three-broker clusters that are healthy and then fail, for the tests of the advice and of the status.
  */
-import { nextSteps } from '../../src/advice/next-steps.ts'
-import type { Configs } from '../../src/model/configs.ts'
-import type { LogDir } from '../../src/model/disks.ts'
-import type { Znodes } from '../../src/model/znodes.ts'
-import { statusOf } from '../../src/status/status.ts'
-import { type Status } from '../../src/status/status-json.ts'
+import { nextSteps } from '../../src/answers/advice/next-steps.ts'
+import type { Configs } from '../../src/model/facts/configs.ts'
+import type { LogDir } from '../../src/model/facts/disks.ts'
+import type { Znodes } from '../../src/model/facts/znodes.ts'
+import { statusOf } from '../../src/answers/status/status.ts'
+import { type Status } from '../../src/answers/status/status-json.ts'
 import { znodes } from '../../testbed/scenes/coordinators.ts'
 import { configs, down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'

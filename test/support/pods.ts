@@ -1,6 +1,6 @@
 /** Pods in the namespace `kafka`, without an API server. */
-import { PodTable } from '../../src/kubernetes/pod-table.ts'
-import type { Pod, PodAccess, PodName, PodReader } from '../../src/model/pods.ts'
+import { PodTable } from '../../src/collect/kubernetes/pod-table.ts'
+import type { Pod, PodAccess, PodName, PodReader } from '../../src/model/facts/pods.ts'
 
 export function pod(name: string, changes: Partial<Pod> = {}): Pod {
   const network = { hostname: undefined, addresses: [], onNode: undefined }

@@ -1,7 +1,7 @@
 import { vi } from 'vitest'
 import { emptyView } from '../../src/model/view.ts'
-import { Runner, type Report, type RunnerDeps } from '../../src/sources/runner.ts'
-import type { Poll, Source } from '../../src/sources/source.ts'
+import { Runner, type Report, type RunnerDeps } from '../../src/collect/sources/runner.ts'
+import type { Poll, Source } from '../../src/collect/sources/source.ts'
 
 type Observe = (poll: Poll, n: number) => Promise<string | undefined>
 

@@ -1,9 +1,9 @@
 /** A small model of replication that feeds a store with facts every two seconds. A test blocks links and watches. */
-import type { Configs } from '../../src/model/configs.ts'
-import type { TargetState } from '../../src/model/liveness.ts'
-import type { Reassignments } from '../../src/model/topology.ts'
-import type { State } from '../../src/state/store.ts'
-import type { Degradation } from '../../src/verdicts/brokers/degraded.ts'
+import type { Configs } from '../../src/model/facts/configs.ts'
+import type { TargetState } from '../../src/model/facts/liveness.ts'
+import type { Reassignments } from '../../src/model/facts/topology.ts'
+import type { State } from '../../src/engine/store.ts'
+import type { Degradation } from '../../src/engine/subjects/brokers/degraded.ts'
 import {
   configs,
   liveness,

@@ -1,8 +1,8 @@
-import { turnRequests, type TurnAnswer, type TurnEffects } from '../../src/may-stop/turn-requests.ts'
-import type { FailureReason } from '../../src/model/result.ts'
-import { takeTurn } from '../../src/state/turns.ts'
-import { stopOf, type ServerName } from '../../src/model/turns.ts'
-import { serversInMaintenance } from '../../src/verdicts/turn-phases.ts'
+import { turnRequests, type TurnAnswer, type TurnEffects } from '../../src/answers/may-stop/turn-requests.ts'
+import type { FailureReason } from '../../src/model/helpers/result.ts'
+import { takeTurn } from '../../src/answers/turns/turns.ts'
+import { stopOf, type ServerName } from '../../src/model/records/turns.ts'
+import { serversInMaintenance } from '../../src/engine/tracking/turn-phases.ts'
 import { configs, down, liveness, offsets, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 

@@ -1,4 +1,4 @@
-import type { Failure, Result } from '../../src/model/result.ts'
+import type { Failure, Result } from '../../src/model/helpers/result.ts'
 
 /** Returns the value of a result, and throws if the result is a failure. */
 export function valueOf<T>(result: Result<T>): T {

@@ -1,6 +1,6 @@
 /** Made-up incidents and lanes, for tests of whatever shows them. */
-import { ongoing, tellStory } from '../../src/incidents/story.ts'
-import type { Incident, Lane, Segment, ServerEpisode, Story, TopicImpact } from '../../src/model/incident.ts'
+import { ongoing, tellStory } from '../../src/answers/incidents/story.ts'
+import type { Incident, Lane, Segment, ServerEpisode, Story, TopicImpact } from '../../src/model/records/incident.ts'
 
 /** 2026-12-26 03:12:04 UTC. */
 export const sampleStart = Date.UTC(2026, 11, 26, 3, 12, 4)

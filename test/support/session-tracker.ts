@@ -1,5 +1,5 @@
-import type { Instant } from '../../src/model/instant.ts'
-import type { SessionDump } from '../../src/model/sessions.ts'
+import type { Instant } from '../../src/model/time/instant.ts'
+import type { SessionDump } from '../../src/model/facts/sessions.ts'
 import type { Prng } from '../../testbed/prng.ts'
 
 const epochStart = Date.UTC(2026, 10, 22, 12)

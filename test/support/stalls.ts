@@ -1,5 +1,5 @@
 /** Builds offsets in which high watermarks are behind the leaders' log end offsets. */
-import type { Offsets, Topology } from '../../src/model/topology.ts'
+import type { Offsets, Topology } from '../../src/model/facts/topology.ts'
 import { offsets } from '../../testbed/scenes/facts.ts'
 import type { TestStore } from '../../testbed/scenes/state.ts'
 

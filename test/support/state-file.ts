@@ -1,7 +1,7 @@
-import { failoverSection } from '../../src/state/failovers-section.ts'
-import { outageSection } from '../../src/state/snapshot.ts'
-import { dataLossSection } from '../../src/state/data-loss.ts'
-import { StateFile } from '../../src/state/file.ts'
+import { failoverSection } from '../../src/outputs/state-file/failovers-section.ts'
+import { outageSection } from '../../src/outputs/state-file/snapshot.ts'
+import { dataLossSection } from '../../src/outputs/state-file/data-loss.ts'
+import { StateFile } from '../../src/outputs/state-file/file.ts'
 import type { TestStore } from '../../testbed/scenes/state.ts'
 
 /** A state file for this store, with the sections for the outage, failovers and data loss. */

@@ -1,4 +1,4 @@
-import type { EnsembleServer, ServerState } from '../../src/model/zookeeper.ts'
+import type { EnsembleServer, ServerState } from '../../src/model/facts/zookeeper.ts'
 import { server as anyServer } from '../../testbed/scenes/coordinators.ts'
 
 /** A ZooKeeper server in the given state, with the first zxid of epoch 1. */

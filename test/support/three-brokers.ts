@@ -1,5 +1,5 @@
 /** A test store that watches a healthy cluster of three brokers with one partition, in either metadata mode. */
-import type { Liveness } from '../../src/model/liveness.ts'
+import type { Liveness } from '../../src/model/facts/liveness.ts'
 import { liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 

@@ -1,8 +1,8 @@
-import { intLists } from '../../src/model/int-lists.ts'
-import type { BrokerView, TargetState } from '../../src/model/liveness.ts'
-import type { ClusterMetadata, Layout, Topic, Topology } from '../../src/model/topology.ts'
+import { intLists } from '../../src/model/helpers/int-lists.ts'
+import type { BrokerView, TargetState } from '../../src/model/facts/liveness.ts'
+import type { ClusterMetadata, Layout, Topic, Topology } from '../../src/model/facts/topology.ts'
 import { emptyView, type Observed, type View } from '../../src/model/view.ts'
-import { topologyFrom } from '../../src/sources/merge-metadata.ts'
+import { topologyFrom } from '../../src/collect/sources/merge-metadata.ts'
 
 /** Builds a layout from partition numbers by topic. The topic names must be sorted. */
 export function layoutOf(partitions: Readonly<Record<string, readonly number[]>>): Layout {

@@ -1,9 +1,9 @@
 import net from 'node:net'
 import tls from 'node:tls'
-import type { Address } from '../../src/model/address.ts'
-import { Framer } from '../../src/net/framer.ts'
+import type { Address } from '../../src/model/helpers/address.ts'
+import { Framer } from '../../src/collect/net/framer.ts'
 import { JuteReader, JuteWriter } from './jute.ts'
-import { connectFrame, noSession, readConnectResponse } from '../../src/zookeeper/protocol.ts'
+import { connectFrame, noSession, readConnectResponse } from '../../src/collect/zookeeper/protocol.ts'
 
 const ephemeral = 1
 /** The pseudo error code for a request whose connection has closed. */

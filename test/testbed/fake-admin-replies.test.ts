@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest'
 import { configsBody, reassignmentsBody } from '../../testbed/fake-kafka/cluster/replies.ts'
 import { changePartitions } from '../../testbed/fake-kafka/cluster/commands.ts'
 import { ClusterState, healthyTopics } from '../../testbed/fake-kafka/cluster/state.ts'
-import { Reader } from '../../src/net/reader.ts'
-import { Writer } from '../../src/net/writer.ts'
+import { Reader } from '../../src/collect/net/reader.ts'
+import { Writer } from '../../src/collect/net/writer.ts'
 
 /** kafkajs' decoders are an independent check of our encoding. */
 type Decode = (reply: Buffer) => Promise<unknown>

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { Registration, Znodes } from '../../src/model/znodes.ts'
-import type { DisagreementKind } from '../../src/verdicts/disagreements.ts'
+import type { Registration, Znodes } from '../../src/model/facts/znodes.ts'
+import type { DisagreementKind } from '../../src/engine/subjects/disagreements.ts'
 import { liveness, textOf, topology, up, type TopologySpec } from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 

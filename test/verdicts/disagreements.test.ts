@@ -4,7 +4,7 @@ import {
   noDisagreements,
   settledCount,
   type Disagreements,
-} from '../../src/verdicts/disagreements.ts'
+} from '../../src/engine/subjects/disagreements.ts'
 
 /** Records a series of counts for the kind `leader`. */
 function counted(...counts: readonly (readonly [at: number, count: number])[]): Disagreements {

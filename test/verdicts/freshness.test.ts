@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import type { BrokerConfig, Configs, TopicConfig } from '../../src/model/configs.ts'
-import { isMinIsrFresh } from '../../src/verdicts/partitions/min-isr.ts'
-import { isTopologyFresh } from '../../src/verdicts/partitions/topology.ts'
+import type { BrokerConfig, Configs, TopicConfig } from '../../src/model/facts/configs.ts'
+import { isMinIsrFresh } from '../../src/engine/subjects/partitions/min-isr.ts'
+import { isTopologyFresh } from '../../src/engine/subjects/partitions/topology.ts'
 import { configs, topology } from '../../testbed/scenes/facts.ts'
 import { seen } from '../support/views.ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { emptyView, type FactName, type Facts, type View } from '../../src/model/view.ts'
-import { firstHistory, applyNewFact, type History } from '../../src/verdicts/history.ts'
-import { triggered } from '../../src/verdicts/pace.ts'
+import { firstHistory, applyNewFact, type History } from '../../src/engine/history.ts'
+import { triggered } from '../../src/engine/pace.ts'
 import { addressOf, brokerView, down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import { Prng } from '../../testbed/prng.ts'
 

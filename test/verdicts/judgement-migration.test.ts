@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { decidesFailover } from '../../src/verdicts/quorum/metadata-mode.ts'
+import { decidesFailover } from '../../src/engine/subjects/quorum/metadata-mode.ts'
 import {
   dead,
   described,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { intLists } from '../../src/model/int-lists.ts'
-import { firstHistory, type History } from '../../src/verdicts/history.ts'
-import { paceMode, triggered } from '../../src/verdicts/pace.ts'
+import { intLists } from '../../src/model/helpers/int-lists.ts'
+import { firstHistory, type History } from '../../src/engine/history.ts'
+import { paceMode, triggered } from '../../src/engine/pace.ts'
 import { topologyOf } from '../support/views.ts'
 
 const begin = 1_000_000

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { LogEvent } from '../../src/model/log-event.ts'
-import { heldServers, type ServerName } from '../../src/model/turns.ts'
+import type { LogEvent } from '../../src/model/facts/log-event.ts'
+import { heldServers, type ServerName } from '../../src/model/records/turns.ts'
 import {
   dead,
   described,

@@ -1,9 +1,9 @@
 import { hashSync } from 'bcryptjs'
 import request from 'supertest'
 import { afterAll, describe, expect, it } from 'vitest'
-import { routes } from '../../src/web/routes.ts'
-import { basicAuth } from '../../src/web/basic-auth.ts'
-import { type Comparer, startComparer } from '../../src/web/bcrypt.ts'
+import { routes } from '../../src/outputs/web/routes.ts'
+import { basicAuth } from '../../src/outputs/web/http/basic-auth.ts'
+import { type Comparer, startComparer } from '../../src/outputs/web/http/bcrypt.ts'
 import { depsWith } from '../../testbed/scenes/web-deps.ts'
 
 const header = (user: string, password: string) => `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`

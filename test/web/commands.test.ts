@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { markup } from '../../src/model/html.ts'
-import { sentence } from '../../src/report/sentence.ts'
+import { markup } from '../../src/model/text/html.ts'
+import { sentence } from '../../src/outputs/report/sentence.ts'
 
 it.each([
   ['Run `ls <dir>`, then `df -h`.', 'Run <code>ls &lt;dir&gt;</code>, then <code>df -h</code>.'],

@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers'
 import { gunzipSync } from 'node:zlib'
 import { expect, it } from 'vitest'
-import { gzipped } from '../../src/web/gzip.ts'
+import { gzipped } from '../../src/outputs/web/http/gzip.ts'
 
 it.each([
   ['no chunk', []],

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { joinHtml, markup, trustedHtml } from '../../src/model/html.ts'
+import { joinHtml, markup, trustedHtml } from '../../src/model/text/html.ts'
 
 it.each([
   ['escapes text', markup`<p>${`<b>&"'`}</p>`, '<p>&lt;b&gt;&amp;&quot;&#39;</p>'],

@@ -1,9 +1,9 @@
 /** A report is pasted into a postmortem, where nothing else says which cluster it is about. */
 import request from 'supertest'
 import { expect, it } from 'vitest'
-import type { Status } from '../../src/status/status-json.ts'
-import { fleetRoutes } from '../../src/web/fleet-routes.ts'
-import { routes } from '../../src/web/routes.ts'
+import type { Status } from '../../src/answers/status/status-json.ts'
+import { fleetRoutes } from '../../src/outputs/web/fleet-routes.ts'
+import { routes } from '../../src/outputs/web/routes.ts'
 import { watchedCluster } from '../incidents/watched-cluster.ts'
 import { fleetOf, playedMember } from '../../testbed/scenes/fleet-scenes.ts'
 import { totalOutage } from '../support/sample-incidents.ts'

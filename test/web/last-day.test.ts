@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import type { Lane, Segment } from '../../src/model/incident.ts'
-import { dayMs } from '../../src/report/time.ts'
-import { statesByRank } from '../../src/report/timeline-rows.ts'
-import { lastDay } from '../../src/web/fleet/last-day.ts'
+import type { Lane, Segment } from '../../src/model/records/incident.ts'
+import { dayMs } from '../../src/outputs/report/time.ts'
+import { statesByRank } from '../../src/outputs/report/timeline-rows.ts'
+import { lastDay } from '../../src/outputs/web/pages/fleet/last-day.ts'
 import { sampleIncident } from '../support/sample-incidents.ts'
 
 const hourMs = 3_600_000

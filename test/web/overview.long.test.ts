@@ -1,9 +1,9 @@
 /** What the overview says in each state of a cluster. test/browser checks how it looks. */
 import request from 'supertest'
 import { describe, expect, it } from 'vitest'
-import { partsOfWhy, type Status } from '../../src/status/status-json.ts'
-import type { WebDeps } from '../../src/web/contract.ts'
-import { routes } from '../../src/web/routes.ts'
+import { partsOfWhy, type Status } from '../../src/answers/status/status-json.ts'
+import type { WebDeps } from '../../src/outputs/web/contract.ts'
+import { routes } from '../../src/outputs/web/routes.ts'
 import { depsOf, hugeOutage, pageScenes, played } from '../../testbed/scenes/page-scenes.ts'
 import { sampleIncident } from '../support/sample-incidents.ts'
 import { scenes } from '../../testbed/scenes/scenes.ts'

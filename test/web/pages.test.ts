@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
 import request from 'supertest'
 import { describe, expect, it } from 'vitest'
-import { refreshScript } from '../../src/web/refresh.ts'
-import { routes } from '../../src/web/routes.ts'
+import { refreshScript } from '../../src/outputs/web/pages/refresh.ts'
+import { routes } from '../../src/outputs/web/routes.ts'
 import { totalOutage } from '../support/sample-incidents.ts'
 import { CONTENT_TYPE, depsWith, STATUS } from '../../testbed/scenes/web-deps.ts'
 

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { Agent, get, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http'
 import { connect, createServer, type AddressInfo } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
-import { createWebServer, type WebServer } from '../../src/web/server.ts'
+import { createWebServer, type WebServer } from '../../src/outputs/web/http/server.ts'
 import { timed } from '../support/connections.ts'
 import { useSteppedClock } from '../support/stepped-clock.ts'
 

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { KeyPair, PemFile } from '../../src/config/config.ts'
-import { Secret } from '../../src/config/secret.ts'
+import { Secret } from '../../src/config/values/secret.ts'
 
 /** Paths of certificates that are generated for one test run, so that no key is ever committed. */
 export interface TlsMaterial {

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs'
 import type { RequestListener } from 'node:http'
 import request from 'supertest'
 import { expect, it, onTestFinished } from 'vitest'
-import { createWebServer } from '../../src/web/server.ts'
-import { WebhookService } from '../../src/web/webhook-service.ts'
+import { createWebServer } from '../../src/outputs/web/http/server.ts'
+import { WebhookService } from '../../src/outputs/web/evictions/webhook-service.ts'
 import { makeTlsMaterial } from './tls-material.ts'
 
 const ok: RequestListener = (_, response) => void response.end()

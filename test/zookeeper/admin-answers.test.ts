@@ -5,8 +5,8 @@ import {
   parseMonitor,
   parseVotingView,
   parseZxid,
-} from '../../src/zookeeper/admin-server.ts'
-import { parseMntr } from '../../src/zookeeper/server-report.ts'
+} from '../../src/collect/zookeeper/admin-server.ts'
+import { parseMntr } from '../../src/collect/zookeeper/server-report.ts'
 import { recorded } from '../fixtures/zookeeper/texts.ts'
 
 const withoutNamespaces = { perNamespace: false }

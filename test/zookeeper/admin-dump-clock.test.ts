@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { narrowClock, type ElapsedClock } from '../../src/zookeeper/admin-dump.ts'
+import { narrowClock, type ElapsedClock } from '../../src/collect/zookeeper/admin-dump.ts'
 
 const begin = Date.UTC(2026, 10, 27)
 

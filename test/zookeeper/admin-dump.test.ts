@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { parseAdminDump, parseConnections } from '../../src/zookeeper/admin-dump.ts'
+import { parseAdminDump, parseConnections } from '../../src/collect/zookeeper/admin-dump.ts'
 import { recorded } from '../fixtures/zookeeper/texts.ts'
 
 const lost = 'This ZooKeeper instance is not currently serving requests'

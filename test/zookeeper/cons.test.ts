@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { parseCons } from '../../src/zookeeper/dump.ts'
+import { parseCons } from '../../src/collect/zookeeper/dump.ts'
 
 const recorded = (name: string): string =>
   readFileSync(new URL(`../fixtures/zookeeper-3.8/quorum-all/4lw-${name}-cons.txt`, import.meta.url), 'utf8')

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { estimateClock } from '../../src/zookeeper/dump.ts'
+import { estimateClock } from '../../src/collect/zookeeper/dump.ts'
 import { Prng, seeds } from '../../testbed/prng.ts'
 
 const now = Date.UTC(2026, 10, 22, 14, 13, 20)

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { parseDump, type DumpText } from '../../src/zookeeper/dump.ts'
+import { parseDump, type DumpText } from '../../src/collect/zookeeper/dump.ts'
 import { randomBytes, seeded } from '../support/random.ts'
 
 const recorded = (name: string): string =>

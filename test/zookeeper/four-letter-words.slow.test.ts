@@ -1,7 +1,7 @@
 import net from 'node:net'
 import { readFileSync } from 'node:fs'
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
-import { sendWord, type WordRequest, replyKind } from '../../src/zookeeper/four-letter-words.ts'
+import { sendWord, type WordRequest, replyKind } from '../../src/collect/zookeeper/four-letter-words.ts'
 import { waitUntil } from '../../testbed/wait.ts'
 import { timed } from '../support/connections.ts'
 import * as fake from '../support/fake-zookeeper.ts'

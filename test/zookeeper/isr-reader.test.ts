@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { failed, success, type FailureReason } from '../../src/model/result.ts'
-import type { Registration } from '../../src/model/znodes.ts'
-import { IsrReader, type IsrLimits } from '../../src/zookeeper/isr-reader.ts'
-import type { SendQuery } from '../../src/zookeeper/znodes.ts'
+import { failed, success, type FailureReason } from '../../src/model/helpers/result.ts'
+import type { Registration } from '../../src/model/facts/znodes.ts'
+import { IsrReader, type IsrLimits } from '../../src/collect/zookeeper/isr-reader.ts'
+import type { SendQuery } from '../../src/collect/zookeeper/znodes.ts'
 
 class Rig {
   readonly nodes = new Map<string, string>()

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { addressText, parseAddressText } from '../../src/model/address.ts'
-import type { EnsembleMember } from '../../src/model/zookeeper.ts'
+import { addressText, parseAddressText } from '../../src/model/helpers/address.ts'
+import type { EnsembleMember } from '../../src/model/facts/zookeeper.ts'
 import { hostile } from '../fuzz/mutations.ts'
 import { Prng, seeds } from '../../testbed/prng.ts'
-import { clientAddresses, parseMembership } from '../../src/zookeeper/membership.ts'
+import { clientAddresses, parseMembership } from '../../src/collect/zookeeper/membership.ts'
 
 function member(id: number, over: Partial<EnsembleMember> = {}): EnsembleMember {
   return { id, role: 'participant', host: `zk${id}`, client: { host: `zk${id}`, port: 2181 }, ...over }

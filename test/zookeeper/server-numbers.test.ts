@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { parseMntr } from '../../src/zookeeper/server-report.ts'
+import { parseMntr } from '../../src/collect/zookeeper/server-report.ts'
 
 /** The output of ZooKeeper 3.9.3 with PrometheusMetricsProvider. */
 const text = [

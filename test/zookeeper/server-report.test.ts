@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { parseMembership, parseConf } from '../../src/zookeeper/membership.ts'
-import { parseMntr, parseSrvr } from '../../src/zookeeper/server-report.ts'
+import { parseMembership, parseConf } from '../../src/collect/zookeeper/membership.ts'
+import { parseMntr, parseSrvr } from '../../src/collect/zookeeper/server-report.ts'
 import { conf34, mntr34, recorded, srvr34 } from '../fixtures/zookeeper/texts.ts'
 
 const withoutNamespaces = { perNamespace: false }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { parseController } from '../../src/zookeeper/znodes.ts'
+import { parseController } from '../../src/collect/zookeeper/znodes.ts'
 
 it.each<[text: string, controller: ReturnType<typeof parseController>]>([
   ['{"version":1,"brokerid":3,"timestamp":"1766"}', { id: 3, kraft: false }],

@@ -1,5 +1,5 @@
 /** Parses the commands of the demo's prompt and of `--script`. */
-import { nearest } from '../../src/config/nearest.ts'
+import { nearest } from '../../src/config/input/nearest.ts'
 import type { Role, Unit } from '../types.ts'
 import { membersOf, rolesOf } from '../units.ts'
 import { GROUP_NAMES, type Group } from './groups.ts'

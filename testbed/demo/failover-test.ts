@@ -1,7 +1,7 @@
 /** The demo's `failover-test`: the real subcommand, with the demo in the place of the user's program. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { runFailoverTest } from '../../src/cli/failover-test.ts'
-import type { CommandState } from '../../src/cli/fault-command.ts'
+import { runFailoverTest } from '../../src/commands/cli/failover-test.ts'
+import type { CommandState } from '../../src/commands/cli/fault-command.ts'
 import { waitUntil } from '../wait.ts'
 import { NODES, UNDO, type TestedAct } from './commands.ts'
 import type { Session } from './session.ts'

@@ -1,6 +1,6 @@
 /** Executes the demo's commands. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { statusText } from '../../src/status/text.ts'
+import { statusText } from '../../src/answers/status/text.ts'
 import type { Exporter } from '../exporter.ts'
 import type { Cluster, Unit } from '../types.ts'
 import type { Applications } from './applications.ts'

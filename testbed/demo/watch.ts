@@ -1,7 +1,7 @@
 /** Polls /metrics, the status and the groups four times a second, and prints each change with the time since the last command. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Status } from '../../src/status/status-json.ts'
-import { verdictLine } from '../../src/status/text.ts'
+import type { Status } from '../../src/answers/status/status-json.ts'
+import { verdictLine } from '../../src/answers/status/text.ts'
 import { fetchText } from '../fetch-text.ts'
 import { diagnosisChanges, readDiagnoses, type Diagnoses } from './diagnoses.ts'
 import { changesBetween, isSameVerdict, readSample, type Sample } from './watched.ts'

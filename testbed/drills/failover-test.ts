@@ -6,7 +6,7 @@
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import type { FailoverTestStatus } from '../../src/model/failover-test.ts'
+import type { FailoverTestStatus } from '../../src/model/records/failover-test.ts'
 import { startCluster } from '../cluster.ts'
 import { startExporter } from '../demo/exporter.ts'
 import { defaultVersion } from '../distribution.ts'

@@ -2,7 +2,7 @@
  * Ways in which a fake broker, or another server on its port, can misbehave instead of responding.
  */
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import { Writer } from '../../src/net/writer.ts'
+import { Writer } from '../../src/collect/net/writer.ts'
 import type { ReceivedRequest, Behaviour } from './broker.ts'
 import { frameOf } from './protocol/replies.ts'
 

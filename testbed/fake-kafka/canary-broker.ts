@@ -1,5 +1,5 @@
-import { apiKeys } from '../../src/kafka/api.ts'
-import { Writer } from '../../src/net/writer.ts'
+import { apiKeys } from '../../src/collect/kafka/api.ts'
+import { Writer } from '../../src/collect/net/writer.ts'
 import { FakeBroker } from './broker.ts'
 import { produceBody } from './protocol/exchanges.ts'
 import { fetchBody } from './protocol/fetch-replies.ts'

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import net from 'node:net'
 import tls from 'node:tls'
-import { Framer, frameLimit } from '../../src/net/framer.ts'
+import { Framer, frameLimit } from '../../src/collect/net/framer.ts'
 
 /** Called for each new connection. Returns the receiver of its frames, which come without their size prefix. */
 type Accept = (socket: net.Socket) => (frame: Buffer) => void

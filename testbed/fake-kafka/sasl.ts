@@ -1,7 +1,7 @@
 import { createHash, createHmac, pbkdf2Sync } from 'node:crypto'
-import { apiKeys } from '../../src/kafka/api.ts'
-import { Reader } from '../../src/net/reader.ts'
-import { Writer } from '../../src/net/writer.ts'
+import { apiKeys } from '../../src/collect/kafka/api.ts'
+import { Reader } from '../../src/collect/net/reader.ts'
+import { Writer } from '../../src/collect/net/writer.ts'
 import type { FakeBroker } from './broker.ts'
 import type { Request } from './protocol/requests.ts'
 

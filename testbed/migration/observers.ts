@@ -1,6 +1,6 @@
 /** The three exporters of a trial with their webhook, and what a trial expects of them. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Status } from '../../src/status/status-json.ts'
+import type { Status } from '../../src/answers/status/status-json.ts'
 import { startWebhook, type Delivery, type Webhook } from '../monitoring/webhook.ts'
 import { waitUntil } from '../wait.ts'
 import { BROKERS, type MigratingCluster } from './cluster.ts'

@@ -1,7 +1,7 @@
 /** Restarts servers behind the gate of all three exporters. A real producer decides whether a yes was right. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import type { StopAnswer } from '../../src/may-stop/answers.ts'
+import type { StopAnswer } from '../../src/answers/may-stop/answers.ts'
 import type { Settings } from '../config-files.ts'
 import { PARTITIONS } from '../drills/degraded/outage.ts'
 import { waitUntil } from '../wait.ts'

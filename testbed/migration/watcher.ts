@@ -1,9 +1,9 @@
 /** One exporter of a trial. It records its inputs, and its status goes into the timeline. */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import type { CheckResult } from '../../src/check/check-json.ts'
-import type { StopAnswer } from '../../src/may-stop/answers.ts'
-import type { Status } from '../../src/status/status-json.ts'
+import type { CheckResult } from '../../src/commands/check/check-json.ts'
+import type { StopAnswer } from '../../src/answers/may-stop/answers.ts'
+import type { Status } from '../../src/answers/status/status-json.ts'
 import { commandOf, Exporter, mainOf } from '../exporter.ts'
 import { pack } from '../recordings/pack.ts'
 import { TAPES } from '../recordings/tape.ts'

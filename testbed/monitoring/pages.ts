@@ -2,7 +2,7 @@
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { statusText } from '../../src/status/text.ts'
+import { statusText } from '../../src/answers/status/text.ts'
 import { readStatus } from '../demo/watch.ts'
 import { isSameVerdict } from '../demo/watched.ts'
 

@@ -1,7 +1,7 @@
 /** Screenshots of the fleet page with simulated clusters: one for the manual, and more for a person to look at. */
 import { join } from 'node:path'
 import type { Browser } from 'playwright-core'
-import { fleetRoutes } from '../../src/web/fleet-routes.ts'
+import { fleetRoutes } from '../../src/outputs/web/fleet-routes.ts'
 import { fleetOf, mixedFleet } from '../scenes/fleet-scenes.ts'
 import { screens, visit } from './scenes.ts'
 

@@ -8,11 +8,11 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const HOOKS = join(ROOT, 'testbed/recordings/hooks.ts')
 /** The module, and its export that hooks.ts replaces. */
 const REPLACED = new Map([
-  [join(ROOT, 'src/state/store.ts'), 'Store'],
-  [join(ROOT, 'src/cluster/running-sources.ts'), 'RunningSources'],
-  [join(ROOT, 'src/cluster.ts'), 'createCluster'],
+  [join(ROOT, 'src/engine/store.ts'), 'Store'],
+  [join(ROOT, 'src/server/running-sources.ts'), 'RunningSources'],
+  [join(ROOT, 'src/server/cluster.ts'), 'createCluster'],
 ])
-const IMPORTERS = [join(ROOT, 'src/cluster.ts'), join(ROOT, 'src/fleet.ts')]
+const IMPORTERS = [join(ROOT, 'src/server/cluster.ts'), join(ROOT, 'src/server/fleet.ts')]
 
 /** Afterwards `directory` serves as a built checkout for drills and nights. */
 export async function buildRecordingExporter(directory: string): Promise<void> {

@@ -3,10 +3,10 @@
  * exporter derives from other inputs (`catchUp`, `setTurns`, the restores) are not recorded: a replay derives them again.
  */
 import { existsSync, readFileSync } from 'node:fs'
-import * as cluster from '../../src/cluster.ts'
-import * as running from '../../src/cluster/running-sources.ts'
-import { systemClock } from '../../src/model/instant.ts'
-import * as store from '../../src/state/store.ts'
+import * as cluster from '../../src/server/cluster.ts'
+import * as running from '../../src/server/running-sources.ts'
+import { systemClock } from '../../src/model/time/instant.ts'
+import * as store from '../../src/engine/store.ts'
 import type { Event, Poll } from './inputs.ts'
 import type { FactName, Instant } from './model.ts'
 import { Tape } from './tape.ts'

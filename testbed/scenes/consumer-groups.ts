@@ -1,9 +1,9 @@
 /** Builds the fact of the source `groups` from a few words per group, for the tests of the status and its views. */
-import type { Group, Groups } from '../../src/model/groups.ts'
-import { nextGroupUses } from '../../src/verdicts/groups/history.ts'
-import { readPast, writePast } from '../../src/verdicts/groups/pasts.ts'
-import { pollMs } from '../../src/verdicts/groups/times.ts'
-import type { GroupUse } from '../../src/verdicts/groups/use.ts'
+import type { Group, Groups } from '../../src/model/facts/groups.ts'
+import { nextGroupUses } from '../../src/engine/subjects/groups/history.ts'
+import { readPast, writePast } from '../../src/engine/subjects/groups/pasts.ts'
+import { pollMs } from '../../src/engine/subjects/groups/times.ts'
+import type { GroupUse } from '../../src/engine/subjects/groups/use.ts'
 import { layoutOf } from './facts.ts'
 import type { TestStore } from './state.ts'
 

@@ -1,10 +1,10 @@
 /**
  * Builders for the facts about ZooKeeper ensembles and KRaft quorums.
  */
-import type { Ensemble, EnsembleMember, EnsembleServer, Membership, ServerState } from '../../src/model/zookeeper.ts'
-import type { KraftQuorum, QuorumAnswer, QuorumDescription, QuorumReplica } from '../../src/model/kraft.ts'
-import { failed, type FailureReason } from '../../src/model/result.ts'
-import type { Znodes } from '../../src/model/znodes.ts'
+import type { Ensemble, EnsembleMember, EnsembleServer, Membership, ServerState } from '../../src/model/facts/zookeeper.ts'
+import type { KraftQuorum, QuorumAnswer, QuorumDescription, QuorumReplica } from '../../src/model/facts/kraft.ts'
+import { failed, type FailureReason } from '../../src/model/helpers/result.ts'
+import type { Znodes } from '../../src/model/facts/znodes.ts'
 
 /** A ZooKeeper server in the given state. `more` sets the other fields of its report. */
 export function server(state: ServerState, more: Partial<EnsembleServer> = {}): EnsembleServer {

@@ -1,12 +1,12 @@
 /** Renders a state as /metrics would, and reads series from the result. */
-import { AlertsForRules } from '../../src/alerts/for-rules.ts'
-import { catalogue, type CatalogueOptions } from '../../src/metrics/catalogue.ts'
-import { withoutCollisions } from '../../src/metrics/constant-labels.ts'
-import { labelText } from '../../src/metrics/family.ts'
-import { render } from '../../src/metrics/render.ts'
-import { mntrFamilies } from '../../src/metrics/zookeeper.ts'
+import { AlertsForRules } from '../../src/outputs/alerts/for-rules.ts'
+import { catalogue, type CatalogueOptions } from '../../src/outputs/metrics/catalogue.ts'
+import { withoutCollisions } from '../../src/outputs/metrics/constant-labels.ts'
+import { labelText } from '../../src/outputs/metrics/family.ts'
+import { render } from '../../src/outputs/metrics/render.ts'
+import { mntrFamilies } from '../../src/outputs/metrics/zookeeper.ts'
 import { sources } from '../../src/model/sources.ts'
-import type { State } from '../../src/state/store.ts'
+import type { State } from '../../src/engine/store.ts'
 import { parseExposition } from '../drills/exposition.ts'
 
 export const build = { version: '0.1.0', revision: '0123456', node: '20.19.0' }

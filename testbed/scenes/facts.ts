@@ -1,10 +1,10 @@
 /** Builders for the facts that sources produce, with defaults for a healthy cluster of three brokers. */
-import { addressText, type Address } from '../../src/model/address.ts'
-import type { Configs } from '../../src/model/configs.ts'
-import { intLists } from '../../src/model/int-lists.ts'
-import type { BrokerView, Liveness, KnownBrokers, TargetState } from '../../src/model/liveness.ts'
-import { failed, type Failure, type FailureReason } from '../../src/model/result.ts'
-import type { Layout, Offsets, ReplicaEnds, Topic, Topology } from '../../src/model/topology.ts'
+import { addressText, type Address } from '../../src/model/helpers/address.ts'
+import type { Configs } from '../../src/model/facts/configs.ts'
+import { intLists } from '../../src/model/helpers/int-lists.ts'
+import type { BrokerView, Liveness, KnownBrokers, TargetState } from '../../src/model/facts/liveness.ts'
+import { failed, type Failure, type FailureReason } from '../../src/model/helpers/result.ts'
+import type { Layout, Offsets, ReplicaEnds, Topic, Topology } from '../../src/model/facts/topology.ts'
 
 /** One partition of a test topology. By default the ISR equals the replicas, and partitions are numbered from 0. */
 export interface PartitionSpec {

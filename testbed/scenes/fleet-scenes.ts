@@ -1,8 +1,8 @@
 /** Simulated fleets for the tests and pictures of the fleet's routes. */
-import type { Lane, Segment } from '../../src/model/incident.ts'
-import { dayMs } from '../../src/report/time.ts'
-import type { WebDeps } from '../../src/web/contract.ts'
-import type { FleetCluster, FleetDeps } from '../../src/web/fleet-contract.ts'
+import type { Lane, Segment } from '../../src/model/records/incident.ts'
+import { dayMs } from '../../src/outputs/report/time.ts'
+import type { WebDeps } from '../../src/outputs/web/contract.ts'
+import type { FleetCluster, FleetDeps } from '../../src/outputs/web/fleet-contract.ts'
 import { CONTENT_TYPE, depsWith } from './web-deps.ts'
 import { depsOf, pageScenes } from './page-scenes.ts'
 import { SimulatedCluster } from './simulated-cluster.ts'

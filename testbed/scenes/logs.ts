@@ -1,5 +1,5 @@
-import type { EventFields, LogEvent, Severity, EventClass } from '../../src/model/log-event.ts'
-import type { LogFile, Logs } from '../../src/model/logs.ts'
+import type { EventFields, LogEvent, Severity, EventClass } from '../../src/model/facts/log-event.ts'
+import type { LogFile, Logs } from '../../src/model/facts/logs.ts'
 
 /** A log file that is up and fully read. */
 export function logFile(path: string, more: Partial<LogFile> = {}): LogFile {

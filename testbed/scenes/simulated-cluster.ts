@@ -2,12 +2,12 @@
  * A KRaft cluster of any size, with racks, disks, consumer groups and a canary, that feeds a store with the facts of
  * every source. It follows Kafka's rules for fencing and elections just far enough to put each state on the page.
  */
-import type { CanaryAttempt, CanaryBroker } from '../../src/model/canary.ts'
-import type { Configs } from '../../src/model/configs.ts'
-import { coordinatorRoles } from '../../src/model/coordinators.ts'
-import type { Groups } from '../../src/model/groups.ts'
-import type { Instant } from '../../src/model/instant.ts'
-import type { Topology } from '../../src/model/topology.ts'
+import type { CanaryAttempt, CanaryBroker } from '../../src/model/facts/canary.ts'
+import type { Configs } from '../../src/model/facts/configs.ts'
+import { coordinatorRoles } from '../../src/model/facts/coordinators.ts'
+import type { Groups } from '../../src/model/facts/groups.ts'
+import type { Instant } from '../../src/model/time/instant.ts'
+import type { Topology } from '../../src/model/facts/topology.ts'
 import { described, kraftQuorum, notLeader, replica, silent } from './coordinators.ts'
 import { addressOf, configs, down, liveness, offsets, topology, up } from './facts.ts'
 import { TestStore } from './state.ts'

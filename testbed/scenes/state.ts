@@ -1,9 +1,9 @@
-import type { Instant } from '../../src/model/instant.ts'
+import type { Instant } from '../../src/model/time/instant.ts'
 import type { FactName, Facts } from '../../src/model/view.ts'
 import { sources } from '../../src/model/sources.ts'
 import type { PollFailure } from '../../src/model/source-status.ts'
-import type { SourceCounters } from '../../src/sources/source-status.ts'
-import { Store, type State } from '../../src/state/store.ts'
+import type { SourceCounters } from '../../src/collect/sources/source-status.ts'
+import { Store, type State } from '../../src/engine/store.ts'
 
 export const startedAt: Instant = { mono: 1_000_000, wall: Date.UTC(2026, 10, 22, 12) }
 

@@ -1,9 +1,9 @@
 /**
  * Small clusters and query helpers for the tests of may-stop and of the restart plan.
  */
-import type { Configs } from '../../src/model/configs.ts'
-import type { Liveness } from '../../src/model/liveness.ts'
-import { decideStop, type StopAnswer } from '../../src/may-stop/answers.ts'
+import type { Configs } from '../../src/model/facts/configs.ts'
+import type { Liveness } from '../../src/model/facts/liveness.ts'
+import { decideStop, type StopAnswer } from '../../src/answers/may-stop/answers.ts'
 import { configs, liveness, topology, up, type PartitionSpec, type TopologySpec } from './facts.ts'
 import { kafkaSources, TestStore } from './state.ts'
 

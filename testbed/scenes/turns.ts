@@ -1,5 +1,5 @@
-import type { Instant } from '../../src/model/instant.ts'
-import { serversIn, type Stop, type Turn, type TurnServer } from '../../src/model/turns.ts'
+import type { Instant } from '../../src/model/time/instant.ts'
+import { serversIn, type Stop, type Turn, type TurnServer } from '../../src/model/records/turns.ts'
 
 /**
  * A turn of 5 minutes for `store.setTurns([...])`. `progress` applies to each server. For a server in maintenance, pass

@@ -2,9 +2,9 @@
  * Looks up the settings of one client.properties as Kafka's clients do, and reports what is wrong with them. Only a
  * setting that is looked up can cause an error, so an option can stand in for one that the exporter cannot use.
  */
-import { decodeText } from '../../model/pem.ts'
-import { shellWord } from '../../model/shell.ts'
-import type { Findings } from '../layer.ts'
+import { decodeText } from '../../model/helpers/pem.ts'
+import { shellWord } from '../../model/text/shell.ts'
+import type { Findings } from '../input/layer.ts'
 import type { Property } from './java-properties.ts'
 import { librdkafkaKeys, type Key } from './keys.ts'
 

@@ -2,7 +2,7 @@
  * Parses the value of `sasl.jaas.config` with the tokens of Java's StreamTokenizer, as Kafka does:
  * `MODULE required name="value" ...;`. Errors never quote it, because any part of a broken line may be the password.
  */
-import { isInvalid, type Invalid } from '../invalid.ts'
+import { isInvalid, type Invalid } from '../values/invalid.ts'
 
 export interface Jaas {
   /** The login module's class without its package, which differs in shaded clients. */

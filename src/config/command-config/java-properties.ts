@@ -1,6 +1,6 @@
 /** Parses a properties file as `java.util.Properties.load(InputStream)` does, which is how Kafka's tools read it. */
-import { decodeText } from '../../model/pem.ts'
-import type { Invalid } from '../invalid.ts'
+import { decodeText } from '../../model/helpers/pem.ts'
+import type { Invalid } from '../values/invalid.ts'
 
 export interface Property {
   readonly key: string

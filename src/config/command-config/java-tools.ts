@@ -1,5 +1,5 @@
 /** Decides which client.properties the printed commands hand to Kafka's tools, which ignore librdkafka's keys. */
-import type { ClientFiles } from '../../model/client-files.ts'
+import type { ClientFiles } from '../../model/settings/client-files.ts'
 import type { KafkaConfig } from '../config.ts'
 import type { ClientProperties } from './client-properties.ts'
 import { librdkafkaKeys, type Key } from './keys.ts'

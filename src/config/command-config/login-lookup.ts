@@ -1,9 +1,9 @@
 /** Looks up the parts of a login, each of which may be an option, a key of the file or a JAAS option. */
-import { isInvalid, show } from '../invalid.ts'
-import type { Files, Stored } from '../layer.ts'
+import { isInvalid, show } from '../values/invalid.ts'
+import type { Files, Stored } from '../input/layer.ts'
 import type { OptionName } from '../options.ts'
-import { readSecretText } from '../read-file.ts'
-import type { GivenValue, Settings } from '../settings.ts'
+import { readSecretText } from '../input/read-file.ts'
+import type { GivenValue, Settings } from '../input/settings.ts'
 import type { ClientProperties, Setting } from './client-properties.ts'
 import type { Key } from './keys.ts'
 

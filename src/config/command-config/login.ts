@@ -1,8 +1,8 @@
 /** Translates the SASL settings of client.properties into `--sasl.*` options. */
-import { isInvalid, show } from '../invalid.ts'
-import type { Files } from '../layer.ts'
-import { saslExtensions } from '../sasl-extensions.ts'
-import type { GivenValue } from '../settings.ts'
+import { isInvalid, show } from '../values/invalid.ts'
+import type { Files } from '../input/layer.ts'
+import { saslExtensions } from '../values/sasl-extensions.ts'
+import type { GivenValue } from '../input/settings.ts'
 import { ClientProperties, type Setting } from './client-properties.ts'
 import { parseJaas, parseJaasFile } from './jaas.ts'
 import type { Key } from './keys.ts'

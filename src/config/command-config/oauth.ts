@@ -1,8 +1,8 @@
 /** Translates an OAUTHBEARER login, as Kafka's clients, Strimzi's callback handler (`oauth.*`) and librdkafka spell it. */
 import { fileURLToPath } from 'node:url'
 import type { ClientTls, TokenRequest } from '../config.ts'
-import { Secret } from '../secret.ts'
-import type { GivenValue } from '../settings.ts'
+import { Secret } from '../values/secret.ts'
+import type { GivenValue } from '../input/settings.ts'
 import { assertionOf } from './assertion.ts'
 import { NestedProperties, type Setting } from './client-properties.ts'
 import { fileAt, jaasOption, lookUp, ownLogin, requireAll, type Login, type TranslatedLogin } from './login-lookup.ts'

@@ -2,12 +2,12 @@
  * `--command-config`: reads the client.properties of Kafka's own tools as the lowest layer of the configuration. What
  * the file demands and the exporter cannot do is an error, so that it never connects with less security.
  */
-import { isInvalid, show, type Invalid } from '../invalid.ts'
-import { isEmpty, overlay, readLayer, type Context, type Files, type Layer, type Stored } from '../layer.ts'
+import { isInvalid, show, type Invalid } from '../values/invalid.ts'
+import { isEmpty, overlay, readLayer, type Context, type Files, type Layer, type Stored } from '../input/layer.ts'
 import { OPTIONS, type OptionName } from '../options.ts'
-import { maxFileBytes, readBytes } from '../read-file.ts'
-import { normalize, type GivenValue, type GivenValues } from '../settings.ts'
-import { nearest } from '../nearest.ts'
+import { maxFileBytes, readBytes } from '../input/read-file.ts'
+import { normalize, type GivenValue, type GivenValues } from '../input/settings.ts'
+import { nearest } from '../input/nearest.ts'
 import { ClientProperties, type Setting } from './client-properties.ts'
 import { decodeProperties, parseProperties, type Property } from './java-properties.ts'
 import { isForLibrdkafka } from './java-tools.ts'

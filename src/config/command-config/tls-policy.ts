@@ -1,7 +1,7 @@
 /** Translates what client.properties demands of a TLS connection: host name verification, versions and ciphers. */
 import { getCiphers } from 'node:tls'
 import type { TlsPolicy } from '../config.ts'
-import { show } from '../invalid.ts'
+import { show } from '../values/invalid.ts'
 import type { ClientProperties } from './client-properties.ts'
 
 export function tlsPolicy(properties: ClientProperties): TlsPolicy {

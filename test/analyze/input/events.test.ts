@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { EventStore } from '../../../src/analyze/input/events.ts'
-import type { LogEvent } from '../../../src/model/log-event.ts'
+import { EventStore } from '../../../src/commands/analyze/input/events.ts'
+import type { LogEvent } from '../../../src/model/facts/log-event.ts'
 import { run, type AnalyzeJson } from '../../../testbed/analyze.ts'
 
 const minute = 60_000

@@ -1,7 +1,7 @@
 import { mkdirSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { findInputs } from '../../../src/analyze/input/files.ts'
+import { findInputs } from '../../../src/commands/analyze/input/files.ts'
 import { scratch } from '../scratch.ts'
 
 const { directory } = scratch('files')

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { describe, expect, it } from 'vitest'
-import { linesOf } from '../../../src/analyze/input/lines.ts'
+import { linesOf } from '../../../src/commands/analyze/input/lines.ts'
 
 async function read(bytes: Buffer, chunkBytes: number): Promise<string> {
   const chunks: Buffer[] = []

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream'
 import { expect, it } from 'vitest'
-import { Progress } from '../../../src/analyze/input/progress.ts'
+import { Progress } from '../../../src/commands/analyze/input/progress.ts'
 
 /** What is drawn while three chunks of 30 MB arrive, 100 ms apart. */
 function drawn(terminal: { isTTY?: boolean; columns?: number }, total: number, step = 30e6): string[] {

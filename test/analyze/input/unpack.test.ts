@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { gzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
-import { unpack } from '../../../src/analyze/input/unpack.ts'
+import { unpack } from '../../../src/commands/analyze/input/unpack.ts'
 import { tarOf, zipOf } from '../archives.ts'
 import { run, type AnalyzeJson } from '../../../testbed/analyze.ts'
 

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream'
 import { expect, it } from 'vitest'
-import { writeReport } from '../../../src/analyze/report/output.ts'
+import { writeReport } from '../../../src/commands/analyze/report/output.ts'
 
 const ioWith = (out: PassThrough) => ({ in: new PassThrough(), out, err: new PassThrough() })
 

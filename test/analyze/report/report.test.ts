@@ -2,8 +2,8 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { scratch } from '../scratch.ts'
-import type { LogFileFacts } from '../../../src/analyze/parsed-logs.ts'
-import { shortNames } from '../../../src/analyze/report/report.ts'
+import type { LogFileFacts } from '../../../src/commands/analyze/parsed-logs.ts'
+import { shortNames } from '../../../src/commands/analyze/report/report.ts'
 import { run } from '../../../testbed/analyze.ts'
 
 const { directory, written } = scratch('report')

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import type { EventFields } from '../../../src/model/log-event.ts'
-import type { TimedEvent, LogFileFacts, ParsedLogs } from '../../../src/analyze/parsed-logs.ts'
-import { countUntil, between, lastUntil } from '../../../src/analyze/timeline/by-time.ts'
-import { timelineOf } from '../../../src/analyze/timeline/timeline.ts'
+import type { EventFields } from '../../../src/model/facts/log-event.ts'
+import type { TimedEvent, LogFileFacts, ParsedLogs } from '../../../src/commands/analyze/parsed-logs.ts'
+import { countUntil, between, lastUntil } from '../../../src/commands/analyze/timeline/by-time.ts'
+import { timelineOf } from '../../../src/commands/analyze/timeline/timeline.ts'
 
 type Line = readonly [at: number, file: string, event: string, fields?: EventFields]
 

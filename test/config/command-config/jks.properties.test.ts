@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
-import { openStore } from '../../../src/config/key-stores/open.ts'
+import { openStore } from '../../../src/config/security/key-stores/open.ts'
 import { runs } from '../../support/property-runs.ts'
 import { makeTlsMaterial } from '../../web/tls-material.ts'
 import { jks } from './jks-writer.ts'

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { parseJaas } from '../../../src/config/command-config/jaas.ts'
 import { decodeProperties, parseProperties } from '../../../src/config/command-config/java-properties.ts'
-import { isInvalid } from '../../../src/config/invalid.ts'
+import { isInvalid } from '../../../src/config/values/invalid.ts'
 
 const seeded = { seed: 35, numRuns: 300 }
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { KafkaConfig } from '../../../src/config/config.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { checkOutput } from '../../../src/config/redacted.ts'
-import { Secret } from '../../../src/config/secret.ts'
+import { Secret } from '../../../src/config/values/secret.ts'
 import { errorReport } from '../error-report.ts'
 import { kafkaOf, load, valid, type Beside } from './support.ts'
 

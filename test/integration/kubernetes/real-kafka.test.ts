@@ -1,7 +1,7 @@
 /** An upgrade of all nodes under real Kafka, judged by a producer with acks=all and no retries. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import type { Status } from '../../../src/status/status-json.ts'
+import type { Status } from '../../../src/answers/status/status-json.ts'
 import { createTopic } from '../../../testbed/client.ts'
 import { PARTITIONS, TOPIC } from '../../../testbed/drills/degraded/outage.ts'
 import { isTerminating } from '../../../testbed/kubernetes/objects.ts'

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { localDisk, type Disk, type FileStat } from '../../../src/logs/follow/disk.ts'
+import { localDisk, type Disk, type FileStat } from '../../../src/collect/logs/follow/disk.ts'
 
 /** The real file system, with every stat result passed through `change`. */
 export function withStats(change: (stat: FileStat) => FileStat): Disk {

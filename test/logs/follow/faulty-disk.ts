@@ -4,7 +4,7 @@ import {
   type DiskFile,
   type FileStat,
   type Step as MakeStep,
-} from '../../../src/logs/follow/disk.ts'
+} from '../../../src/collect/logs/follow/disk.ts'
 
 type Step = 'stat' | 'open' | 'list' | 'find' | 'read' | 'fstat'
 

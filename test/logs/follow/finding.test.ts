@@ -8,8 +8,8 @@ import {
   writeFileSync as write,
 } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import type { Follower } from '../../../src/logs/follow/follower.ts'
-import type { Failure } from '../../../src/model/result.ts'
+import type { Follower } from '../../../src/collect/logs/follow/follower.ts'
+import type { Failure } from '../../../src/model/helpers/result.ts'
 import { FaultyDisk } from './faulty-disk.ts'
 import { nextFileTick } from './file-clock.ts'
 import { FollowerScene } from './scene.ts'

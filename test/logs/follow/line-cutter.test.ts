@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { LineCutter, maxLineBytes } from '../../../src/logs/follow/line-cutter.ts'
+import { LineCutter, maxLineBytes } from '../../../src/collect/logs/follow/line-cutter.ts'
 import { Prng, seeds } from '../../../testbed/prng.ts'
 
 const start = { offset: 0, isInCutLine: false }

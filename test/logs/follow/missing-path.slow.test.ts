@@ -8,7 +8,7 @@ import {
 } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import type { Follower } from '../../../src/logs/follow/follower.ts'
+import type { Follower } from '../../../src/collect/logs/follow/follower.ts'
 import { slowDisk } from './disks.ts'
 import { FaultyDisk } from './faulty-disk.ts'
 import { nextFileTick } from './file-clock.ts'

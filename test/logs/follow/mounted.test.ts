@@ -1,7 +1,7 @@
 import { appendFileSync, writeFileSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { hasRealBirthTime } from '../../../src/logs/follow/disk.ts'
-import type { Follower } from '../../../src/logs/follow/follower.ts'
+import { hasRealBirthTime } from '../../../src/collect/logs/follow/disk.ts'
+import type { Follower } from '../../../src/collect/logs/follow/follower.ts'
 import { FollowerScene } from './scene.ts'
 
 let scene: FollowerScene

@@ -11,9 +11,9 @@ import {
   writeFileSync as write,
 } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import type { FollowerOverrides } from '../../../src/logs/follow/create-follower.ts'
-import type { Follower } from '../../../src/logs/follow/follower.ts'
-import { localPositions, parsePositions, renderPositions } from '../../../src/logs/follow/positions.ts'
+import type { FollowerOverrides } from '../../../src/collect/logs/follow/create-follower.ts'
+import type { Follower } from '../../../src/collect/logs/follow/follower.ts'
+import { localPositions, parsePositions, renderPositions } from '../../../src/collect/logs/follow/positions.ts'
 import { FaultyDisk } from './faulty-disk.ts'
 import { FollowerScene } from './scene.ts'
 

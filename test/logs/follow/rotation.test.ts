@@ -12,7 +12,7 @@ import {
   writeSync,
 } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import type { Follower } from '../../../src/logs/follow/follower.ts'
+import type { Follower } from '../../../src/collect/logs/follow/follower.ts'
 import { nextFileTick } from './file-clock.ts'
 import { FollowerScene } from './scene.ts'
 

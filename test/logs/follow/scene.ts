@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createFollower, type FollowerOverrides } from '../../../src/logs/follow/create-follower.ts'
-import type { Follower, FollowerOptions, LinesSink, LogStream } from '../../../src/logs/follow/follower.ts'
-import type { LogFile } from '../../../src/model/logs.ts'
+import { createFollower, type FollowerOverrides } from '../../../src/collect/logs/follow/create-follower.ts'
+import type { Follower, FollowerOptions, LinesSink, LogStream } from '../../../src/collect/logs/follow/follower.ts'
+import type { LogFile } from '../../../src/model/facts/logs.ts'
 
 /** A temporary directory, a manual clock, and a record of everything that a follower emits. */
 export class FollowerScene {

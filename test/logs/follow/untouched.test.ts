@@ -1,9 +1,9 @@
 /** A quiet file on a local disk is not looked up. No change to it may go unnoticed for that. */
 import { appendFileSync, mkdirSync, renameSync, symlinkSync, truncateSync, unlinkSync, writeFileSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { HungError, localDisk, type Disk } from '../../../src/logs/follow/disk.ts'
-import type { Follower } from '../../../src/logs/follow/follower.ts'
-import { DiskQueue, TimeoutDisk } from '../../../src/logs/follow/timeout-disk.ts'
+import { HungError, localDisk, type Disk } from '../../../src/collect/logs/follow/disk.ts'
+import type { Follower } from '../../../src/collect/logs/follow/follower.ts'
+import { DiskQueue, TimeoutDisk } from '../../../src/collect/logs/follow/timeout-disk.ts'
 import { nextFileTick } from './file-clock.ts'
 import { FollowerScene } from './scene.ts'
 

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { expect, test } from 'vitest'
-import { localDisk, type Disk, type FileStat } from '../../../src/logs/follow/disk.ts'
-import type { LinesSink } from '../../../src/logs/follow/follower.ts'
-import { createFollower } from '../../../src/logs/follow/create-follower.ts'
+import { localDisk, type Disk, type FileStat } from '../../../src/collect/logs/follow/disk.ts'
+import type { LinesSink } from '../../../src/collect/logs/follow/follower.ts'
+import { createFollower } from '../../../src/collect/logs/follow/create-follower.ts'
 
 // The fixture has the positions of an earlier release that was killed, and the logs as they were later: partly read,
 // ending within a line, rotated once or twice, copytruncated, deleted, or newly created.

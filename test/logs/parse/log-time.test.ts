@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { endOfTime, Times } from '../../../src/logs/parse/log-time.ts'
-import { parseTimeZone } from '../../../src/model/time-zone.ts'
+import { endOfTime, Times } from '../../../src/collect/logs/parse/log-time.ts'
+import { parseTimeZone } from '../../../src/model/time/time-zone.ts'
 
 function iso(text: string, zone: string, after?: string): string {
   const times = new Times(parseTimeZone(zone) ?? (() => 0), 0)

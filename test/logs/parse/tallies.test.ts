@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Tallies } from '../../../src/logs/parse/tallies.ts'
+import { Tallies } from '../../../src/collect/logs/parse/tallies.ts'
 import { logEvent } from '../../../testbed/scenes/logs.ts'
 
 const nowMs = Date.UTC(2026, 10, 27, 12)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { LogTriggers } from '../../../src/logs/parse/triggers.ts'
+import { LogTriggers } from '../../../src/collect/logs/parse/triggers.ts'
 import { logEvent } from '../../../testbed/scenes/logs.ts'
 
 const wall = Date.UTC(2026, 10, 27, 12)

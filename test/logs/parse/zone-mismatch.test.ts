@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { fittingZone, ZoneMismatchDetector } from '../../../src/logs/parse/zone-mismatch.ts'
+import { fittingZone, ZoneMismatchDetector } from '../../../src/collect/logs/parse/zone-mismatch.ts'
 
 const nowMs = Date.UTC(2026, 10, 27, 12)
 const minute = 60_000

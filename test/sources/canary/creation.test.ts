@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { errorCodes } from '../../../src/kafka/api.ts'
-import type { NewTopic } from '../../../src/kafka/create-topic.ts'
-import { canaryTopicConfigs } from '../../../src/model/canary-topic.ts'
-import { createWithFallbacks } from '../../../src/sources/canary/creation.ts'
+import { errorCodes } from '../../../src/collect/kafka/api.ts'
+import type { NewTopic } from '../../../src/collect/kafka/create-topic.ts'
+import { canaryTopicConfigs } from '../../../src/model/facts/canary-topic.ts'
+import { createWithFallbacks } from '../../../src/collect/sources/canary/creation.ts'
 
 const { invalidConfig, invalidReplicaAssignment, invalidReplicationFactor, policyViolation } = errorCodes
 const wanted: NewTopic = {

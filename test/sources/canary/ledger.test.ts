@@ -5,7 +5,7 @@ import {
   type Found,
   type Leadership,
   type RecordId,
-} from '../../../src/sources/canary/ledger.ts'
+} from '../../../src/collect/sources/canary/ledger.ts'
 
 const first: Leadership = { broker: 1, epoch: 4, returnedAt: undefined }
 const elected: Leadership = { broker: 2, epoch: 5, returnedAt: undefined }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { writtenAt } from '../../../src/sources/groups/oldest-records.ts'
+import { writtenAt } from '../../../src/collect/sources/groups/oldest-records.ts'
 
 // One minute on the monotonic clock corresponds to noon on the system clock.
 const now = { mono: 60_000, wall: Date.UTC(2026, 0, 1, 12) }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { RecordTimes } from '../../../src/sources/groups/record-times.ts'
+import { RecordTimes } from '../../../src/collect/sources/groups/record-times.ts'
 
 function seen(...polls: readonly (readonly [offset: number, at: number])[]): RecordTimes {
   const times = new RecordTimes()

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { fingerprintOf } from '../../../src/sources/zookeeper/sessions.ts'
+import { fingerprintOf } from '../../../src/collect/sources/zookeeper/sessions.ts'
 import { refused, seen, upWith, viewOf } from '../../support/views.ts'
 
 it('the fingerprint changes when a broker goes down that responded only at an unadvertised address', () => {

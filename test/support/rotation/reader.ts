@@ -1,7 +1,7 @@
 import { closeSync, openSync, writeSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { systemClock } from '../../../src/model/instant.ts'
-import { createFollower } from '../../../src/logs/follow/create-follower.ts'
+import { systemClock } from '../../../src/model/time/instant.ts'
+import { createFollower } from '../../../src/collect/logs/follow/create-follower.ts'
 
 // Runs as a child process: reader.ts PATTERN RECEIVED POSITIONS. On SIGTERM it prints its counters and exits.
 const [pattern = '', received = '', positions = ''] = process.argv.slice(2)

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import type { Liveness, KnownBrokers } from '../../../src/model/liveness.ts'
+import type { Liveness, KnownBrokers } from '../../../src/model/facts/liveness.ts'
 import {
   livenessChanged,
   knownBrokersChanged,
   statesChanged,
   type BrokerVerdict,
   type BrokerVerdicts,
-} from '../../../src/verdicts/brokers/brokers.ts'
+} from '../../../src/engine/subjects/brokers/brokers.ts'
 import { addressOf, down, liveness, knownBrokersOf, up } from '../../../testbed/scenes/facts.ts'
 
 describe('livenessChanged', () => {

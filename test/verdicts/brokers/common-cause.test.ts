@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { commonCauses } from '../../../src/verdicts/brokers/common-cause.ts'
+import { commonCauses } from '../../../src/engine/subjects/brokers/common-cause.ts'
 
 const ids = [1, 2, 3, 4]
 const links = ids.flatMap((follower) => ids.filter((id) => id !== follower).map((leader) => ({ follower, leader })))

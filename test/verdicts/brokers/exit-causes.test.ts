@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import type { LogEvent } from '../../../src/model/log-event.ts'
-import type { BrokerVerdict, BrokerVerdicts } from '../../../src/verdicts/brokers/brokers.ts'
-import type { DiskProblem } from '../../../src/verdicts/brokers/disks.ts'
-import { judgeExitCauses } from '../../../src/verdicts/brokers/exit-causes.ts'
+import type { LogEvent } from '../../../src/model/facts/log-event.ts'
+import type { BrokerVerdict, BrokerVerdicts } from '../../../src/engine/subjects/brokers/brokers.ts'
+import type { DiskProblem } from '../../../src/engine/subjects/brokers/disks.ts'
+import { judgeExitCauses } from '../../../src/engine/subjects/brokers/exit-causes.ts'
 import { parseText } from '../../logs/lines.ts'
 import { logsOf } from '../../../testbed/scenes/logs.ts'
 

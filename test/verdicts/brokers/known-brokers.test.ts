@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import type { KnownBrokers } from '../../../src/model/liveness.ts'
-import { plainKafka, serviceTraits } from '../../../src/model/service.ts'
-import type { Topology } from '../../../src/model/topology.ts'
-import { nextKnownBrokers } from '../../../src/verdicts/brokers/brokers.ts'
+import type { KnownBrokers } from '../../../src/model/facts/liveness.ts'
+import { plainKafka, serviceTraits } from '../../../src/model/facts/service.ts'
+import type { Topology } from '../../../src/model/facts/topology.ts'
+import { nextKnownBrokers } from '../../../src/engine/subjects/brokers/brokers.ts'
 import { addressOf, knownBrokersOf, topology } from '../../../testbed/scenes/facts.ts'
 
 const hour = 3_600_000

@@ -1,7 +1,7 @@
 /** Each of three brokers leads one partition, and some advertise an address that is not their own. */
 import { expect, it } from 'vitest'
-import { nextSteps } from '../../../src/advice/next-steps.ts'
-import { idsOf } from '../../../src/advice/recovery.ts'
+import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
+import { idsOf } from '../../../src/answers/advice/recovery.ts'
 import { addressOf, configs, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { presenceOf } from '../../../src/verdicts/brokers/presence.ts'
-import { sessionStateOf } from '../../../src/verdicts/brokers/session-state.ts'
+import { presenceOf } from '../../../src/engine/subjects/brokers/presence.ts'
+import { sessionStateOf } from '../../../src/engine/subjects/brokers/session-state.ts'
 import {
   described,
   ensemble,

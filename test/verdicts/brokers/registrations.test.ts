@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Znodes } from '../../../src/model/znodes.ts'
+import type { Znodes } from '../../../src/model/facts/znodes.ts'
 import { dead, ensemble, follows, notServing, leads, znodes } from '../../../testbed/scenes/coordinators.ts'
 import { configs, down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { endKind, type EndEvidence } from '../../../src/verdicts/brokers/session-ends.ts'
+import { endKind, type EndEvidence } from '../../../src/engine/subjects/brokers/session-ends.ts'
 
 const announced = (expiresAt: number, askedAt: number, errorMs = 500) => ({ expiresAt, askedAt, errorMs })
 const dead = 60_000

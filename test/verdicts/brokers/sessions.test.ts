@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest'
-import type { LogEvent } from '../../../src/model/log-event.ts'
-import type { SessionDump, Sessions } from '../../../src/model/sessions.ts'
+import type { LogEvent } from '../../../src/model/facts/log-event.ts'
+import type { SessionDump, Sessions } from '../../../src/model/facts/sessions.ts'
 import { emptyView, type FactName, type Facts, type View } from '../../../src/model/view.ts'
-import type { EnsembleServer } from '../../../src/model/zookeeper.ts'
-import type { BrokerVerdict, BrokerVerdicts } from '../../../src/verdicts/brokers/brokers.ts'
-import { liveSessions } from '../../../src/verdicts/brokers/live-sessions.ts'
+import type { EnsembleServer } from '../../../src/model/facts/zookeeper.ts'
+import type { BrokerVerdict, BrokerVerdicts } from '../../../src/engine/subjects/brokers/brokers.ts'
+import { liveSessions } from '../../../src/engine/subjects/brokers/live-sessions.ts'
 import {
   isNonBrokerSession,
   nextSessions,
   noSessions,
   type SessionHistory,
-} from '../../../src/verdicts/brokers/sessions.ts'
+} from '../../../src/engine/subjects/brokers/sessions.ts'
 import { logEvent } from '../../../testbed/scenes/logs.ts'
 import { instant } from '../../support/session-tracker.ts'
 import { server } from '../../support/synced-server.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { degradedAdvice } from '../../../src/advice/replication-faults.ts'
-import { nextWithoutMetadata, type MetadataInputs } from '../../../src/verdicts/brokers/without-metadata.ts'
+import { degradedAdvice } from '../../../src/answers/advice/replication-faults.ts'
+import { nextWithoutMetadata, type MetadataInputs } from '../../../src/engine/subjects/brokers/without-metadata.ts'
 import { down, knownBrokersOf, liveness, up } from '../../../testbed/scenes/facts.ts'
 import { ReplicatingCluster } from '../../support/replicating-cluster.ts'
 

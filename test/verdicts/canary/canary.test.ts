@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { CanaryError } from '../../../src/model/canary.ts'
-import { Store } from '../../../src/state/store.ts'
+import type { CanaryError } from '../../../src/model/facts/canary.ts'
+import { Store } from '../../../src/engine/store.ts'
 import { CanaryScene, only } from '../../support/canary-scene.ts'
 import { down, liveness, replicaEnds, topology, up } from '../../../testbed/scenes/facts.ts'
 import { startedAt, TestStore } from '../../../testbed/scenes/state.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { electionLosses } from '../../../src/verdicts/data-loss/election-loss.ts'
+import { electionLosses } from '../../../src/engine/subjects/data-loss/election-loss.ts'
 import { replicaEnds, topology, type PartitionSpec, type TopologySpec } from '../../../testbed/scenes/facts.ts'
 import { divergedLogs, ReplicatedLog, twoReplicas } from '../../support/replicated-log.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { topicsWithLostCopies } from '../../../src/verdicts/data-loss/lost-copies.ts'
-import { nextSteps } from '../../../src/advice/next-steps.ts'
-import { sentencesOf } from '../../../src/advice/step-text.ts'
-import { statusSummaryOf } from '../../../src/alerts/outgoing-alerts.ts'
+import { topicsWithLostCopies } from '../../../src/engine/subjects/data-loss/lost-copies.ts'
+import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
+import { sentencesOf } from '../../../src/answers/advice/step-text.ts'
+import { statusSummaryOf } from '../../../src/outputs/alerts/outgoing-alerts.ts'
 import { twoReplicas, type ReplicatedLog } from '../../support/replicated-log.ts'
 
 /** Broker 2 leads with 100 records. Broker 1 had 300. It is down, and so is broker 3. */

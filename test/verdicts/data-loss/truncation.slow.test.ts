@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { triggered } from '../../../src/verdicts/pace.ts'
+import { triggered } from '../../../src/engine/pace.ts'
 import { Prng } from '../../../testbed/prng.ts'
 import { commonLength, divergedLogs, ReplicatedLog, twoReplicas } from '../../support/replicated-log.ts'
 

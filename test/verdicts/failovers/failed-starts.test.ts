@@ -1,7 +1,7 @@
 /** A broker stops cleanly, and its starts then fail. */
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { nextSteps } from '../../../src/advice/next-steps.ts'
+import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
 import { logsOf } from '../../../testbed/scenes/logs.ts'
 import { watchedCluster, type WatchedCluster } from '../../incidents/watched-cluster.ts'
 import { parseText } from '../../logs/lines.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { headlineOf } from '../../../src/status/findings.ts'
+import { headlineOf } from '../../../src/answers/status/findings.ts'
 import { watchedCluster, type WatchedCluster } from '../../incidents/watched-cluster.ts'
 import { outcome } from '../../../testbed/scenes/stops.ts'
 

@@ -1,7 +1,7 @@
 /** Whether a healthy cluster resolves an alert whose fault is unknown. */
 import { expect, it } from 'vitest'
 import type { FactName } from '../../../src/model/sources.ts'
-import { isRefutedByHealth, type AlertName } from '../../../src/verdicts/faults/alerts.ts'
+import { isRefutedByHealth, type AlertName } from '../../../src/engine/tracking/faults/alerts.ts'
 import { liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 

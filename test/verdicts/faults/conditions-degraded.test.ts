@@ -1,10 +1,10 @@
 /** The conditions that rest on the verdicts about degraded brokers and the canary. */
 import { describe, expect, it } from 'vitest'
-import type { Degradation } from '../../../src/verdicts/brokers/degraded.ts'
-import type { CanaryCause } from '../../../src/verdicts/canary/canary.ts'
-import { nextConditions, type ConditionName, type ConditionState } from '../../../src/verdicts/faults/conditions.ts'
-import type { Judgement } from '../../../src/verdicts/judgement.ts'
-import { withMaintenance } from '../../../src/verdicts/faults/maintenance.ts'
+import type { Degradation } from '../../../src/engine/subjects/brokers/degraded.ts'
+import type { CanaryCause } from '../../../src/engine/subjects/canary/canary.ts'
+import { nextConditions, type ConditionName, type ConditionState } from '../../../src/engine/tracking/faults/conditions.ts'
+import type { Judgement } from '../../../src/engine/judgement.ts'
+import { withMaintenance } from '../../../src/engine/tracking/faults/maintenance.ts'
 import { down, liveness, offsets, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 

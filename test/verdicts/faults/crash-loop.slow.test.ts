@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
-import { judgeStop } from '../../../src/may-stop/may-stop.ts'
-import { planRestarts } from '../../../src/may-stop/restart-plan.ts'
-import { answerText } from '../../../src/may-stop/stop-text.ts'
-import { findingsOf } from '../../../src/status/findings.ts'
-import { overviewNodes } from '../../../src/status/overview-nodes.ts'
-import { noServers } from '../../../src/verdicts/what-if/processes.ts'
+import { judgeStop } from '../../../src/answers/may-stop/may-stop.ts'
+import { planRestarts } from '../../../src/answers/may-stop/restart-plan.ts'
+import { answerText } from '../../../src/answers/may-stop/stop-text.ts'
+import { findingsOf } from '../../../src/answers/status/findings.ts'
+import { overviewNodes } from '../../../src/answers/status/overview-nodes.ts'
+import { noServers } from '../../../src/engine/questions/what-if/processes.ts'
 import { watchedCluster, type WatchedCluster } from '../../incidents/watched-cluster.ts'
 
 const crash = (cluster: WatchedCluster) => cluster.kill(3).pass(10).start(3).pass(25)

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { conditionFamilies } from '../../../src/metrics/conditions.ts'
-import type { Ensemble } from '../../../src/model/zookeeper.ts'
+import { conditionFamilies } from '../../../src/outputs/metrics/conditions.ts'
+import type { Ensemble } from '../../../src/model/facts/zookeeper.ts'
 import { dead, ensemble, follows, leads, server } from '../../../testbed/scenes/coordinators.ts'
 import { down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'

@@ -1,7 +1,7 @@
 /** When a group is about to lose records, has committed beyond the log end, or has never committed in a partition. */
 import { describe, expect, it } from 'vitest'
-import { isOver } from '../../../src/verdicts/faults/group-hazards.ts'
-import { hazardsOf, type HazardKind } from '../../../src/verdicts/groups/hazards.ts'
+import { isOver } from '../../../src/engine/tracking/faults/group-hazards.ts'
+import { hazardsOf, type HazardKind } from '../../../src/engine/subjects/groups/hazards.ts'
 import { partition, Story } from './story.ts'
 
 const hour = 3_600

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { offsetsPartitionOf } from '../../../src/model/groups.ts'
-import { judgeStalledGroups } from '../../../src/verdicts/groups/stalled-groups.ts'
-import { health, type PartitionHealth } from '../../../src/verdicts/partitions/health.ts'
+import { offsetsPartitionOf } from '../../../src/model/facts/groups.ts'
+import { judgeStalledGroups } from '../../../src/engine/subjects/groups/stalled-groups.ts'
+import { health, type PartitionHealth } from '../../../src/engine/subjects/partitions/health.ts'
 import { layoutOf } from '../../support/views.ts'
 
 /** The expected partitions come from kafka-consumer-groups and from the coordinator's log. */

@@ -1,9 +1,9 @@
 /** Plays polls of one consumer group through the store. A test changes the fields between polls. */
-import { defaultLimits, type GroupLimit } from '../../../src/model/group-limits.ts'
-import type { Group } from '../../../src/model/groups.ts'
-import { groupSection } from '../../../src/state/groups-section.ts'
-import { isWithinLimits, lagBreaches, lossBreaches } from '../../../src/verdicts/groups/breaches.ts'
-import { verdictOnGroup } from '../../../src/verdicts/groups/states.ts'
+import { defaultLimits, type GroupLimit } from '../../../src/model/settings/group-limits.ts'
+import type { Group } from '../../../src/model/facts/groups.ts'
+import { groupSection } from '../../../src/outputs/state-file/groups-section.ts'
+import { isWithinLimits, lagBreaches, lossBreaches } from '../../../src/engine/subjects/groups/breaches.ts'
+import { verdictOnGroup } from '../../../src/engine/subjects/groups/states.ts'
 import { layoutOf } from '../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 

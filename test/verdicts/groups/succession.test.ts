@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { stemOf } from '../../../src/verdicts/groups/succession.ts'
+import { stemOf } from '../../../src/engine/subjects/groups/succession.ts'
 
 it.each([
   ['anonymous.3f2b8c1e-7a44-4d0e-9b1a-5c6d7e8f9a0b', 'anonymous.*'],

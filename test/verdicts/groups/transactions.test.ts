@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { BlockedPartition } from '../../../src/model/transactions.ts'
-import { hangingTransactions } from '../../../src/verdicts/groups/transactions.ts'
+import type { BlockedPartition } from '../../../src/model/facts/transactions.ts'
+import { hangingTransactions } from '../../../src/engine/subjects/groups/transactions.ts'
 import { configs, down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 

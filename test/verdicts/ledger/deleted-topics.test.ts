@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { unwritableSecondsOf } from '../../../src/verdicts/ledger/ledger.ts'
+import { unwritableSecondsOf } from '../../../src/engine/tracking/ledger/ledger.ts'
 import { liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 

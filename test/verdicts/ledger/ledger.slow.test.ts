@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { unwritableSecondsOf } from '../../../src/verdicts/ledger/ledger.ts'
+import { unwritableSecondsOf } from '../../../src/engine/tracking/ledger/ledger.ts'
 import {
   configs,
   down,

@@ -3,7 +3,7 @@ import {
   reasonOf,
   type LeaderChange,
   type LeaderChangeReason,
-} from '../../../src/verdicts/partitions/leader-changes.ts'
+} from '../../../src/engine/subjects/partitions/leader-changes.ts'
 
 /** Leader 1 of replicas 1, 2, 3, all in sync, hands over to 2 between two polls half a second apart. */
 const base: LeaderChange = {

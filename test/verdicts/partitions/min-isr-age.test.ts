@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { noConfigs } from '../../../src/model/configs.ts'
-import { minIsrAge } from '../../../src/verdicts/partitions/min-isr-age.ts'
+import { noConfigs } from '../../../src/model/facts/configs.ts'
+import { minIsrAge } from '../../../src/engine/subjects/partitions/min-isr-age.ts'
 import { seen, viewOf } from '../../support/views.ts'
 
 describe('the age of the min ISR values', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { TopicConfig } from '../../../src/model/configs.ts'
+import type { TopicConfig } from '../../../src/model/facts/configs.ts'
 import {
   minIsrPending,
   minIsrUnknown,
@@ -8,7 +8,7 @@ import {
   nextMinIsr,
   effectiveMinIsr,
   type MinIsr,
-} from '../../../src/verdicts/partitions/min-isr.ts'
+} from '../../../src/engine/subjects/partitions/min-isr.ts'
 import { configs, topology } from '../../../testbed/scenes/facts.ts'
 import { layoutOf } from '../../support/views.ts'
 

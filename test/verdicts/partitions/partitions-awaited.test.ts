@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import type { EligibleReplicas } from '../../../src/model/topology.ts'
-import { nextPartitionMemory } from '../../../src/verdicts/partitions/partition-memory.ts'
-import { judgeAwaited } from '../../../src/verdicts/partitions/partitions.ts'
+import type { EligibleReplicas } from '../../../src/model/facts/topology.ts'
+import { nextPartitionMemory } from '../../../src/engine/subjects/partitions/partition-memory.ts'
+import { judgeAwaited } from '../../../src/engine/subjects/partitions/partitions.ts'
 import { down, liveness, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 

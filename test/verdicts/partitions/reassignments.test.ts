@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { mapRows, type Reassignment } from '../../../src/model/topology.ts'
+import { mapRows, type Reassignment } from '../../../src/model/facts/topology.ts'
 import {
   addingReplicas,
   judgeMoves,
   nothingAdded,
   presumeAdded,
   type Adding,
-} from '../../../src/verdicts/partitions/reassignments.ts'
+} from '../../../src/engine/subjects/partitions/reassignments.ts'
 import { topology, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
 
 const of = (specs: Readonly<Record<string, readonly PartitionSpec[]>>) => topology({ topics: specs }).partitions

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { RowMap } from '../../../src/verdicts/partitions/row-map.ts'
+import { RowMap } from '../../../src/engine/subjects/partitions/row-map.ts'
 
 it('counts each row once, and only while it has a value', () => {
   const map = new RowMap<string>(3)

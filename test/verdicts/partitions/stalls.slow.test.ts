@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { hiddenLeader, pendingHighWatermark, type Topology } from '../../../src/model/topology.ts'
-import { reachOf } from '../../../src/verdicts/brokers/brokers.ts'
-import { judgeStalledGroups } from '../../../src/verdicts/groups/stalled-groups.ts'
-import { judgePartitions, noWriteEvidence } from '../../../src/verdicts/partitions/health.ts'
-import { triggered } from '../../../src/verdicts/pace.ts'
+import { hiddenLeader, pendingHighWatermark, type Topology } from '../../../src/model/facts/topology.ts'
+import { reachOf } from '../../../src/engine/subjects/brokers/brokers.ts'
+import { judgeStalledGroups } from '../../../src/engine/subjects/groups/stalled-groups.ts'
+import { judgePartitions, noWriteEvidence } from '../../../src/engine/subjects/partitions/health.ts'
+import { triggered } from '../../../src/engine/pace.ts'
 import {
   configs,
   down,

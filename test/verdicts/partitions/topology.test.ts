@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { compareTopology } from '../../../src/verdicts/partitions/topology.ts'
+import { compareTopology } from '../../../src/engine/subjects/partitions/topology.ts'
 import { topology, type TopologySpec } from '../../../testbed/scenes/facts.ts'
 
 describe('compareTopology', () => {

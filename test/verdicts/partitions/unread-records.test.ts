@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { BrokerEnds } from '../../../src/model/topology.ts'
+import type { BrokerEnds } from '../../../src/model/facts/topology.ts'
 import { configs, down, liveness, offsets, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 

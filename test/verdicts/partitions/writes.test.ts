@@ -1,7 +1,7 @@
 /** Whether a partition takes writes, as every output reads it, in stories of followers that do not answer the exporter. */
 import { describe, expect, it } from 'vitest'
-import { statusOf } from '../../../src/status/status.ts'
-import { writeStates } from '../../../src/verdicts/partitions/health.ts'
+import { statusOf } from '../../../src/answers/status/status.ts'
+import { writeStates } from '../../../src/engine/subjects/partitions/health.ts'
 import { configs, down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { offsetsWith } from '../../support/stalls.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'

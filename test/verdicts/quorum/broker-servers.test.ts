@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import type { QuorumDescription } from '../../../src/model/kraft.ts'
-import type { Ensemble } from '../../../src/model/zookeeper.ts'
-import { cutOffBrokers } from '../../../src/verdicts/quorum/broker-servers.ts'
+import type { QuorumDescription } from '../../../src/model/facts/kraft.ts'
+import type { Ensemble } from '../../../src/model/facts/zookeeper.ts'
+import { cutOffBrokers } from '../../../src/engine/subjects/quorum/broker-servers.ts'
 import {
   dead,
   described,

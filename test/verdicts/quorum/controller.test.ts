@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import type { Liveness, KnownBrokers } from '../../../src/model/liveness.ts'
-import { judgeBrokers } from '../../../src/verdicts/brokers/brokers.ts'
-import { countViewDisagreements } from '../../../src/verdicts/disagreements.ts'
-import { judgeController, type Controller } from '../../../src/verdicts/quorum/controller.ts'
+import type { Liveness, KnownBrokers } from '../../../src/model/facts/liveness.ts'
+import { judgeBrokers } from '../../../src/engine/subjects/brokers/brokers.ts'
+import { countViewDisagreements } from '../../../src/engine/subjects/disagreements.ts'
+import { judgeController, type Controller } from '../../../src/engine/subjects/quorum/controller.ts'
 import { down, liveness, knownBrokersOf, up } from '../../../testbed/scenes/facts.ts'
 
 const three = knownBrokersOf(1, 2, 3)

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { maxFormerServers, withoutLongGone } from '../../../src/model/former-servers.ts'
-import type { QuorumAnswer } from '../../../src/model/kraft.ts'
-import { nextKraft, type KraftMemory } from '../../../src/verdicts/quorum/kraft.ts'
+import { maxFormerServers, withoutLongGone } from '../../../src/model/facts/former-servers.ts'
+import type { QuorumAnswer } from '../../../src/model/facts/kraft.ts'
+import { nextKraft, type KraftMemory } from '../../../src/engine/subjects/quorum/kraft.ts'
 
 const many = Array.from({ length: 3 * maxFormerServers }, (_, i) => `pod-${i}:9093`)
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { nextMetadataLog, type MetadataLog } from '../../../src/verdicts/quorum/metadata-log.ts'
+import { nextMetadataLog, type MetadataLog } from '../../../src/engine/subjects/quorum/metadata-log.ts'
 import { described, replica } from '../../../testbed/scenes/coordinators.ts'
 
 /** Polls are a second apart, and follow epoch 7 at offset 5,000. Each is `epoch:high watermark:fetching broker:...`. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { KraftQuorum, QuorumAnswer } from '../../../src/model/kraft.ts'
-import { isZookeeperQuorumLost } from '../../../src/state/store.ts'
+import type { KraftQuorum, QuorumAnswer } from '../../../src/model/facts/kraft.ts'
+import { isZookeeperQuorumLost } from '../../../src/engine/store.ts'
 import {
   dead,
   described,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import type { Configs } from '../../../src/model/configs.ts'
-import type { KraftQuorum } from '../../../src/model/kraft.ts'
-import { quorumProofs } from '../../../src/verdicts/quorum/proof.ts'
+import type { Configs } from '../../../src/model/facts/configs.ts'
+import type { KraftQuorum } from '../../../src/model/facts/kraft.ts'
+import { quorumProofs } from '../../../src/engine/subjects/quorum/proof.ts'
 import {
   dead,
   described,

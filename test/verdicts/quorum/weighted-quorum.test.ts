@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { recoverQuorum } from '../../../src/advice/recovery.ts'
-import { weightedMargin, type WeightedVoter } from '../../../src/verdicts/quorum/weighted-quorum.ts'
+import { recoverQuorum } from '../../../src/answers/advice/recovery.ts'
+import { weightedMargin, type WeightedVoter } from '../../../src/engine/subjects/quorum/weighted-quorum.ts'
 import { dead, ensemble, follows, notServing, leads, threeSites } from '../../../testbed/scenes/coordinators.ts'
 import { Prng } from '../../../testbed/prng.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'

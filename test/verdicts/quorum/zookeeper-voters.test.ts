@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { Ensemble, EnsembleMember, Membership } from '../../../src/model/zookeeper.ts'
-import { nextVoters, type Voters } from '../../../src/verdicts/quorum/zookeeper-voters.ts'
+import type { Ensemble, EnsembleMember, Membership } from '../../../src/model/facts/zookeeper.ts'
+import { nextVoters, type Voters } from '../../../src/engine/subjects/quorum/zookeeper-voters.ts'
 import { dead, ensemble, follows, leads, membership, server, znodes } from '../../../testbed/scenes/coordinators.ts'
 
 const three = ensemble(leads(2), follows(), follows())

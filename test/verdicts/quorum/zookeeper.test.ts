@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import type { Znodes } from '../../../src/model/znodes.ts'
-import type { Ensemble, EnsembleServer } from '../../../src/model/zookeeper.ts'
-import { unknownQuorum, type QuorumVerdict } from '../../../src/verdicts/quorum/quorum.ts'
-import { judgeZookeeper, nextZookeeper, type ZookeeperMemory } from '../../../src/verdicts/quorum/zookeeper.ts'
+import type { Znodes } from '../../../src/model/facts/znodes.ts'
+import type { Ensemble, EnsembleServer } from '../../../src/model/facts/zookeeper.ts'
+import { unknownQuorum, type QuorumVerdict } from '../../../src/engine/subjects/quorum/quorum.ts'
+import { judgeZookeeper, nextZookeeper, type ZookeeperMemory } from '../../../src/engine/subjects/quorum/zookeeper.ts'
 import {
   dead,
   ensemble,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { changeBlocker } from '../../../src/verdicts/risks/change-blockers.ts'
+import { changeBlocker } from '../../../src/engine/questions/risks/change-blockers.ts'
 import { described, kraftQuorum, replica } from '../../../testbed/scenes/coordinators.ts'
 import { kraft } from '../../../testbed/scenes/scenes.ts'
 

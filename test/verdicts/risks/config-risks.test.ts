@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { plainKafka } from '../../../src/model/service.ts'
-import type { Configs } from '../../../src/model/configs.ts'
-import { judgeConfigRisks } from '../../../src/verdicts/risks/config-risks.ts'
+import { plainKafka } from '../../../src/model/facts/service.ts'
+import type { Configs } from '../../../src/model/facts/configs.ts'
+import { judgeConfigRisks } from '../../../src/engine/questions/risks/config-risks.ts'
 import { addressOf, configs, topology, type TopologySpec } from '../../../testbed/scenes/facts.ts'
 
 function risks(spec: TopologySpec, known?: Configs): string[] {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { Pod } from '../../../src/model/pods.ts'
-import { restartingPodsOf } from '../../../src/status/restarting-pods.ts'
+import type { Pod } from '../../../src/model/facts/pods.ts'
+import { restartingPodsOf } from '../../../src/answers/status/restarting-pods.ts'
 import { pod } from '../../support/pods.ts'
 import { killed, running, stopped, type Restarts } from '../../support/restarts.ts'
 

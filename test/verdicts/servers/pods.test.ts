@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { Pod } from '../../../src/model/pods.ts'
-import { placeServers } from '../../../src/verdicts/servers/pods.ts'
+import type { Pod } from '../../../src/model/facts/pods.ts'
+import { placeServers } from '../../../src/engine/questions/servers/pods.ts'
 import {
   described,
   ensemble,

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { noConfigs } from '../../../src/model/configs.ts'
-import type { BrokerView } from '../../../src/model/liveness.ts'
-import { parsePlacement } from '../../../src/model/observers.ts'
-import type { ServiceName } from '../../../src/model/service.ts'
-import { ConfigDraft, withoutConfigs } from '../../../src/sources/configs/draft.ts'
-import { outageSection } from '../../../src/state/snapshot.ts'
-import { restoreSnapshot } from '../../../src/state/snapshot-restore.ts'
-import { TopicRows } from '../../../src/state/snapshot-topics.ts'
-import { costsOfStopping } from '../../../src/verdicts/what-if/without.ts'
+import { noConfigs } from '../../../src/model/facts/configs.ts'
+import type { BrokerView } from '../../../src/model/facts/liveness.ts'
+import { parsePlacement } from '../../../src/model/facts/observers.ts'
+import type { ServiceName } from '../../../src/model/facts/service.ts'
+import { ConfigDraft, withoutConfigs } from '../../../src/collect/sources/configs/draft.ts'
+import { outageSection } from '../../../src/outputs/state-file/snapshot.ts'
+import { restoreSnapshot } from '../../../src/outputs/state-file/snapshot-restore.ts'
+import { TopicRows } from '../../../src/outputs/state-file/snapshot-topics.ts'
+import { costsOfStopping } from '../../../src/engine/questions/what-if/without.ts'
 import {
   addressOf,
   down,

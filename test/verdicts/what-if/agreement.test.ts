@@ -1,8 +1,8 @@
 /** The margin, may-stop and the next steps give one answer to "can this broker go?". */
 import { describe, expect, it } from 'vitest'
-import { nextSteps } from '../../../src/advice/next-steps.ts'
-import { marginSuffix } from '../../../src/status/margin-text.ts'
-import { decideStop, restartPlanOf } from '../../../src/may-stop/answers.ts'
+import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
+import { marginSuffix } from '../../../src/answers/status/margin-text.ts'
+import { decideStop, restartPlanOf } from '../../../src/answers/may-stop/answers.ts'
 import { described, kraftQuorum, replica } from '../../../testbed/scenes/coordinators.ts'
 import { withSymptoms } from '../../support/degraded.ts'
 import { configs, down, liveness, replicaEnds, up } from '../../../testbed/scenes/facts.ts'

@@ -1,6 +1,6 @@
 /** Stops that a count of the running in-sync replicas or voters would allow. */
 import { expect, it } from 'vitest'
-import { faultyPeer } from '../../../src/verdicts/what-if/shared-isrs.ts'
+import { faultyPeer } from '../../../src/engine/questions/what-if/shared-isrs.ts'
 import { ensemble, follows, leads } from '../../../testbed/scenes/coordinators.ts'
 import { cluster, everywhere, outcome } from '../../../testbed/scenes/stops.ts'
 import { turnFor } from '../../../testbed/scenes/turns.ts'

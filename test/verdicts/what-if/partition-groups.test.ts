@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { groupPartitions } from '../../../src/verdicts/what-if/partition-groups.ts'
+import { groupPartitions } from '../../../src/engine/questions/what-if/partition-groups.ts'
 import { configs } from '../../../testbed/scenes/facts.ts'
 import type { TestStore } from '../../../testbed/scenes/state.ts'
 import { ask, cluster, everywhere, on } from '../../../testbed/scenes/stops.ts'

@@ -1,6 +1,6 @@
 /** One fault must not change the answers about another that has nothing to do with it. */
 import { describe, expect, it } from 'vitest'
-import { nextSteps } from '../../../src/advice/next-steps.ts'
+import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
 import { configs, down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
 import { ReplicatingCluster } from '../../support/replicating-cluster.ts'
 import { offsetsWith } from '../../support/stalls.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { worstFailures } from '../../../src/verdicts/what-if/worst-failures.ts'
+import { worstFailures } from '../../../src/engine/questions/what-if/worst-failures.ts'
 import { addressOf, configs, down, liveness, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 

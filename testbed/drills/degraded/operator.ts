@@ -1,7 +1,7 @@
 /** An operator who does what the exporter's next steps say, and nothing else. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Status, StepStatus } from '../../../src/status/status-json.ts'
-import type { StopAnswer } from '../../../src/may-stop/answers.ts'
+import type { Status, StepStatus } from '../../../src/answers/status/status-json.ts'
+import type { StopAnswer } from '../../../src/answers/may-stop/answers.ts'
 import type { Outage, Site } from './outage.ts'
 
 /** How long a clean shutdown may take before the operator kills the broker. */

@@ -1,7 +1,7 @@
 /** The types of a drill in which one broker, the culprit, stays alive and does not work. `play.ts` runs it. */
-import type { Action } from '../../../src/advice/recovery.ts'
-import type { StepStatus } from '../../../src/status/status-json.ts'
-import type { StopAnswer } from '../../../src/may-stop/answers.ts'
+import type { Action } from '../../../src/answers/advice/recovery.ts'
+import type { StepStatus } from '../../../src/answers/status/status-json.ts'
+import type { StopAnswer } from '../../../src/answers/may-stop/answers.ts'
 import type { Cluster } from '../../types.ts'
 import type { RunningDrill } from '../scenario.ts'
 

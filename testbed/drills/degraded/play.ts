@@ -3,7 +3,7 @@
  * judged before and after that. Then an operator follows the next steps until the cluster is healthy.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Status } from '../../../src/status/status-json.ts'
+import type { Status } from '../../../src/answers/status/status-json.ts'
 import type { Cluster } from '../../types.ts'
 import { waitUntil } from '../../wait.ts'
 import { NumberedProducer } from '../../witness/numbered.ts'

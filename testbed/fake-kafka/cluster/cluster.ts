@@ -1,5 +1,5 @@
 /** A fake Kafka cluster: one TCP listener for each broker, and the dispatch of requests by API key. */
-import { apiKeys, type ApiName } from '../../../src/kafka/api.ts'
+import { apiKeys, type ApiName } from '../../../src/collect/kafka/api.ts'
 import { apiVersionsBody } from '../protocol/replies.ts'
 import { requestedTopicCount, type Request } from '../protocol/requests.ts'
 import { configsBody, reassignmentsBody, MetadataReplies, OffsetsReplies } from './replies.ts'

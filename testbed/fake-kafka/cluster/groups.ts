@@ -1,5 +1,5 @@
 /** The fake cluster's responses about consumer groups and their committed offsets. */
-import { Reader } from '../../../src/net/reader.ts'
+import { Reader } from '../../../src/collect/net/reader.ts'
 import { fetchBody } from '../protocol/fetch-replies.ts'
 import { describeGroupsBody, listGroupsBody, offsetFetchBody } from '../protocol/group-replies.ts'
 import { logEnd, type ClusterState, type TopicState } from './state.ts'

@@ -1,7 +1,7 @@
 /** The port of one broker of the fake cluster, and the faults that it can have. */
 import type net from 'node:net'
-import { nextSlice } from '../../../src/net/event-loop.ts'
-import { Writer } from '../../../src/net/writer.ts'
+import { nextSlice } from '../../../src/collect/net/event-loop.ts'
+import { Writer } from '../../../src/collect/net/writer.ts'
 import { FrameServer } from '../frame-server.ts'
 import { frameStart } from '../protocol/replies.ts'
 import { hasFlexibleResponse, parseRequest, requestedTopicCount, type Request } from '../protocol/requests.ts'

@@ -1,7 +1,7 @@
 /** Encodes the fake cluster's responses. Large responses are cached, so that the fake does not slow a benchmark down. */
-import { memoize } from '../../../src/model/memoize.ts'
-import { nextSlice } from '../../../src/net/event-loop.ts'
-import { Writer } from '../../../src/net/writer.ts'
+import { memoize } from '../../../src/model/helpers/memoize.ts'
+import { nextSlice } from '../../../src/collect/net/event-loop.ts'
+import { Writer } from '../../../src/collect/net/writer.ts'
 import {
   metadataHead,
   metadataTail,

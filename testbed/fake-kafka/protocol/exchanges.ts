@@ -1,6 +1,6 @@
 /** Responses that are written while their request is read. */
-import { Reader } from '../../../src/net/reader.ts'
-import { Writer } from '../../../src/net/writer.ts'
+import { Reader } from '../../../src/collect/net/reader.ts'
+import { Writer } from '../../../src/collect/net/writer.ts'
 import type { Request } from './requests.ts'
 
 /** The position of maxTimestamp in a record batch. */

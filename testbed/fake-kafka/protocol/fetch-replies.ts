@@ -1,6 +1,6 @@
-import { crc32c } from '../../../src/kafka/record-batch.ts'
-import { Reader } from '../../../src/net/reader.ts'
-import { Writer } from '../../../src/net/writer.ts'
+import { crc32c } from '../../../src/collect/kafka/record-batch.ts'
+import { Reader } from '../../../src/collect/net/reader.ts'
+import { Writer } from '../../../src/collect/net/writer.ts'
 
 export interface FakeBatch {
   readonly error: number

@@ -1,7 +1,7 @@
 /**
  * Encodes the responses about groups and log directories, in every version that the exporter supports.
  */
-import { Writer } from '../../../src/net/writer.ts'
+import { Writer } from '../../../src/collect/net/writer.ts'
 import { noTags } from './replies.ts'
 
 export interface FakeListedGroup {

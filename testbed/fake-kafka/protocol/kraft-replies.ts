@@ -1,8 +1,8 @@
 /**
  * Encodes the responses that only KRaft brokers and controllers send.
  */
-import { Writer } from '../../../src/net/writer.ts'
-import type { Address } from '../../../src/model/address.ts'
+import { Writer } from '../../../src/collect/net/writer.ts'
+import type { Address } from '../../../src/model/helpers/address.ts'
 import { noTags, type Tags } from './replies.ts'
 
 export interface FakeReplica {

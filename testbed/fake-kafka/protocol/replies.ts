@@ -1,7 +1,7 @@
 /**
  * Encodes the bodies of Kafka responses, in every version that the exporter supports.
  */
-import { Writer } from '../../../src/net/writer.ts'
+import { Writer } from '../../../src/collect/net/writer.ts'
 
 export interface FakePartition {
   readonly partition: number

@@ -1,5 +1,5 @@
-import { apiKeys, type ApiName } from '../../../src/kafka/api.ts'
-import { Reader } from '../../../src/net/reader.ts'
+import { apiKeys, type ApiName } from '../../../src/collect/kafka/api.ts'
+import { Reader } from '../../../src/collect/net/reader.ts'
 
 /** A request as a broker decodes it. */
 export interface Request {

@@ -1,4 +1,4 @@
-import { Writer } from '../../../src/net/writer.ts'
+import { Writer } from '../../../src/collect/net/writer.ts'
 import { noTags } from './replies.ts'
 
 export interface FakeProducer {

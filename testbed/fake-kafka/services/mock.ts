@@ -1,6 +1,6 @@
 /** Runs a `Service` on fake brokers, with a steady producer on each partition and one consumer group. */
-import { apiKeys, errorCodes } from '../../../src/kafka/api.ts'
-import { offsetsPartitionOf, offsetsTopic } from '../../../src/model/groups.ts'
+import { apiKeys, errorCodes } from '../../../src/collect/kafka/api.ts'
+import { offsetsPartitionOf, offsetsTopic } from '../../../src/model/facts/groups.ts'
 import { FakeBroker } from '../broker.ts'
 import { fetchBody } from '../protocol/fetch-replies.ts'
 import { describeGroupsBody, describeLogDirsBody, listGroupsBody, offsetFetchBody } from '../protocol/group-replies.ts'

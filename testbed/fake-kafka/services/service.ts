@@ -1,5 +1,5 @@
 /** What a mock of a Kafka service consists of, and the values of Apache Kafka from which the services differ. */
-import type { ApiName } from '../../../src/kafka/api.ts'
+import type { ApiName } from '../../../src/collect/kafka/api.ts'
 
 export type Versions = Readonly<Partial<Record<ApiName | 'LeaderAndIsr', readonly [number, number]>>>
 export type Values = Readonly<Record<string, string>>

@@ -2,7 +2,7 @@
  * What each service answers. None of this was recorded from a real service: a comment names the source of a behaviour,
  * and whatever has no source is an assumption. `owner/repository#1` is an issue or a pull request on GitHub.
  */
-import { errorCodes } from '../../../src/kafka/api.ts'
+import { errorCodes } from '../../../src/collect/kafka/api.ts'
 import {
   adminVersions,
   clientVersions,

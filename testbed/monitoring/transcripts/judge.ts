@@ -1,5 +1,5 @@
 /** Compares all messages of one route with what was done to the cluster, and with what was true. */
-import { groupBy } from '../../../src/model/group-by.ts'
+import { groupBy } from '../../../src/model/helpers/group-by.ts'
 import type { Unit } from '../../types.ts'
 import { nameOf } from '../alerts.ts'
 import { holds, isQuorumLost, isRepair, momentsBetween, type Facts } from './facts.ts'

@@ -1,5 +1,5 @@
 /** Prints each receiver's messages between the acts of the story, with the findings under them. */
-import { groupBy } from '../../../src/model/group-by.ts'
+import { groupBy } from '../../../src/model/helpers/group-by.ts'
 import type { Facts } from './facts.ts'
 import type { Finding } from './message-checks.ts'
 import { isShown, openingsOf, proseOf, type Message } from './message.ts'

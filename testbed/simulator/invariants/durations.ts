@@ -1,5 +1,5 @@
 /** Invariant 6: the counters, the failovers and the incidents give one duration, and it is the client's. */
-import type { Incident } from '../../../src/model/incident.ts'
+import type { Incident } from '../../../src/model/records/incident.ts'
 import { union, without } from '../../nights/oracle/periods.ts'
 import type { Injection } from '../../story/truth.ts'
 import { bounds } from '../bounds.ts'

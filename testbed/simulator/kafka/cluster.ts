@@ -1,5 +1,5 @@
 /** The simulated cluster as plain data, which can be forked. step.ts lets time pass, and faults.ts breaks things. */
-import { assignReplicas } from '../../../src/model/canary-topic.ts'
+import { assignReplicas } from '../../../src/model/facts/canary-topic.ts'
 import { canaryTopic, hasCanaryTopic, type Setup, type StartError, type Story, type TopicSetup } from '../story.ts'
 import { writeTo, type Leadership, type Write } from './partition.ts'
 

@@ -1,10 +1,10 @@
-/** The facts that come from brokers. Each method is one poll, and follows the source of the same name in src/sources/. */
-import type { BrokerConfig, Configs, TopicConfig } from '../../../src/model/configs.ts'
-import type { Disks } from '../../../src/model/disks.ts'
-import { intLists } from '../../../src/model/int-lists.ts'
-import type { Liveness, TargetState } from '../../../src/model/liveness.ts'
-import { failed } from '../../../src/model/result.ts'
-import type { EligibleReplicas, Elr, Layout, Reassignments, Topology } from '../../../src/model/topology.ts'
+/** The facts that come from brokers. Each method is one poll, and follows the source of the same name in src/collect/sources/. */
+import type { BrokerConfig, Configs, TopicConfig } from '../../../src/model/facts/configs.ts'
+import type { Disks } from '../../../src/model/facts/disks.ts'
+import { intLists } from '../../../src/model/helpers/int-lists.ts'
+import type { Liveness, TargetState } from '../../../src/model/facts/liveness.ts'
+import { failed } from '../../../src/model/helpers/result.ts'
+import type { EligibleReplicas, Elr, Layout, Reassignments, Topology } from '../../../src/model/facts/topology.ts'
 import { brokerOf, isOnFailedDisk, isServing, type Broker, type Cluster, type Partition } from '../kafka/cluster.ts'
 import { neededInSync } from '../kafka/partition.ts'
 import {
@@ -216,7 +216,7 @@ export class BrokerFacts {
     return isr.length < replicas.length && isr.length < (this.#topicConfigs.get(topic)?.minInsyncReplicas ?? 0)
   }
 
-  /** Reads what is due by the intervals of src/sources/configs/schedule.ts. `isRefresh`: everything, for a turn. */
+  /** Reads what is due by the intervals of src/collect/sources/configs/schedule.ts. `isRefresh`: everything, for a turn. */
   configs(at: number, isRefresh: boolean): Configs | undefined {
     const responding = this.responding()
     if (responding.length === 0) return undefined

@@ -1,5 +1,5 @@
 /** The fact of the source `canary`: one write a second through each leader, with the deadlines of the real canary. */
-import type { Canary, CanaryAttempt, CanaryBroker, CanaryError } from '../../../src/model/canary.ts'
+import type { Canary, CanaryAttempt, CanaryBroker, CanaryError } from '../../../src/model/facts/canary.ts'
 import { brokerOf, stepMs, type Cluster, type Partition } from '../kafka/cluster.ts'
 import { canaryTopic } from '../story.ts'
 import type { BrokerFacts } from './brokers.ts'

@@ -1,6 +1,6 @@
 /** The fact of the source `logs`: the lines that brokers write as they start and exit, read by the exporter's parser. */
-import type { LogEvent } from '../../../src/model/log-event.ts'
-import type { Logs } from '../../../src/model/logs.ts'
+import type { LogEvent } from '../../../src/model/facts/log-event.ts'
+import type { Logs } from '../../../src/model/facts/logs.ts'
 import { createParser } from '../exporter.ts'
 import type { Cluster, LifeEvent } from '../kafka/cluster.ts'
 import type { StartError } from '../story.ts'

@@ -6,7 +6,7 @@ import {
   type Commits,
   type Offsets,
   type ReplicaEnds,
-} from '../../../src/model/topology.ts'
+} from '../../../src/model/facts/topology.ts'
 import { isOnFailedDisk, type Broker, type Partition } from '../kafka/cluster.ts'
 import type { BrokerFacts } from './brokers.ts'
 import { instantAt } from './world.ts'

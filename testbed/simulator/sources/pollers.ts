@@ -2,10 +2,10 @@
  * Schedules the simulated sources by the paces and triggers of src/model/sources.ts. Each source polls at its own
  * moment of the second, so the facts lag each other, and the outputs may be read between two of them.
  */
-import type { KraftQuorum } from '../../../src/model/kraft.ts'
+import type { KraftQuorum } from '../../../src/model/facts/kraft.ts'
 import { sources, type Change, type FactName, type Facts } from '../../../src/model/sources.ts'
-import { sameLayout, type Offsets } from '../../../src/model/topology.ts'
-import { hasNewOfflineReplicas } from '../../../src/verdicts/pace.ts'
+import { sameLayout, type Offsets } from '../../../src/model/facts/topology.ts'
+import { hasNewOfflineReplicas } from '../../../src/engine/pace.ts'
 import type { Prng } from '../../prng.ts'
 import { refresh, type Exporter } from '../exporter.ts'
 import { stepMs, type Cluster } from '../kafka/cluster.ts'

@@ -1,9 +1,9 @@
 /** The facts about the quorum, from the ZooKeeper servers or controllers, or through a broker. */
-import type { KraftQuorum, QuorumAnswer, QuorumReplica } from '../../../src/model/kraft.ts'
-import { failed } from '../../../src/model/result.ts'
-import type { Sessions } from '../../../src/model/sessions.ts'
-import type { Znodes } from '../../../src/model/znodes.ts'
-import type { Ensemble, EnsembleServer, Membership } from '../../../src/model/zookeeper.ts'
+import type { KraftQuorum, QuorumAnswer, QuorumReplica } from '../../../src/model/facts/kraft.ts'
+import { failed } from '../../../src/model/helpers/result.ts'
+import type { Sessions } from '../../../src/model/facts/sessions.ts'
+import type { Znodes } from '../../../src/model/facts/znodes.ts'
+import type { Ensemble, EnsembleServer, Membership } from '../../../src/model/facts/zookeeper.ts'
 import type { Broker, Cluster, Voter } from '../kafka/cluster.ts'
 import { answersExporter, instantAt, silenceMs, silenceOf, voterAddress, voterHost } from './world.ts'
 

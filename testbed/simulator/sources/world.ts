@@ -1,5 +1,5 @@
 /** What all simulated sources share: the addresses of the servers, the clock, and which brokers get a request through. */
-import type { Instant } from '../../../src/model/instant.ts'
+import type { Instant } from '../../../src/model/time/instant.ts'
 import { isServing, type Broker, type Cluster } from '../kafka/cluster.ts'
 
 export const clusterId = 'simulated'

@@ -1,4 +1,4 @@
-# Generated from src/rules by `npm run docs`. templates/_rules.tpl fills in the placeholders.
+# Generated from src/outputs/rules by `npm run docs`. templates/_rules.tpl fills in the placeholders.
 defaults:
   runbookUrl: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md
   clusterLabels:

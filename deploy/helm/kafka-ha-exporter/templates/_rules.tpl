@@ -61,7 +61,7 @@ Each setting has a default here too, because `helm upgrade --reuse-values` does 
 {{- $json | fromJsonArray | toYaml }}
 {{- end }}
 
-{{/* The values of src/rules/placeholders.ts, as JSON. */}}
+{{/* The values of src/outputs/rules/placeholders.ts, as JSON. */}}
 {{- define "exporter.rulePlaceholders" }}
 {{- $labels := .clusterLabels }}
 {{- $own := without $labels "job" "namespace" "cluster" "kafka_cluster" }}

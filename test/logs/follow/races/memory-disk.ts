@@ -1,6 +1,6 @@
 import { basename } from 'node:path'
-import type { Disk, DiskFile, FileStat } from '../../../../src/logs/follow/disk.ts'
-import type { PositionDisk } from '../../../../src/logs/follow/positions.ts'
+import type { Disk, DiskFile, FileStat } from '../../../../src/collect/logs/follow/disk.ts'
+import type { PositionDisk } from '../../../../src/collect/logs/follow/positions.ts'
 
 /** The resolution of file timestamps. */
 const tickMs = 4

@@ -1,5 +1,5 @@
-import { createFollower } from '../../../../src/logs/follow/create-follower.ts'
-import type { Follower } from '../../../../src/logs/follow/follower.ts'
+import { createFollower } from '../../../../src/collect/logs/follow/create-follower.ts'
+import type { Follower } from '../../../../src/collect/logs/follow/follower.ts'
 import { MemoryDisk, type MemoryFile } from './memory-disk.ts'
 
 export interface Race {

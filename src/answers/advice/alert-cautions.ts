@@ -1,0 +1,157 @@
+/** Which cautions go with each alert. The facts narrow a caution or rule it out. Where they are unknown, it stays. */
+import { memoize } from '../../model/helpers/memoize.ts'
+import { brokers } from '../../model/text/text.ts'
+import { sessionStateOf } from '../../engine/subjects/brokers/session-state.ts'
+import { alertingKinds, type AlertName } from '../../engine/tracking/faults/alerts.ts'
+import type { Watched } from '../../engine/tracking/faults/fault.ts'
+import { faultsOf } from '../../engine/tracking/faults/faults.ts'
+import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
+import type { Situation } from '../../engine/situation.ts'
+import { obstaclesOf } from './cautions.ts'
+import { minIsrCautions } from './election-steps.ts'
+import { nextSteps } from './next-steps.ts'
+import { downBrokers, idsOf, startsBrokers } from './recovery.ts'
+import { caution, cautionWithReason, textOf, type Caution } from './sentences.ts'
+import { keepDisks, possiblyRunning, runningBrokersText, withEachCautionOnce } from './shared-cautions.ts'
+import { restartsBroker } from './step-guards.ts'
+
+interface Row {
+  /** The caution without any facts. It must hold beside any step. */
+  readonly fixed: readonly Caution[]
+  /** Returns undefined if the facts change nothing. */
+  readonly given?: (situation: Situation) => readonly Caution[] | undefined
+  /** The user of a managed service has no server or disk, but has clients and topics. */
+  readonly isForManaged?: true
+}
+
+/** The step that resumes or brings back a broker says itself when to restart it. */
+function hasBrokerToSpare(situation: Situation): boolean {
+  const recovered = nextSteps(situation).filter(startsBrokers).flatMap(idsOf)
+  return possiblyRunning(situation).some((id) => !recovered.includes(id))
+}
+
+const unlessStep = (which: string): Caution =>
+  caution('stop', `Do not restart ${which} unless a step says so.`, 'brokers_without_step')
+
+const noRestarts: Row = {
+  fixed: [unlessStep('running brokers')],
+  given: (situation) => (hasBrokerToSpare(situation) ? [unlessStep(runningBrokersText(situation))] : []),
+}
+
+const askFirst: Row = {
+  fixed: [caution('stop', 'Run may-stop before you restart another broker.', 'other_stop_unasked')],
+  given: (situation) => (situation.judgement.brokers.size === 1 || !hasBrokerToSpare(situation) ? [] : undefined),
+}
+
+const askBeforeAnyStop: Row = {
+  fixed: [
+    caution(
+      'stop',
+      'Run may-stop before you stop a broker: it may have the only complete copy of a partition.',
+      'any_stop_unasked',
+    ),
+  ],
+  given: (situation) => {
+    const steps = nextSteps(situation)
+    const isDecided = steps.some(restartsBroker) || obstaclesOf(situation, steps).length > 0
+    return isDecided ? selected(askFirst, situation) : undefined
+  },
+}
+
+/** A warning has no outage whose steps would forbid the next restart. A step that stops a broker has its own cautions. */
+const spareLastLeaders: Row = {
+  fixed: [],
+  given: (situation) => {
+    const { margins, controller } = situation.judgement
+    const running = possiblyRunning(situation)
+    const ids = running.filter((id) => (margins?.losses.get(id)?.leaderless ?? 0) > 0)
+    if (ids.length === 0 || nextSteps(situation).some(restartsBroker) || controller?.up === false) return []
+    const scope = ids.length === running.length ? 'brokers_without_step' : 'last_leaders'
+    return [
+      cautionWithReason('stop', `Do not restart ${brokers(ids, 'or')}`, 'that would take partitions offline', scope),
+    ]
+  },
+}
+
+const keepData: Row = {
+  fixed: [caution('change', "Keep the brokers' disks.")],
+  given: (situation) => {
+    const { awaited, reachable } = situation.judgement
+    const isKnown = reachable === true && awaited !== undefined && awaited.size > 0
+    const holders = isKnown ? [...awaited.keys()] : downBrokers(situation)
+    const replaced = nextSteps(situation).flatMap((step) => (step.action === 'replace_disk' ? idsOf(step) : []))
+    const ids = holders.filter((id) => !replaced.includes(id) && sessionStateOf(situation, id).sessionAlive !== true)
+    return ids.length === 0 ? [] : [keepDisks(ids)]
+  },
+}
+
+const keepMinIsr: Row = {
+  fixed: [caution('change', 'Do not change min.insync.replicas unless a step says so.')],
+  given: (situation) => {
+    const { mode, hasMetadata, health } = situation.judgement
+    // The ISR of an offline partition shows whether Kafka uses eligible leader replicas, even in old metadata.
+    const isKnown = mode === 'zookeeper' || hasMetadata || (health?.leaderless ?? 0) > 0
+    return isKnown ? minIsrCautions(situation) : undefined
+  },
+  isForManaged: true,
+}
+
+const spareConsumers: Row = {
+  fixed: [cautionWithReason('stop', 'Do not restart consumers', 'that would prolong the stall', 'consumers')],
+  isForManaged: true,
+}
+
+const untilVoterIsBack = (voter: string): Caution =>
+  caution('stop', `Do not restart another ${voter} until the missing one is back.`, 'voters')
+
+const spareVoters: Row = {
+  fixed: [untilVoterIsBack('voter')],
+  given: ({ judgement: { quorums } }) =>
+    quorums.size === 1 ? [untilVoterIsBack(quorums.has('kraft') ? 'controller' : 'ZooKeeper server')] : undefined,
+}
+
+/** Of two cautions with the same scope, a text has the one of the earlier alert. */
+const rows: Readonly<Partial<Record<AlertName, readonly Row[]>>> = {
+  KafkaHaClusterUnreachable: [keepData],
+  KafkaPartitionsLeaderless: [keepData, keepMinIsr],
+  KafkaPartitionsUnderMinIsr: [keepMinIsr],
+  KafkaBrokerDown: [spareLastLeaders, askFirst],
+  KafkaBrokerUnregistered: [askFirst],
+  KafkaBrokerNotAcceptingConnections: [askFirst],
+  KafkaBrokerCrashLooping: [askFirst],
+  KafkaPartitionsUnderReplicated: [askFirst],
+  KafkaLogDirOffline: [askFirst],
+  KafkaBrokerDegraded: [askBeforeAnyStop],
+  KafkaQuorumLost: [noRestarts],
+  KafkaPartitionLeadersUnreachable: [noRestarts],
+  KafkaAcksAllWritesStalled: [noRestarts],
+  KafkaControllerUnableToAct: [noRestarts],
+  KafkaNoBrokerFailureMargin: [noRestarts],
+  KafkaMigrationUnsafe: [noRestarts],
+  KafkaQuorumNoFailureMargin: [spareVoters],
+  KafkaConsumerGroupsStalled: [spareConsumers],
+}
+
+function selected({ fixed, given, isForManaged }: Row, situation: Situation): readonly Caution[] {
+  const { service, brokers: known } = situation.judgement
+  if (service.isManaged && isForManaged !== true) return []
+  return known.size === 0 ? fixed : (given?.(situation) ?? fixed)
+}
+
+/** For a rule that has no text from the exporter. Empty if the alert has no caution. */
+export function fixedCautionOf(name: AlertName): string {
+  return textOf((rows[name] ?? []).flatMap(({ fixed }) => fixed))
+}
+
+export function cautionsOfAlert(situation: Situation, name: AlertName): readonly Caution[] {
+  return withEachCautionOnce((rows[name] ?? []).flatMap((row) => selected(row, situation)))
+}
+
+/** The cautions of all alerts whose faults hold, because a message shows the steps of only one of its alerts. */
+export const cautionsOfAlerts = memoize((situation: Watched): readonly Caution[] => {
+  const holding = (Object.keys(rows) as AlertName[]).filter((name) => {
+    const kinds = alertingKinds.filter((kind) => faultKinds[kind].alert.name === name)
+    return faultsOf(situation, kinds).some(({ holds }) => holds === true)
+  })
+  return withEachCautionOnce(holding.flatMap((alert) => cautionsOfAlert(situation, alert)))
+})

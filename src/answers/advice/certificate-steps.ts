@@ -1,0 +1,23 @@
+/** The steps for TLS certificates that clients reject. */
+import { groupBy } from '../../model/helpers/group-by.ts'
+import { isLockedOut, rejectedCertificates } from '../../engine/questions/servers/certificates.ts'
+import type { Situation } from '../../engine/situation.ts'
+import type { Step } from './recovery.ts'
+
+export function renewalSteps(situation: Situation): readonly Step[] {
+  return [...groupBy(rejectedCertificates(situation), ({ kind }) => kind)].flatMap(([kind, servers]): Step[] => {
+    const targets = servers.map(({ member }) => ({ id: member, name: member }))
+    if (kind === 'client') return []
+    return [{ action: 'renew_certificate', kind, targets, needed: targets.length, reason: 'certificate_expired' }]
+  })
+}
+
+/** A server that only seems down because of its certificate needs no start, no network check and no failover. */
+export function withoutLockedOut(situation: Situation, steps: readonly Step[]): readonly Step[] {
+  if (rejectedCertificates(situation).length === 0) return steps
+  return steps.flatMap((step) => {
+    const targets = step.targets.filter(({ id }) => !isLockedOut(situation, step.kind, id))
+    if (step.reason === 'certificate_expired' || targets.length === step.targets.length) return [step]
+    return targets.length === 0 ? [] : [{ ...step, targets, needed: Math.min(step.needed, targets.length) }]
+  })
+}

@@ -1,0 +1,44 @@
+/** Words the brokers' settings that the KRaft controllers need, and what happens without them. */
+import { hiddenValue } from '../../model/facts/controller-settings.ts'
+import { list } from '../../model/text/text.ts'
+import type { BrokerSetting, HarmfulKey } from '../../engine/questions/migration/settings.ts'
+
+export const settingEffects: Readonly<Record<HarmfulKey, string>> = {
+  'default.replication.factor': 'gives new topics fewer replicas',
+  'delete.topic.enable': 'allows topic deletion',
+  'unclean.leader.election.enable': 'allows unclean leader elections',
+  'create.topic.policy.class.name': 'skips the policy for new topics',
+  'alter.config.policy.class.name': 'skips the policy for config changes',
+  'remote.log.storage.system.enable': 'rejects the configs of tiered topics',
+  'authorizer.class.name': 'checks no ACLs',
+  'zookeeper.set.acl': 'creates unprotected znodes',
+}
+
+export const whySettingsAreUnread =
+  'Controllers describe their settings from Kafka 3.7 on. With an authorizer, they know the ACLs only after the copy of the metadata.'
+
+const standardAuthorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
+const kafkasAuthorizers = ['kafka.security.authorizer.AclAuthorizer', standardAuthorizer]
+
+/** The value for the controllers, or how to find it. */
+function choose({ key, values }: BrokerSetting): { readonly value: string } | { readonly hint: string } {
+  const [value = ''] = values
+  if (values.includes(hiddenValue)) return { hint: "copy it from a broker's config" }
+  if (key === 'authorizer.class.name' && value !== '')
+    return values.every((each) => kafkasAuthorizers.includes(each))
+      ? { value: standardAuthorizer }
+      : { hint: `${value}, or its variant for KRaft` }
+  if (values.length > 1)
+    return { hint: `the brokers disagree: ${list(values.map((each) => (each === '' ? 'not set' : each)))}` }
+  return value === '' ? { hint: 'not set on the brokers' } : { value }
+}
+
+/** For a sentence. */
+export function settingText(setting: BrokerSetting): string {
+  const choice = choose(setting)
+  return 'value' in choice ? `${setting.key}=${choice.value}` : `${setting.key} (${choice.hint})`
+}
+
+/** For controller.properties. A setting without a certain value is a comment. */
+export const propertyLine = (setting: BrokerSetting): string =>
+  `${'value' in choose(setting) ? '' : '# '}${settingText(setting)}`

@@ -1,0 +1,130 @@
+/**
+ * Decides what to do about a log directory that is filling up or offline. The steps recommend a broker restart for an
+ * offline directory, because Kafka retries such a directory only at startup. Brokers are restarted one at a time. A
+ * restart is deferred if waiting would make it safer.
+ */
+import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
+import { maxIsrShrinkMs } from '../../engine/subjects/brokers/failover-timing.ts'
+import { stallCauses } from '../../engine/subjects/partitions/stall-causes.ts'
+import { logDirProblems } from '../../engine/subjects/brokers/log-dirs.ts'
+import type { Situation } from '../../engine/situation.ts'
+import { canFailOverWithout } from '../../engine/questions/what-if/quorums.ts'
+import { costsOfStopping } from '../../engine/questions/what-if/without.ts'
+import { brokerStep, recoverBrokers, type Action, type Reason, type Step } from './recovery.ts'
+import { surveyOf } from '../../engine/questions/what-if/start-order.ts'
+import type { Cause } from '../../engine/questions/what-if/objections.ts'
+import { degradedAdvice, stopsBroker } from './replication-faults.ts'
+
+/** Why the restart of a broker with an offline log directory has to wait. */
+export type Deferral =
+  | { readonly until: 'failover_works' }
+  /** Another member of an ISR may not work, and it is not known yet whether it does. */
+  | { readonly until: 'others_replicate' }
+  /**
+   * `partitions` partitions need this broker until other replicas are in sync. The brokers in `down` must start first.
+   * `faulty` is in the ISR, but does not replicate.
+   */
+  | {
+      readonly until: 'in_sync'
+      readonly partitions: number
+      readonly down: readonly number[]
+      readonly faulty?: number | undefined
+    }
+  | { readonly until: 'restarted'; readonly broker: number }
+
+export interface DiskAdvice {
+  readonly disk: DiskProblem
+  readonly steps: readonly Step[]
+  readonly deferral: Deferral | undefined
+}
+
+/** The advice for each log directory with a problem. */
+export function diskAdvice(situation: Situation): readonly DiskAdvice[] {
+  const { brokers } = situation.judgement
+  const all = logDirProblems(situation)
+  const offlineOn = new Set(all.flatMap(({ broker, state }) => (state === 'filling' ? [] : [broker])))
+  // A degraded broker that has to be stopped stays down until it is repaired, and its start then retries the directory.
+  const stopped = degradedAdvice(situation).find(({ steps }) => steps.some(stopsBroker))?.broker
+  const deferrals = deferralsOf(
+    situation,
+    [...offlineOn].filter((id) => id !== stopped),
+    stopped,
+  )
+  return all.map((disk): DiskAdvice => {
+    const { broker, path, state, usableBytes } = disk
+    const step = (action: Action, reason: Reason): Step => ({ ...brokerStep(action, [broker], reason), detail: path })
+    if (state === 'filling') {
+      const lastFreeBytes = brokers.get(broker)?.state === 'down' ? usableBytes : undefined
+      return { disk, steps: [{ ...step('make_room', 'disk_filling'), lastFreeBytes }], deferral: undefined }
+    }
+    const reason = state === 'full' ? 'disk_full' : 'disk_failed'
+    const deferral = deferrals.get(broker)
+    const starts = deferral?.until === 'in_sync' ? recoverBrokers(situation, deferral.down, 'down') : []
+    const next = deferral === undefined && broker !== stopped ? [step('restart', reason)] : starts
+    return { disk, steps: [step(repairOf(situation, disk), reason), ...next], deferral }
+  })
+}
+
+/** The advice for the offline log directories that stall writes. */
+export function stallingDirs(situation: Situation): readonly DiskAdvice[] {
+  const { logDirs } = stallCauses(situation)
+  return diskAdvice(situation).filter(({ disk }) =>
+    logDirs.some(({ broker, path }) => broker === disk.broker && path === disk.path),
+  )
+}
+
+function repairOf(situation: Situation, { broker, state }: DiskProblem): Action {
+  if (state === 'full') return 'make_room'
+  return surveyOf(situation).lastCopies.has(broker) ? 'repair' : 'replace_disk'
+}
+
+/** Lets at most one of these brokers restart now. For each of the others, returns the reason why it has to wait. */
+function deferralsOf(
+  situation: Situation,
+  brokers: readonly number[],
+  stopped: number | undefined,
+): ReadonlyMap<number, Deferral> {
+  const deferrals = new Map<number, Deferral>()
+  let chosen = stopped
+  for (const broker of brokers) {
+    const deferral = deferralOf(situation, broker)
+    if (deferral !== undefined) deferrals.set(broker, deferral)
+    else if (chosen === undefined) chosen = broker
+    else deferrals.set(broker, { until: 'restarted', broker: chosen })
+  }
+  return deferrals
+}
+
+/**
+ * What a restart must not cost while other replicas can still come back. Waiting cannot help a partition that has no
+ * other replicas, or whose other replicas are all in offline log directories. Its cost has another cause, and does not
+ * defer the restart.
+ */
+const avoidableCosts: readonly Cause[] = ['leaderless', 'unwritable', 'faulty_replica']
+
+/**
+ * A stall casts doubt on the other replicas, but only for as long as Kafka needs to remove a faulty one from the ISR. If
+ * this broker's directory still stalls writes after that, the restart is the cure.
+ */
+function doubtsOf(situation: Situation, broker: number): readonly Cause[] {
+  const { logDirs, lastedMs } = stallCauses(situation)
+  const isCause = logDirs.some((disk) => disk.broker === broker) && lastedMs >= maxIsrShrinkMs(situation, broker)
+  return isCause ? ['silent_replica'] : ['stalled', 'canary_failing', 'silent_replica']
+}
+
+function deferralOf(situation: Situation, broker: number): Deferral | undefined {
+  if (!canFailOverWithout(situation, broker)) return { until: 'failover_works' }
+  const all = costsOfStopping(situation, broker)
+  const costs = all.filter(({ cause }) => avoidableCosts.includes(cause))
+  if (costs.length === 0)
+    return all.some(({ cause }) => doubtsOf(situation, broker).includes(cause))
+      ? { until: 'others_replicate' }
+      : undefined
+  const isDown = (id: number): boolean => situation.judgement.brokers.get(id)?.state === 'down'
+  const down = new Set(costs.flatMap(({ missing = [] }) => missing.filter(isDown)))
+  // A partition with a faulty replica may be among those that lose their writes.
+  const losses = costs.filter(({ cause }) => cause !== 'faulty_replica')
+  const partitions = (losses.length > 0 ? losses : costs).reduce((sum, cost) => sum + (cost.partitions?.count ?? 0), 0)
+  const faulty = costs.find(({ cause }) => cause === 'faulty_replica')?.brokers?.[0]
+  return { until: 'in_sync', partitions, down: [...down].sort((a, b) => a - b), faulty }
+}

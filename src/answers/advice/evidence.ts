@@ -1,0 +1,50 @@
+/**
+ * A step is only as bold as its evidence. An action that can do harm needs a reason that shows its cause, so a new
+ * reason justifies none until it is listed here.
+ */
+import type { Situation } from '../../engine/situation.ts'
+import type { Action, Reason, Step } from './recovery.ts'
+
+/** Other brokers or the canary show these faults, so they never rest on the exporter's probe alone. */
+const brokenReplication: readonly Reason[] = ['not_writing', 'not_replicating', 'not_fetched_from', 'isolated']
+
+/** What a stop or an election would cost is ruled out where the step is planned, because that decides what to do instead. */
+export const justifiedBy: Readonly<Record<Action, readonly Reason[] | 'any'>> = {
+  kill: brokenReplication,
+  stop: brokenReplication,
+  restart: [
+    'disk_full',
+    'disk_failed',
+    'not_registered',
+    'not_electing',
+    'stuck',
+    'finalized_early',
+    'broker_not_ready',
+  ],
+  replace_disk: ['disk_failed'],
+  replace_controller: ['not_electing', 'disputed'],
+  replace_voter: ['new_disk'],
+  elect_leader: ['no_eligible_leader'],
+  reorder_replicas: ['no_eligible_leader'],
+  remove_throttle: ['throttled'],
+  raise_throttle: ['throttled'],
+  start: 'any',
+  resume: 'any',
+  bring_back: 'any',
+  wait: 'any',
+  make_room: 'any',
+  repair: 'any',
+  check_broker: 'any',
+  check_network: 'any',
+  check_settings: 'any',
+  escalate: 'any',
+  renew_certificate: 'any',
+}
+
+/** Replaces an action that its evidence does not justify with one that does no harm. */
+export function withinEvidence({ judgement }: Situation, step: Step): Step {
+  const reasons = justifiedBy[step.action]
+  if (reasons !== 'any' && !reasons.includes(step.reason)) return { ...step, action: 'check_broker' }
+  // Without the ISRs, any disk may hold the last copy of a partition.
+  return step.action === 'replace_disk' && judgement.partitions === undefined ? { ...step, action: 'repair' } : step
+}

@@ -1,0 +1,133 @@
+/** The words for steps about brokers that do not answer, and whose partitions have not failed over. */
+import { addressText } from '../../model/helpers/address.ts'
+import { brokers, capitalize, truncate } from '../../model/text/text.ts'
+import { configuredIsrShrinkMs } from '../../engine/subjects/brokers/failover-timing.ts'
+import { downReasonOf, type Situation } from '../../engine/situation.ts'
+import { idsOf, type Step } from './recovery.ts'
+import { byNumber, clauseOf, targetsText, type Words } from './step-words.ts'
+import { shownFaults } from '../../engine/tracking/faults/faults.ts'
+
+type Judged = Pick<Situation, 'judgement'>
+
+/** States that brokers are still alive although the exporter cannot reach them. `subject` names the brokers. */
+export function sessionAliveClause({ judgement }: Judged, subject: string): string {
+  return `${judgement.mode === 'kraft' ? 'the controller' : 'ZooKeeper'} still receives heartbeats from ${subject}`
+}
+
+export const sessionAliveText = (state: Judged, subject: string): string =>
+  capitalize(sessionAliveClause(state, subject))
+
+export const failoverWords: Words = (step, state) => ({
+  instruction: `Wait for the failover from ${targetsText(step)}.`,
+  saidBy: 'forecast',
+  details:
+    shownFaults(state, ['controller_silent']).length > 0
+      ? [
+          'Other brokers take over only if the active controller works, but it does not respond: check the controller first.',
+        ]
+      : [
+          `Other brokers take over ${whenText(step.notBefore, `${step.hangs === true ? 'only if' : 'when'} the session expires`)}.`,
+          ...otherwiseText(step, state),
+        ],
+  cautions: [],
+})
+
+export function isrShrinkText(situation: Situation): string {
+  const ms = configuredIsrShrinkMs(situation)
+  return ms === undefined ? 'within 45 s, by default' : `within ${Math.ceil(ms / 1_000)} s`
+}
+
+export const isrShrinkWords: Words = (step, state) => ({
+  instruction: `Wait for ${targetsText(step)} to leave the ISR.`,
+  saidBy: 'forecast',
+  details: [
+    `Kafka removes ${targetsText(step)} from the ISR ${whenText(step.notBefore, isrShrinkText(state))}.`,
+    ...(step.notBefore === undefined ? [noChangeText(state)] : []),
+  ],
+  cautions: [],
+})
+
+export const sessionAliveWords: Words = (step, state) => {
+  const it = byNumber(step, 'it', 'them')
+  const hangs = idsOf(step).some((id) => downReasonOf(state.judgement, id) === 'hung')
+  const cure = state.judgement.service.isManaged
+    ? 'open a support case'
+    : hangs
+      ? silenceCheck(targetsText(step))
+      : `check that advertised.listeners has the right address${advertisedText(step, state)}`
+  // Without a quorum, clients can fail whatever the state of this broker is.
+  const otherwise = state.judgement.lostQuorums.size > 0 ? '' : `; if not, ${cure}`
+  return {
+    instruction: `Check the network between the exporter and ${targetsText(step)}.`,
+    saidBy: 'details',
+    details: [
+      `${sessionAliveText(state, targetsText(step))}.`,
+      `If clients are served, fix the network between the exporter and ${it}${otherwise}.`,
+    ],
+    cautions: [],
+  }
+}
+
+export const overdueWords: Words = (step, state) =>
+  step.action === 'check_network'
+    ? {
+        instruction: 'Check whether clients are served.',
+        saidBy: 'details',
+        details: [
+          'No failover has happened for a minute.',
+          `If clients are served, fix the network between the exporter and ${targetsText(step)}.`,
+        ],
+        cautions: [],
+      }
+    : {
+        instruction: `If clients are not served, ${clauseOf(step)}.`,
+        saidBy: 'details',
+        details: [`If not, make sure that ${hasQuorumText(state)}, then ${clauseOf(step)}.`],
+        cautions: [],
+      }
+
+/** What to do if the failover does not come. `check` exits long before it could see that for itself. */
+function otherwiseText(step: Step, state: Judged): readonly string[] {
+  if (step.hangs !== true) {
+    if (step.notBefore !== undefined) return step.notBefore === 0 ? [noChangeText(state)] : []
+    const running = `If ${targetsText(step)} ${byNumber(step, 'is', 'are')} running`
+    return [
+      `${running}, check the network and advertised.listeners${advertisedText(step, state)}.`,
+      noChangeText(state),
+    ]
+  }
+  const hung = idsOf(step).filter((id) => downReasonOf(state.judgement, id) === 'hung')
+  // Brokers also hang while they wait for a quorum.
+  const premise = state.judgement.quorums.size > 0 ? '' : ` and ${hasQuorumText(state)}`
+  return [
+    `A broker that does not respond can keep its session: if clients still fail in 30 s${premise}, ${silenceCheck(brokers(hung))}.`,
+  ]
+}
+
+/** A broker that accepts no new connections looks to the exporter like one that hangs, but serves its other clients. */
+function silenceCheck(servers: string): string {
+  return `look in the log of ${servers} for a connection or open file limit, and check whether the disk hangs`
+}
+
+function advertisedText(step: Step, { judgement }: Judged): string {
+  const address = step.targets.length === 1 ? judgement.brokers.get(idsOf(step)[0] ?? -1)?.address : undefined
+  return address === undefined ? '' : ` (now ${truncate(addressText(address), 100)})`
+}
+
+function noChangeText(state: Judged): string {
+  const suspect = state.judgement.quorums.size > 0 ? "the active controller's log" : `that ${hasQuorumText(state)}`
+  return `If nothing has changed in a minute, check ${suspect}.`
+}
+
+function hasQuorumText(state: Judged): string {
+  return `${quorumName(state)} ${state.judgement.coordinator === 'kraft' ? 'have' : 'has'} a quorum`
+}
+
+function whenText(seconds: number | undefined, unknown: string): string {
+  return seconds === undefined ? unknown : seconds === 0 ? 'at any moment' : `in ${seconds} s`
+}
+
+export function quorumName({ judgement }: Judged): string {
+  if (!judgement.service.hasQuorum) return "the cluster's metadata store"
+  return judgement.coordinator === 'kraft' ? 'the controllers' : 'ZooKeeper'
+}

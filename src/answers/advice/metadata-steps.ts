@@ -1,0 +1,94 @@
+/** The steps and sentences for a quorum without the cluster's metadata, and for a broker that exits because of its ids. */
+import { missingMetadata } from '../../engine/subjects/quorum/missing-metadata.ts'
+import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
+import type { Situation } from '../../engine/situation.ts'
+import type { Action, Reason, Step } from './recovery.ts'
+import { caution, type Caution } from './sentences.ts'
+import { targetsText, type Words } from './step-words.ts'
+
+const changes: readonly Action[] = ['start', 'bring_back', 'restart', 'stop', 'kill', 'replace_controller']
+const forecasts: readonly Reason[] = ['failover', 'leaves_isr', 'election']
+const effects: readonly Reason[] = [
+  'wrong_disk',
+  'cut_off',
+  'not_registered',
+  'registering',
+  'overdue',
+  ...forecasts,
+  'starting',
+  'unclean_election',
+]
+
+/** Whether the step cannot succeed without the metadata, or treats an effect of its loss. */
+const needsMetadata = ({ kind, action, reason }: Step): boolean =>
+  kind === 'broker' && (changes.includes(action) || effects.includes(reason))
+
+/** Puts the metadata before the steps that need it. If only the exporter may be wrong, those stay, but promise nothing. */
+export function withMetadataFirst(situation: Situation, steps: readonly Step[]): readonly Step[] {
+  const missing = steps.some(needsMetadata) ? missingMetadata(situation) : undefined
+  if (missing === undefined) return steps
+  const { quorum, servers, evidence } = missing
+  const first: Step = {
+    ...(evidence === 'vanished'
+      ? { action: 'repair', reason: quorum === 'kraft' ? 'metadata_log_lost' : 'znodes_lost' }
+      : { action: 'check_settings', reason: 'metadata_missing' }),
+    kind: quorum === 'kraft' ? 'controller' : 'zookeeper',
+    targets: servers.map((id) => ({ id, name: id })),
+    needed: servers.length,
+  }
+  return [
+    first,
+    ...steps.filter((step) => (evidence === 'not_found' ? !forecasts.includes(step.reason) : !needsMetadata(step))),
+  ]
+}
+
+/** The usual "fix" for a wrong cluster id lets the broker join an empty cluster, which may delete its partitions. */
+const keepIdentity = caution('change', "Do not delete or edit a broker's meta.properties, or format its disk.")
+
+export const znodesLostWords: Words = () => ({
+  instruction: 'Stop ZooKeeper, restore its dataDir and dataLogDir, and start it.',
+  cautions: [
+    caution(
+      'start',
+      'Do not start or restart any broker until ZooKeeper has its data again: the broker would exit, because the cluster id is gone.',
+      'broker_starts',
+    ),
+    keepIdentity,
+  ],
+})
+
+export const lostLogCaution = caution(
+  'start',
+  'Do not start or restart any broker until the controllers have their metadata again, unless you are rebuilding the cluster: a broker may delete the partitions that they do not know.',
+  'broker_starts',
+)
+
+export const metadataLogLostWords: Words = () => ({
+  instruction: 'Stop the controllers, restore their metadata directories, and start them.',
+  details: ["First copy each broker's __cluster_metadata-0 directory, which may be the newest copy of the metadata."],
+  cautions: [lostLogCaution, keepIdentity],
+})
+
+export function possibleLossCaution(quorum: QuorumKind): Caution {
+  const loss =
+    quorum === 'kraft'
+      ? 'the brokers use the same controllers as the exporter, those have lost their data: restore their metadata directories'
+      : 'the brokers use the same ZooKeeper and chroot as the exporter, it has lost its data: restore its dataDir and dataLogDir'
+  return caution('start', `If ${loss} before you start or restart any broker.`)
+}
+
+export const metadataMissingWords: Words = ({ kind }) => ({
+  instruction: `First compare the brokers' ${kind === 'controller' ? 'controller.quorum.* settings' : 'zookeeper.connect'} with the exporter's addresses.`,
+  details: ["If they differ, correct the exporter's: any further steps apply only in that case."],
+  cautions: [possibleLossCaution(kind === 'controller' ? 'kraft' : 'zookeeper'), keepIdentity],
+})
+
+/** The broker logs the same error whichever side has changed. */
+export const wrongIdsWords: Words = (step, { judgement }) => ({
+  clause: `find and fix the cause of the id mismatch in the log of ${targetsText(step)}`,
+  details: [
+    'If meta.properties has other ids than before, the disk is the wrong one.',
+    `Otherwise the broker's ${judgement.mode === 'kraft' ? 'id or quorum address' : 'id, quorum address or chroot'} is wrong, or the quorum has lost its data.`,
+  ],
+  cautions: [keepIdentity],
+})

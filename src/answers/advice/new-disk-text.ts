@@ -1,0 +1,57 @@
+/** The sentences for replacing a disk, and for what KRaft then needs: formatting, and a change of the quorum's voters. */
+import { shellWord } from '../../model/text/shell.ts'
+import { combinedVoters, storageFormat } from '../../engine/questions/servers/controllers.ts'
+import type { Situation } from '../../engine/situation.ts'
+import { tool, toolsDuringFault } from './commands.ts'
+import { idsOf, type Step } from './recovery.ts'
+import { withCommand, type Line } from './sentences.ts'
+import type { StepWords } from './step-words.ts'
+
+/** Kafka takes a log directory offline after any I/O error, so only its log shows whether the disk is broken. */
+export function newDiskText(steps: readonly Step[], situation: Situation): readonly Line[] {
+  const ids = steps.filter(({ action }) => action === 'replace_disk').flatMap(idsOf)
+  if (ids.length === 0) return []
+  const look = "Read the broker's log first: a full disk, a lost mount or wrong permissions need no new disk."
+  // A voter with an empty log can help to elect a leader that lacks committed metadata.
+  const ofVoter =
+    combinedVoters(situation)?.some((id) => ids.includes(id)) === true
+      ? ['If the disk holds the metadata log, replace it only while the other controllers have a quorum.']
+      : []
+  return [look, ...ofVoter, ...formatText(situation)]
+}
+
+/** A KRaft broker exits at startup if one of its log directories is not formatted. */
+function formatText(situation: Situation): readonly Line[] {
+  const format = storageFormat(situation)
+  if (format === undefined) return []
+  const { clusterId = 'CLUSTER_ID', isDynamic } = format
+  const options = `--ignore-formatted${isDynamic ? ' --no-initial-controllers' : ''} --cluster-id=${shellWord(clusterId)}`
+  return [
+    withCommand(
+      'If the disk is new, format it before the broker starts:',
+      `kafka-storage.sh format ${options} --config SERVER.properties`,
+    ),
+  ]
+}
+
+/** After an election, a broker keeps forwarding changes of voters to the former leader, so a second try fails too. */
+const ifForwardedToFormerLeader =
+  "If Kafka answers with NotLeaderOrFollowerException, use --bootstrap-controller and a controller's address instead of --bootstrap-server."
+
+export function newVoterWords(step: Step, situation: Situation): StepWords {
+  const [id = -1] = idsOf(step)
+  const oldVoter = situation.judgement.quorums.get('kraft')?.newDisks?.find((each) => each.id === id)?.oldVoter
+  const quorum = tool('kafka-metadata-quorum.sh', situation)
+  const remove = `${quorum} remove-controller --controller-id ${id} --controller-directory-id=${oldVoter?.directoryId ?? 'OLD_ID'}`
+  const add = `${toolsDuringFault(situation).command('kafka-metadata-quorum.sh', 'CONTROLLER.properties')} add-controller`
+  const login = situation.clientFiles?.ofTools === undefined ? '' : " plus a client's TLS and SASL settings"
+  return {
+    instruction: `Make controller ${id} a voter again: it has a new disk.`,
+    details: [
+      ...(oldVoter === undefined ? [] : [withCommand('First remove the old voter:', remove)]),
+      withCommand(`On the host of controller ${id}, with its configuration file${login}, run`, add),
+      ifForwardedToFormerLeader,
+    ],
+    cautions: [],
+  }
+}

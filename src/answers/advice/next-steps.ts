@@ -1,0 +1,676 @@
+/**
+ * Decides which steps fix the faults of engine/tracking/faults/. The steps must meet two requirements:
+ * - An operator who follows them, and does nothing else, ends the outage.
+ * - Their order loses no record that a different order would keep.
+ * Each kind of fault has an entry in `planners`. If several remedies are possible, a list of rules chooses the
+ * remedy: the first rule that applies decides.
+ */
+import { groupBy } from '../../model/helpers/group-by.ts'
+import { memoize } from '../../model/helpers/memoize.ts'
+import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
+import { isSessionEnding } from '../../engine/subjects/brokers/failover-timing.ts'
+import { presenceOf } from '../../engine/subjects/brokers/presence.ts'
+import { isOutageInMetadata, shownFaults, type ShownFault } from '../../engine/tracking/faults/faults.ts'
+import type { KindWith } from '../../engine/tracking/faults/kinds.ts'
+import { awaitingCatchUp } from '../../engine/tracking/faults/min-isr-recovery.ts'
+import { haveSessionsExpired, isElecting, type StalledElections } from '../../engine/tracking/faults/outages.ts'
+import { outOfSyncBrokers } from '../../engine/tracking/faults/replicas.ts'
+import { offlinePartitions } from '../../engine/subjects/data-loss/offline-partitions.ts'
+import { stallCauses } from '../../engine/subjects/partitions/stall-causes.ts'
+import { canaryFailures } from '../../engine/subjects/partitions/stalled-writes.ts'
+import { lostQuorum } from '../../engine/subjects/quorum/proof.ts'
+import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
+import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
+import { combinedVoters, controllerIdAt } from '../../engine/questions/servers/controllers.ts'
+import {
+  brokerFailure,
+  hasLastedAMinute,
+  isClosedInHandshake,
+  downReasonOf,
+  type Situation,
+} from '../../engine/situation.ts'
+import { sessionStateOf } from '../../engine/subjects/brokers/session-state.ts'
+import {
+  runningLeaders,
+  soonUnderMinIsr,
+  unreachableLeaders,
+  type UnreachableLeader,
+} from '../../engine/questions/what-if/pending-failover.ts'
+import { none, ofLeaderless, ofLogDir, ofLostQuorum, ofStall, ofTotalOutage, type Cautions } from './cautions.ts'
+import { renewalSteps, withoutLockedOut } from './certificate-steps.ts'
+import { diskAdvice, stallingDirs, type Deferral, type DiskAdvice } from './disk-steps.ts'
+import { electionSteps, forcedElectionSteps, minIsrCautions } from './election-steps.ts'
+import { withinEvidence } from './evidence.ts'
+import { forService } from './managed-steps.ts'
+import { withMetadataFirst } from './metadata-steps.ts'
+import {
+  brokerStep,
+  downBrokers,
+  idsOf,
+  quorumToStart,
+  recoverBrokers,
+  recoverQuorum,
+  repairBeforeStart,
+  type Reason,
+  type Step,
+  type Target,
+} from './recovery.ts'
+import {
+  blockedFollowers,
+  catchUpSteps,
+  causeSteps,
+  degradedAdvice,
+  isrExpansionSteps,
+  linkSteps,
+  stepsWithoutCause,
+  stuckReplicaSteps,
+  throttleSteps,
+} from './replication-faults.ts'
+import { accessStep, bySameFailure } from './connection-steps.ts'
+import { firstToStart } from '../../engine/questions/what-if/start-order.ts'
+import { inAgreementWith, inSafeOrder, withoutMaintenanceStarts } from './step-guards.ts'
+import { migrationStep } from './migration-steps.ts'
+import type { MigrationProblemName } from '../../engine/questions/migration/problems.ts'
+
+export type ProblemKind = KindWith<{ readonly shows: 'steps' }>
+
+/** One or more faults of a kind, with the steps that fix them. Its wording is in status/problem-text.ts. */
+export interface Problem {
+  readonly kind: ProblemKind
+  /** The brokers that the problem is about. */
+  readonly brokers: readonly number[]
+  readonly quorum?: QuorumKind
+  readonly disk?: DiskProblem
+  readonly migration?: MigrationProblemName
+  readonly deferral?: Deferral | undefined
+  readonly steps: readonly Step[]
+}
+
+/** The steps of all problems in order, without duplicates. */
+export function nextSteps(situation: Situation): readonly Step[] {
+  const done = new Set<string>()
+  // Leave out the step that restarts a broker whose startup seems stuck. The restart is right only if the broker's log
+  // shows no progress. The advice text can say that, but a plain list of steps cannot.
+  const all = problemsOf(situation).flatMap(({ steps }) => steps.filter(({ reason }) => reason !== 'stuck'))
+  // Drop a `wait` step for a server that already has an action.
+  const [actions, waits] = [
+    all.filter(({ action }) => action !== 'wait'),
+    all.filter(({ action }) => action === 'wait'),
+  ]
+  return forService(situation.judgement.service, [...actions, ...waits]).flatMap((step) => {
+    // Some steps name a controller by its address, and others by its id.
+    const serverOf = ({ id }: Target): string =>
+      `${step.kind} ${(step.kind === 'controller' ? controllerIdAt(situation, id) : undefined) ?? id}`
+    const keyOf = (target: Target): string => `${serverOf(target)}${step.action === 'wait' ? '' : ` ${step.action}`}`
+    // A "do not start it yet" step is kept even if the broker has another action.
+    const isHold = step.action === 'wait' && step.reason === 'unclean_election' && !done.has('hold')
+    // A link needs both of its ends, even if one of them also belongs to another link.
+    const isNewLink = step.reason === 'link' && !done.has(`link ${idsOf(step).join()}`)
+    const targets = step.targets.filter((target) => isHold || isNewLink || !done.has(keyOf(target)))
+    if (isNewLink) done.add(`link ${idsOf(step).join()}`)
+    if (isHold) done.add('hold')
+    for (const target of step.targets) done.add(keyOf(target)).add(serverOf(target))
+    return targets.length === 0 ? [] : [{ ...step, targets, needed: Math.min(step.needed, targets.length) }]
+  })
+}
+
+type Plan = Omit<Problem, 'kind'>
+type Faults<Kind extends ProblemKind = ProblemKind> = readonly ShownFault<Kind>[]
+
+interface Planner<Kind extends ProblemKind> {
+  readonly plan: (situation: Situation, faults: Faults<Kind>) => readonly Plan[]
+  /** What must not be done while the problem lasts, whatever its steps are. */
+  readonly cautions: Cautions
+}
+
+/** One problem for the brokers whose connections fail in the same way. */
+function perFailure(stepOf: (situation: Situation, brokers: Brokers) => Step) {
+  return (situation: Situation, faults: Faults): readonly Plan[] => {
+    const all = faults.flatMap((fault) => fault.brokers)
+    return bySameFailure(situation, all).map((brokers) => ({ brokers, steps: [stepOf(situation, brokers)] }))
+  }
+}
+
+/** One problem for all faults of a kind. */
+function together(stepsOf: (situation: Situation, brokers: Brokers) => readonly Step[]) {
+  return (situation: Situation, faults: Faults): readonly Plan[] => {
+    const brokers = faults.flatMap((fault) => fault.brokers)
+    return [{ brokers, steps: stepsOf(situation, brokers) }]
+  }
+}
+
+/** In the order of the steps: first the kinds that affect clients, then those that only reduce redundancy. */
+const planners: { readonly [Kind in ProblemKind]: Planner<Kind> } = {
+  certificate_expired: { plan: together(renewalSteps), cautions: none },
+  cluster_unreachable: {
+    plan: together((situation, brokers) =>
+      decide([reachAliveBrokers, waitIfStarting, startVotersTogether, startNewestFirst], situation, brokers),
+    ),
+    cautions: ofTotalOutage,
+  },
+  // Before the outages that it causes, whose usual steps rely on a failover.
+  migration_unsafe: { plan: ofMigration, cautions: none },
+  leaderless: {
+    plan: together((situation) => [
+      ...decide(
+        [startAwaited, startAllWithoutIsr, repairAwaitedDisks, waitForElection],
+        situation,
+        offlineDirs(situation),
+      ),
+      ...forcedElectionSteps(situation),
+    ]),
+    cautions: ofLeaderless,
+  },
+  unreachable_leader: { plan: together(unreachableLeader), cautions: none },
+  min_isr_raised: { plan: together(minIsrRaised), cautions: none },
+  under_min_isr: { plan: underMinIsr, cautions: minIsrCautions },
+  unreachable_isr: { plan: together(writesWait), cautions: none },
+  writes_stalled: { plan: together(writesStalled), cautions: ofStall },
+  canary_failing: { plan: together(writesStalled), cautions: ofStall },
+  quorum_lost: {
+    plan: (situation, faults) =>
+      faults.map(({ subject, brokers }) => {
+        const quorum = subject['kind'] === 'kraft' ? 'kraft' : 'zookeeper'
+        return { quorum, brokers, steps: recoverQuorum(situation, quorum) }
+      }),
+    cautions: ofLostQuorum,
+  },
+  no_elections: {
+    plan: (situation, faults) =>
+      faults.map(({ detail }) => ({ brokers: [], steps: restoreElections(situation, detail) })),
+    cautions: none,
+  },
+  no_new_connections: {
+    plan: perFailure((_, brokers) => brokerStep('check_broker', brokers, 'no_new_connections')),
+    cautions: none,
+  },
+  broker_degraded: {
+    plan: (situation, faults) => faults.map(({ brokers }) => ({ brokers, steps: stepsIfDegraded(situation, brokers) })),
+    cautions: none,
+  },
+  link_broken: { plan: together(linkSteps), cautions: none },
+  isr_not_expanding: { plan: together(isrExpansionSteps), cautions: none },
+  replicas_stuck: { plan: together(stuckReplicaSteps), cautions: none },
+  // Check the network first, because a broker cannot start if it cannot reach ZooKeeper or the controllers.
+  broker_unregistered: {
+    plan: together((situation, brokers) => [
+      brokerStep('check_network', brokers, 'not_registered'),
+      ...(lostQuorum(situation) === undefined ? [brokerStep('restart', brokers, 'not_registered')] : []),
+    ]),
+    cautions: none,
+  },
+  broker_down: { plan: together((situation, brokers) => recoverBrokers(situation, brokers, 'down')), cautions: none },
+  log_dir_offline: { plan: logDirs, cautions: ofLogDir },
+  disk_filling: { plan: logDirs, cautions: none },
+  replicas_offline: { plan: logDirs, cautions: ofLogDir },
+  throttled: { plan: together(throttleSteps), cautions: none },
+  catching_up: { plan: (situation, faults) => faults.flatMap((fault) => catchingUp(situation, fault)), cautions: none },
+  voters_missing: {
+    plan: (situation, faults) =>
+      faults.map(({ detail: quorum }) => {
+        // Leave out the network check, because running voters briefly drop out of the quorum during an election.
+        const steps = recoverQuorum(situation, quorum).filter(({ reason }) => reason !== 'no_majority')
+        return { quorum, brokers: [], steps }
+      }),
+    cautions: none,
+  },
+  controller_disputed: {
+    plan: (_, faults) =>
+      faults.map(({ detail: { byBrokers, inZookeeper } }) => ({
+        brokers: [byBrokers, inZookeeper],
+        // The step deletes the /controller znode, which does not exist while ZooKeeper has no controller.
+        steps: inZookeeper < 0 ? [] : [brokerStep('replace_controller', [inZookeeper], 'disputed')],
+      })),
+    cautions: none,
+  },
+  migration_stuck: { plan: ofMigration, cautions: none },
+  cannot_connect: { plan: perFailure(accessStep), cautions: none },
+  maintenance: { plan: together(waitForMaintenance), cautions: none },
+}
+
+const problemKinds = Object.keys(planners) as readonly ProblemKind[]
+
+function plansFor<Kind extends ProblemKind>(situation: Situation, kind: Kind, faults: Faults<Kind>): readonly Plan[] {
+  return planners[kind].plan(situation, faults)
+}
+
+export const cautionsOfProblem: Cautions = (situation, problem) =>
+  planners[problem.kind]
+    .cautions(situation, problem)
+    // The user of a managed service neither starts nor stops servers.
+    .filter(({ against }) => against === 'change' || !situation.judgement.service.isManaged)
+
+/** All current problems, in the order of `planners`. */
+export const problemsOf = memoize((situation: Situation): readonly Problem[] => {
+  const found = [...groupBy(shownFaults(situation, problemKinds), ({ kind }) => kind)].flatMap(([kind, faults]) => {
+    const isPlanned = faults.some((fault) => fault.isPlanned)
+    return plansFor(situation, kind, faults).map((plan): Problem => {
+      const ordered = inSafeOrder(situation, withoutLockedOut(situation, plan.steps))
+      const steps = isPlanned ? withoutMaintenanceStarts(ordered, serversInMaintenance(situation)) : ordered
+      return {
+        kind,
+        ...plan,
+        steps: withMetadataFirst(situation, steps).map((step) => withinEvidence(situation, step)),
+      }
+    })
+  })
+  const all = found.flatMap(({ steps }) => steps)
+  return found.map((problem) => ({
+    ...problem,
+    steps: forService(situation.judgement.service, inAgreementWith(all, problem.steps)),
+  }))
+})
+
+/** Returns the steps to take, or undefined if the rule does not apply. */
+type Rule<Facts> = (situation: Situation, facts: Facts) => readonly Step[] | undefined
+
+/** The first rule that applies decides. */
+function decide<Facts>(rules: readonly Rule<Facts>[], situation: Situation, facts: Facts): readonly Step[] {
+  for (const rule of rules) {
+    const steps = rule(situation, facts)
+    if (steps !== undefined) return steps
+  }
+  return []
+}
+
+type Brokers = readonly number[]
+
+const sessionAlive = (situation: Situation, id: number): boolean => sessionStateOf(situation, id).sessionAlive === true
+
+/**
+ * The step for brokers that the exporter cannot reach although they still have a session. They are alive, so the step
+ * is to check the exporter's network, not to restart them.
+ */
+function checkNetworkTo(alive: Brokers): readonly Step[] {
+  return alive.length === 0 ? [] : [brokerStep('check_network', alive, 'lives')]
+}
+
+const isDegraded = (situation: Situation, id: number): boolean =>
+  degradedAdvice(situation).some(({ broker }) => broker === id)
+
+/**
+ * The steps for those of these brokers that were degraded before they stopped responding. Their request threads are
+ * blocked and their sessions stay alive, so neither a failover nor a network check would end the outage.
+ */
+function stepsIfDegraded(situation: Situation, ids: Brokers): readonly Step[] {
+  return degradedAdvice(situation).flatMap(({ broker, steps }) => (ids.includes(broker) ? steps : []))
+}
+
+const waitIfStarting: Rule<Brokers> = (situation, ids) =>
+  ids.every((id) => sessionStateOf(situation, id).isStarting) ? recoverBrokers(situation, ids, 'down') : undefined
+
+// No broker answers.
+
+const reachAliveBrokers: Rule<Brokers> = (situation, ids) => {
+  const alive = ids.filter((id) => sessionAlive(situation, id))
+  if (alive.length === 0) return undefined
+  const down = ids.filter((id) => presenceOf(situation, id) === 'down')
+  return [...checkNetworkTo(alive), ...recoverBrokers(situation, down, 'down')]
+}
+
+/** Combined KRaft nodes must start together: a node that starts alone waits for a quorum, and exits after a minute. */
+const startVotersTogether: Rule<Brokers> = (situation) => {
+  const voters = combinedVoters(situation) ?? []
+  return voters.length > 1
+    ? [...networkCheckIfUnreachable(situation), ...recoverBrokers(situation, voters, 'voter')]
+    : undefined
+}
+
+/** Starts one broker that has all records. The other brokers follow in later steps, once that broker is back. */
+const startNewestFirst: Rule<Brokers> = (situation, ids) => {
+  const newest = firstToStart(situation, ids)
+  const isOrderFree = newest.length === 0 && ids.every((id) => repairBeforeStart(situation, id) === undefined)
+  const starts = isOrderFree
+    ? recoverBrokers(situation, ids, 'all_down')
+    : recoverBrokers(situation, newest.length === 0 ? ids : newest, 'newest_records', 1)
+  return [
+    ...networkCheckIfUnreachable(situation),
+    ...quorumFirst(situation),
+    ...starts,
+    ...certificateCheckIfClosed(situation),
+  ]
+}
+
+// Partitions have no leader.
+
+type OfflineDirs = readonly DiskAdvice[]
+
+function offlineDirs(situation: Situation): OfflineDirs {
+  return diskAdvice(situation).filter(({ disk }) => disk.state !== 'filling')
+}
+
+/**
+ * Starts the brokers of the last ISR, because they can lead without losing records. A broker that left the ISR earlier
+ * may lack records.
+ */
+const startAwaited: Rule<unknown> = (situation) =>
+  awaitedDown(situation).length > 0 && !isElecting(situation)
+    ? [...quorumFirst(situation), ...startAwaitedInOrder(situation)]
+    : undefined
+
+/**
+ * If the last ISRs are unknown, starts all brokers that are down. This happens when the exporter itself started during
+ * the outage.
+ */
+const startAllWithoutIsr: Rule<unknown> = (situation) =>
+  situation.judgement.awaited === undefined && downBrokers(situation).length > 0
+    ? [...quorumFirst(situation), ...recoverBrokers(situation, downBrokers(situation), 'down')]
+    : undefined
+
+/** Repairs the offline log directory that holds a partition's last in-sync replica. */
+const repairAwaitedDisks: Rule<OfflineDirs> = (situation, offline) => {
+  const awaited = offline.filter(({ disk }) => offlinePartitions(situation).withOfflineReplica.has(disk.broker))
+  return awaited.length === 0 ? undefined : awaited.flatMap(({ steps }) => steps)
+}
+
+const waitForElection: Rule<unknown> = (situation) => [...quorumFirst(situation), ...electionSteps(situation)]
+
+/**
+ * Starts the broker that the most leaderless partitions wait for, then the other awaited brokers. If any one of several
+ * brokers could lead all the leaderless partitions, the step asks for just one of them.
+ */
+function startAwaitedInOrder(situation: Situation): readonly Step[] {
+  const { awaited, health } = situation.judgement
+  const ids = awaitedDown(situation)
+  const maxAwaited = awaited?.get(ids[0] ?? -1)
+  const equallyAwaited = ids.filter((id) => awaited?.get(id) === maxAwaited)
+  if (maxAwaited === health?.leaderless) return recoverBrokers(situation, equallyAwaited, 'awaited', 1)
+  return [
+    ...recoverBrokers(situation, ids.slice(0, 1), 'awaited'),
+    ...recoverBrokers(situation, ids.slice(1), 'awaited'),
+  ]
+}
+
+/** The awaited brokers that do not respond, sorted by how many partitions wait for them, highest first. */
+function awaitedDown({ judgement: { awaited, brokers } }: Situation): readonly number[] {
+  return [...(awaited ?? [])]
+    .filter(([id]) => brokers.get(id)?.state !== 'up')
+    .sort(([a, countA], [b, countB]) => countB - countA || a - b)
+    .map(([id]) => id)
+}
+
+// Leaders do not answer.
+
+type Leaders = readonly UnreachableLeader[]
+
+const brokersOf = (leaders: Leaders): Brokers => leaders.map(({ id }) => id)
+const canFailOver = (leaders: Leaders): boolean => leaders.some(({ partitions, stranded }) => stranded < partitions)
+
+function unreachableLeader(situation: Situation): readonly Step[] {
+  const all = unreachableLeaders(situation)
+  const { misrouted, refusing } = runningLeaders(situation)
+  const leaders = all.filter(
+    ({ id }) => !isDegraded(situation, id) && !misrouted.includes(id) && !refusing.includes(id),
+  )
+  const alive = brokersOf(leaders).filter((id) => sessionAlive(situation, id))
+  const others = leaders.filter(({ id }) => !alive.includes(id))
+  const rules = [unblockByZookeeper, restoreQuorum, replaceStalledController, explainOverdueFailover, failOverOrStart]
+  const steps = others.length === 0 ? [] : decide(rules, situation, others)
+  const cures = stepsIfDegraded(situation, brokersOf(all))
+  const addresses = misrouted.length === 0 ? [] : [brokerStep('check_settings', misrouted, 'wrong_address')]
+  return [...cures, ...steps, ...addresses, ...stepsIfRefusing(situation, refusing), ...checkNetworkTo(alive)]
+}
+
+/** A lost quorum leaves the brokers with different metadata, and an offline log directory has its own repair. */
+function stepsIfRefusing(situation: Situation, ids: Brokers): readonly Step[] {
+  if (ids.length === 0) return []
+  const dirs = offlineDirs(situation).filter(({ disk }) => ids.includes(disk.broker))
+  const unexplained = ids.filter((id) => !isDegraded(situation, id) && !dirs.some(({ disk }) => disk.broker === id))
+  const checks = unexplained.length === 0 ? [] : [brokerStep('check_broker', unexplained, 'not_serving')]
+  return [...quorumFirst(situation), ...dirs.flatMap(({ steps }) => steps), ...checks]
+}
+
+/**
+ * Brokers hang because their request threads are blocked on ZooKeeper. They recover by themselves when ZooKeeper is
+ * back.
+ */
+const unblockByZookeeper: Rule<Leaders> = (situation, leaders) =>
+  lostQuorum(situation) === 'zookeeper' && leaders.every(({ id }) => downReasonOf(situation.judgement, id) === 'hung')
+    ? [...quorumFirst(situation), brokerStep('wait', brokersOf(leaders), 'quorum')]
+    : undefined
+
+const restoreQuorum: Rule<Leaders> = (situation, leaders) =>
+  lostQuorum(situation) === undefined ? undefined : withoutQuorum(situation, brokersOf(leaders))
+
+/**
+ * Replaces a controller that has stopped electing partition leaders. No other broker is restarted, because without
+ * elections that broker's partitions would go offline too.
+ */
+const replaceStalledController: Rule<Leaders> = (situation, leaders) => {
+  const [stalled] = canFailOver(leaders) ? shownFaults(situation, ['no_elections']) : []
+  return stalled && restoreElections(situation, stalled.detail)
+}
+
+/**
+ * Handles unreachable leaders that Kafka still lists after a session timeout has passed. Either the leaders are alive
+ * behind a network fault, or there is no quorum to replace them.
+ */
+const explainOverdueFailover: Rule<Leaders> = (situation, leaders) => {
+  const ids = brokersOf(leaders)
+  const isUnexplained = (id: number): boolean => sessionStateOf(situation, id).expiresInSeconds === undefined
+  const isInDoubt = canFailOver(leaders) || ids.every((id) => presenceOf(situation, id) === 'unknown')
+  return isInDoubt && ids.every(isUnexplained) && hasLastedAMinute(situation, 'unreachable_leader')
+    ? [brokerStep('check_network', ids, 'overdue'), ...recoverBrokers(situation, ids, 'overdue')]
+    : undefined
+}
+
+/** If a partition has another in-sync replica, waits for its failover. Otherwise starts the partition's leader. */
+const failOverOrStart: Rule<Leaders> = (situation, leaders) => {
+  const needed = leaders.filter(({ stranded }) => stranded > 0)
+  const starts = recoverBrokers(situation, brokersOf(needed), 'only_copy')
+  if (!canFailOver(leaders)) return starts
+  const detail = String(needed.reduce((sum, { stranded }) => sum + stranded, 0))
+  const counted = starts.map((step) => (step.reason === 'only_copy' ? { ...step, detail } : step))
+  return [failoverOf(situation, brokersOf(leaders)), ...counted]
+}
+
+function failoverOf(situation: Situation, ids: readonly number[], reason: Reason = 'failover'): Step {
+  const waits = ids.flatMap((id) => sessionStateOf(situation, id).expiresInSeconds ?? [])
+  // A paused broker loses its session. One whose disk or request threads hang looks the same at first, and keeps it.
+  const hangs = ids.some((id) => downReasonOf(situation.judgement, id) === 'hung' && !isSessionEnding(situation, id))
+  // If the sessions of these brokers have already expired, the wait is 0: Kafka should fail over at any moment.
+  const notBefore =
+    waits.length > 0 ? Math.max(1, ...waits) : !hangs && haveSessionsExpired(situation, ids) ? 0 : undefined
+  return { ...brokerStep('wait', ids, reason), notBefore, ...(hangs && { hangs }) }
+}
+
+function restoreElections(situation: Situation, stalled: StalledElections): readonly Step[] {
+  const { judgement } = situation
+  const { isCutOff, controller: id, isControllerABroker } = stalled
+  if (isCutOff) return [brokerStep('check_network', [...judgement.brokers.keys()], 'cut_off')]
+  // In ZooKeeper mode, force a controller election instead of restarting the controller. The broker that is listed as
+  // controller may have resigned already. Restarting it would then fix nothing and take its partitions offline.
+  if (judgement.coordinator !== 'kraft') return [brokerStep('replace_controller', [id], 'not_electing')]
+  const downReason = downReasonOf(judgement, id)
+  // A node that leads the quorum out of the exporter's reach points to the network, which may hide the others too.
+  if (isControllerABroker && downReason !== undefined && downReason !== 'hung')
+    return [brokerStep('check_network', [id], 'lives')]
+  if (isControllerABroker) return [brokerStep('restart', [id], 'not_electing')]
+  const targets = [{ id: String(id), name: `controller ${id}` }]
+  return [{ action: 'restart', kind: 'controller', targets, needed: 1, reason: 'not_electing' }]
+}
+
+function ofMigration(situation: Situation, faults: Faults<'migration_unsafe' | 'migration_stuck'>): readonly Plan[] {
+  return faults.map(({ brokers, detail }) => ({
+    brokers,
+    migration: detail.name,
+    steps: [migrationStep(detail, situation)],
+  }))
+}
+
+function minIsrRaised({ judgement }: Situation): readonly Step[] {
+  const targets = [...judgement.minIsrRaised.keys()].map((name) => ({ id: name, name }))
+  return [{ action: 'check_settings', kind: 'topic', targets, needed: targets.length, reason: 'min_isr_raised' }]
+}
+
+function underMinIsr(situation: Situation): readonly Plan[] {
+  const offline = offlineDirs(situation)
+  const brokers = downBrokers(situation).filter((id) => !isDegraded(situation, id))
+  const repairs = offline.flatMap(({ steps }) => steps)
+  const returns =
+    brokers.length > 0
+      ? [...recoverBrokers(situation, brokers, 'min_isr'), ...catchUpBesideStarts(situation, offline)]
+      : [
+          ...repairs,
+          ...isrExpansionSteps(situation),
+          ...throttleSteps(situation),
+          ...waitForCatchUp(situation, offline),
+        ]
+  return [{ brokers, steps: [...quorumFirst(situation), ...causeSteps(situation), ...returns] }]
+}
+
+/** The steps for partitions that can reach min ISR without the brokers that are down. No ISR grows without a quorum. */
+function catchUpBesideStarts(situation: Situation, offline: OfflineDirs): readonly Step[] {
+  if (lostQuorum(situation) !== undefined) return []
+  const stuck = unableToCatchUp(situation, offline)
+  return catchUpSteps(
+    situation,
+    awaitingCatchUp(situation).followers.filter((id) => !stuck.includes(id)),
+  )
+}
+
+/** The brokers that have an offline log directory, are unregistered, or are known to fetch nothing. */
+function unableToCatchUp(situation: Situation, offline: OfflineDirs): Brokers {
+  return [
+    ...offline.map(({ disk }) => disk.broker),
+    ...situation.judgement.registrations.lost,
+    ...blockedFollowers(situation),
+  ]
+}
+
+function waitForCatchUp(situation: Situation, offline: OfflineDirs): readonly Step[] {
+  const stuck = unableToCatchUp(situation, offline)
+  const ids = outOfSyncBrokers(situation).filter((id) => !stuck.includes(id))
+  return ids.length === 0 && stuck.length === 0 ? [brokerStep('wait', [], 'out_of_sync')] : catchUpSteps(situation, ids)
+}
+
+// Writes with acks=all wait for followers that do not answer.
+
+function writesWait(situation: Situation, brokers: Brokers): readonly Step[] {
+  const failed = brokers.filter((id) => !isDegraded(situation, id))
+  const alive = failed.filter((id) => sessionAlive(situation, id))
+  const others = failed.filter((id) => !alive.includes(id))
+  const rules = [restoreQuorumForIsr, waitIfStarting, startIfIsrStays, startBeforeMinIsr, waitForIsrShrink]
+  const steps = others.length === 0 ? [] : decide(rules, situation, others)
+  return [...stepsIfDegraded(situation, brokers), ...steps, ...checkNetworkTo(alive)]
+}
+
+/** Restores the quorum first, because no ISR can shrink without it. */
+const restoreQuorumForIsr: Rule<Brokers> = (situation, ids) =>
+  lostQuorum(situation) === undefined ? undefined : withoutQuorum(situation, ids)
+
+const startBeforeMinIsr: Rule<Brokers> = (situation, ids) =>
+  soonUnderMinIsr(situation).size > 0
+    ? [failoverOf(situation, ids, 'leaves_isr'), ...recoverBrokers(situation, readyToStart(situation), 'min_isr')]
+    : undefined
+
+const startIfIsrStays: Rule<Brokers> = (situation, ids) =>
+  hasLastedAMinute(situation, 'unreachable_isr') ? recoverBrokers(situation, ids, 'down') : undefined
+
+const waitForIsrShrink: Rule<Brokers> = (situation, ids) => [failoverOf(situation, ids, 'leaves_isr')]
+
+/**
+ * The brokers that are down and can start right now, because their old sessions have expired. If no broker can start
+ * yet, returns all brokers that are down.
+ */
+function readyToStart(situation: Situation): readonly number[] {
+  const down = downBrokers(situation).filter((id) => !sessionAlive(situation, id))
+  const ready = down.filter((id) => (sessionStateOf(situation, id).startBlockedSeconds ?? 0) === 0)
+  return ready.length === 0 ? down : ready
+}
+
+// Brokers respond, but writes or replication do not work.
+
+/** A lost quorum comes first and counts as a cause, because no ISR can shrink without it. */
+function writesStalled(situation: Situation, leaders: Brokers): readonly Step[] {
+  const { isThrottled, isComplete } = stallCauses(situation)
+  const cures = causeSteps(situation)
+  const lost = lostQuorum(situation)
+  const quorum = lost === undefined ? [] : recoverQuorum(situation, lost)
+  const others =
+    cures.length > 0 || isComplete || lost !== undefined
+      ? cures
+      : stepsWithoutCause(situation, leaders, canaryFailures(situation, isOutageInMetadata(situation)))
+  const throttles = throttleSteps(situation).filter(
+    ({ action }) => isThrottled || (action === 'remove_throttle' && cures.length === 0),
+  )
+  return [...quorum, ...stallingDirs(situation).flatMap(({ steps }) => steps), ...throttles, ...others]
+}
+
+function logDirs(situation: Situation, faults: Faults): readonly Plan[] {
+  const isOfFault = ({ disk }: DiskAdvice): boolean =>
+    faults.some(({ subject }) => subject['broker'] === String(disk.broker) && subject['log_dir'] === disk.path)
+  return diskAdvice(situation)
+    .filter(isOfFault)
+    .map((advice) => ({ brokers: [advice.disk.broker], ...advice }))
+}
+
+function waitForMaintenance(situation: Situation): readonly Step[] {
+  const { brokers, controllers, zookeepers } = serversInMaintenance(situation)
+  const waitFor = (kind: Step['kind'], ids: readonly string[]): readonly Step[] => {
+    const targets = ids.map((id) => ({ id, name: kind === 'controller' ? `controller ${id}` : id }))
+    return ids.length === 0 ? [] : [{ action: 'wait', kind, targets, needed: ids.length, reason: 'maintenance' }]
+  }
+  // A combined node is named once, as a broker.
+  const separate = [...controllers].filter((id) => !brokers.has(Number(id)))
+  return [
+    ...waitFor('broker', [...brokers].map(String)),
+    ...waitFor('controller', separate),
+    ...waitFor('zookeeper', [...zookeepers]),
+  ]
+}
+
+/** No problem of its own if other problems have the steps for all of its brokers. */
+function catchingUp(
+  situation: Situation,
+  { brokers, detail: { unlisted } }: ShownFault<'catching_up'>,
+): readonly Plan[] {
+  const planned = serversInMaintenance(situation).brokers
+  const hasOwnProblem = (id: number): boolean => planned.has(id) || blockedFollowers(situation).has(id)
+  if (brokers.length > 0 && brokers.every(hasOwnProblem)) return []
+  if (unlisted.length > 0) return [{ brokers: unlisted, steps: [brokerStep('wait', unlisted, 'registering')] }]
+  const offline = offlineDirs(situation)
+  const steps = waitForCatchUp(situation, offline)
+  return steps.length === 0 && offline.length === 0 ? [] : [{ brokers, steps }]
+}
+
+/**
+ * The steps for failed brokers while the quorum is lost. Their partitions cannot fail over, so the brokers must be
+ * brought back. With combined KRaft nodes, all brokers that are down are started, because that also restores the
+ * quorum.
+ */
+function withoutQuorum(situation: Situation, ids: readonly number[]): readonly Step[] {
+  const voters = combinedVoters(situation)
+  const down = downBrokers(situation)
+  return [...quorumFirst(situation), ...recoverBrokers(situation, voters === undefined ? ids : down, 'no_failover')]
+}
+
+/**
+ * The steps that restore a lost quorum. They come first, because brokers can neither start nor fail over without it.
+ */
+function quorumFirst(situation: Situation): readonly Step[] {
+  const kind = quorumToStart(situation)
+  return kind === undefined ? [] : recoverQuorum(situation, kind)
+}
+
+/**
+ * Suggests a network check if no broker's host responds at all, because the brokers may be healthy and merely
+ * unreachable from the exporter.
+ */
+function networkCheckIfUnreachable(situation: Situation): readonly Step[] {
+  const down = downBrokers(situation)
+  const areUnreachable =
+    down.length > 0 && down.every((id) => ['timeout', 'no_route'].includes(downReasonOf(situation.judgement, id) ?? ''))
+  return areUnreachable ? [brokerStep('check_network', down, 'host_silent')] : []
+}
+
+/**
+ * Suggests a certificate check if every broker's connection is closed during the TLS handshake. The brokers may be
+ * rejecting the client certificate, although a proxy in front of dead brokers causes the same symptom.
+ */
+function certificateCheckIfClosed(situation: Situation): readonly Step[] {
+  const down = downBrokers(situation)
+  const failures = down.map((id) => brokerFailure(situation, id))
+  const isEach = down.length > 0 && failures.every((failure) => failure !== undefined && isClosedInHandshake(failure))
+  return isEach ? [brokerStep('check_settings', down, 'certificate')] : []
+}

@@ -1,0 +1,428 @@
+/**
+ * The table of reasons: the instruction, explanation, commands and cautions of every step. Longer wordings are in the
+ * files beside this one. step-text.ts and full-advice.ts select the parts for each output.
+ */
+import { capitalize, count } from '../../model/text/text.ts'
+import { renewalWords } from './certificate-text.ts'
+import { linkWords, listenerWords, rejectionWords } from './connection-steps.ts'
+import { electionWords, forcedElectionWords, holdWords, minIsrCautions, noSafeOrderWords } from './election-steps.ts'
+import {
+  failoverWords,
+  isrShrinkText,
+  isrShrinkWords,
+  overdueWords,
+  quorumName,
+  sessionAliveWords,
+} from './failover-text.ts'
+import { providerWords } from './managed-steps.ts'
+import { metadataLogLostWords, metadataMissingWords, wrongIdsWords, znodesLostWords } from './metadata-steps.ts'
+import { newVoterWords } from './new-disk-text.ts'
+import { idsOf, type Reason } from './recovery.ts'
+import { degradedWords, isrRecoveryWords, remoteStorageText, throttleWords } from './replication-text.ts'
+import { caution } from './sentences.ts'
+import { failedElectionText } from './start-text.ts'
+import {
+  allBrokersText,
+  byNumber,
+  clauseOf,
+  plainAction,
+  registryName,
+  repairedBy,
+  targetsText,
+  type Words,
+} from './step-words.ts'
+import { migrationReasons, rollbackLines } from './migration-steps.ts'
+import { lostQuorum } from '../../engine/subjects/quorum/proof.ts'
+import { sparedBrokers } from './shared-cautions.ts'
+
+interface Row {
+  /** A dashboard knows only the labels of `kafka_ha_next_step`, so this has to fit every action and any targets. */
+  readonly why: string
+  readonly words: Words
+}
+
+export const reasons: Readonly<Record<Reason, Row>> = {
+  ...migrationReasons,
+  awaited: {
+    why: 'Offline partitions wait for their last in-sync replica.',
+    words: (step, { judgement }) => {
+      const waiting = step.targets.length === 1 ? judgement.awaited?.get(idsOf(step)[0] ?? -1) : undefined
+      const why =
+        waiting === undefined ? undefined : `It can lead ${count(waiting, 'offline partition')} without losing records.`
+      return { ...plainAction(step), isFirst: 'always', why }
+    },
+  },
+  newest_records: {
+    why: 'Starting another broker first can lose the newest records.',
+    words: (step, { judgement }) => ({
+      ...plainAction(step),
+      isFirst: 'always',
+      why: judgement.brokers.size === 1 ? 'It is the only broker.' : undefined,
+    }),
+  },
+  only_copy: {
+    why: 'No other broker has an in-sync replica.',
+    words: (step, { judgement }) => ({
+      ...plainAction(step),
+      because:
+        judgement.service.replication === 'raft'
+          ? 'a partition needs a majority of its replicas'
+          : step.detail === undefined
+            ? 'no other broker has an in-sync replica'
+            : `${step.detail} ${step.detail === '1' ? 'partition has' : 'partitions have'} no other in-sync replica`,
+    }),
+  },
+  quorum: {
+    why: 'Failover and broker starts need the quorum.',
+    words: (step, situation) => ({
+      clause:
+        step.action === 'wait'
+          ? `check whether ${targetsText(step)} ${byNumber(step, 'answers', 'answer')} again`
+          : clauseOf(step),
+      details:
+        step.kind === 'zookeeper'
+          ? failedElectionText(situation)
+          : step.kind === 'controller' && lostQuorum(situation) === 'kraft'
+            ? rollbackLines(situation)
+            : [],
+      isFirst: 'if_followed',
+      cautions: [],
+    }),
+  },
+  voter: {
+    why: 'These brokers are also the controllers, and a node that is started alone exits after a minute.',
+    words: (step) => ({
+      clause: `${clauseOf(step)}${byNumber(step, '', ' at the same time')}`,
+      because: `${byNumber(step, 'it is also a controller', 'they are also the controllers')}, and a node that is started alone exits after a minute`,
+      cautions: [],
+    }),
+  },
+  no_failover: {
+    why: 'Without a quorum, no new leaders can be elected.',
+    words: (step) => ({ ...plainAction(step), because: 'without a quorum, no new leaders can be elected' }),
+  },
+  min_isr: { why: 'Writes with acks=all need more in-sync replicas.', words: plainAction },
+  down: { why: 'Partitions lack a replica while a broker is down.', words: plainAction },
+  all_down: {
+    why: 'No broker is known to have newer records than the others.',
+    words: (step) =>
+      step.targets.length === 1
+        ? { ...plainAction(step), why: 'No broker answers.' }
+        : { clause: clauseOf(step, 'the brokers, in any order'), cautions: [] },
+  },
+  starting: {
+    why: 'The start is in progress.',
+    words: (step) => ({ ...plainAction(step), because: byNumber(step, 'it is starting', 'they are starting') }),
+  },
+  stuck: {
+    why: 'The start takes unusually long.',
+    words: (step) => ({
+      instruction: `If ${byNumber(step, 'its log shows', 'their logs show')} no progress, restart ${targetsText(step)}.`,
+      cautions: [],
+    }),
+  },
+  failover: { why: 'Other brokers take over when the session expires.', words: failoverWords },
+  leaves_isr: { why: 'Writes with acks=all wait until Kafka has shrunk the ISR.', words: isrShrinkWords },
+  overdue: { why: 'No failover has happened for a minute.', words: overdueWords },
+  election: { why: 'A running replica has all records, and should be elected soon.', words: electionWords },
+  not_elected: {
+    why: 'A running replica has not been elected for a minute.',
+    words: (step, { judgement }) => ({
+      instruction: `Look in the active controller's log for why it does not elect ${targetsText(step)}.`,
+      // With ZooKeeper, the last replica never leaves the ISR.
+      details:
+        judgement.coordinator === 'zookeeper'
+          ? []
+          : [
+              'If kafka-topics.sh --describe shows empty Isr, Elr and LastKnownElr, only an unclean election helps: see the runbook.',
+            ],
+      cautions: [],
+    }),
+  },
+  no_eligible_leader: {
+    why: 'Kafka elects no leader without an ISR or an eligible leader replica.',
+    words: forcedElectionWords,
+  },
+  replica_offline: {
+    why: 'The broker is running, but Kafka reports its replica as offline.',
+    words: (step) => ({
+      instruction: `Look for a failed log directory in the log of ${targetsText(step)}.`,
+      cautions: [
+        caution('change', `Keep the data of ${targetsText(step)}: no working replica is known to have all records.`),
+      ],
+    }),
+  },
+  new_disk: { why: 'A controller with a new directory id is only an observer.', words: newVoterWords },
+  catching_up: {
+    why: 'Replicas are catching up.',
+    words: (step, situation) =>
+      step.kind === 'controller'
+        ? {
+            instruction: `Wait for ${targetsText(step)} to catch up with the metadata log.`,
+            details: ['If the lag does not shrink, check the disk and the network there.'],
+            cautions: [],
+          }
+        : isrRecoveryWords(step, situation),
+  },
+  out_of_sync: { why: 'Replicas are out of sync.', words: isrRecoveryWords },
+  not_catching_up: {
+    why: 'The replica lag does not shrink.',
+    words: (step, situation) => ({
+      instruction: `Find out what slows down ${targetsText(step)}.`,
+      saidBy: 'details',
+      details: [
+        `${capitalize(targetsText(step))} ${byNumber(step, 'is', 'are')} not catching up: check the disk, the network and num.replica.fetchers there.`,
+        ...remoteStorageText(situation),
+      ],
+      cautions: [],
+    }),
+  },
+  link: {
+    why: 'A follower does not keep up with one leader.',
+    words: (step, situation) => {
+      const [follower = -1, leader = -1] = idsOf(step)
+      return {
+        instruction: `Check the network from broker ${follower} to broker ${leader}, then look for ReplicaFetcher errors in the log of broker ${follower}.`,
+        details: remoteStorageText(situation),
+        cautions: [],
+      }
+    },
+  },
+  stuck_replica: {
+    why: 'Replicas have stopped fetching.',
+    words: (step, situation) => ({
+      instruction: `Look for ReplicaFetcher errors in the log of ${targetsText(step)}.`,
+      details: [
+        'After such an error, Kafka retries a partition only when its leader changes or the follower restarts.',
+        ...remoteStorageText(situation),
+      ],
+      cautions: [],
+    }),
+  },
+  isr_not_expanding: {
+    why: 'The leader does not add caught-up followers to the ISR.',
+    words: (step, { judgement }) => ({
+      instruction: `Look for ${judgement.mode === 'kraft' ? '' : '"Cached zkVersion" or '}AlterPartition errors in the log of ${targetsText(step)}.`,
+      details: [
+        'A new leader epoch ends them: move the leadership of these partitions, or restart the leader if may-stop allows it.',
+      ],
+      cautions: [],
+    }),
+  },
+  throttled: { why: 'A replication throttle slows down the replicas.', words: throttleWords },
+  stalled: {
+    why: 'High watermarks do not advance.',
+    words: (step, situation) => ({
+      instruction: `Find out why writes stall on ${targetsText(step)}.`,
+      saidBy: 'details',
+      details:
+        situation.judgement.brokers.size === 1
+          ? [`Check the log and the disk of ${targetsText(step)}.`]
+          : [
+              `A follower that does not fetch leaves the ISR ${isrShrinkText(situation)}.`,
+              `If the stall lasts longer, check the log of ${targetsText(step)}.`,
+            ],
+      cautions: [
+        caution(
+          'stop',
+          `Do not restart ${sparedBrokers(step, situation)} until the cause is known.`,
+          'brokers_until_fixed',
+        ),
+      ],
+    }),
+  },
+  canary_failing: {
+    why: "The canary's writes fail.",
+    words: (step) => ({
+      instruction: `Check the log and the disk of ${targetsText(step)}.`,
+      cautions: [],
+    }),
+  },
+  registering: {
+    why: 'The registration is missing at the moment.',
+    words: (step) => ({
+      instruction: `Wait for ${targetsText(step)} to register.`,
+      saidBy: 'details',
+      details: [
+        `${capitalize(targetsText(step))} ${byNumber(step, 'is', 'are')} not registered at the moment.`,
+        `If that lasts for a minute, restart ${byNumber(step, 'it', 'them')}.`,
+      ],
+      cautions: [],
+    }),
+  },
+  lives: { why: 'The session is alive, so the process is running.', words: sessionAliveWords },
+  host_silent: {
+    why: "No broker's host responds, so Kafka may still be serving.",
+    words: (_, situation) => ({
+      instruction: `First check whether only the network between the exporter and ${allBrokersText(situation)} is down.`,
+      cautions: [],
+    }),
+  },
+  no_majority: {
+    why: "The quorum's servers answer, but cannot form a majority.",
+    words: () => ({
+      instruction: "Check the network between the quorum's servers.",
+      saidBy: 'details',
+      details: ["The quorum's servers answer, but cannot form a majority.", 'Check the network between them.'],
+      cautions: [],
+    }),
+  },
+  cut_off: {
+    why: 'No broker has a session, so nothing fails over.',
+    words: (step, situation) => ({
+      instruction: `Check the network between ${allBrokersText(situation)} and ${quorumName(situation)}.`,
+      details: [
+        "If it works, look in the brokers' logs for failed authentication, or for a quorum that has lost its data.",
+      ],
+      cautions: [caution('stop', `Do not restart ${sparedBrokers(step, situation, 'any broker')}.`, 'running_brokers')],
+    }),
+  },
+  znodes_lost: { why: "ZooKeeper has lost the cluster's data.", words: znodesLostWords },
+  metadata_log_lost: { why: 'The controllers have lost committed metadata.', words: metadataLogLostWords },
+  metadata_missing: {
+    why: "The exporter does not find this cluster's data in the quorum.",
+    words: metadataMissingWords,
+  },
+  not_electing: {
+    why: 'The controller is not electing leaders.',
+    words: (step, situation) =>
+      step.action === 'restart'
+        ? { ...plainAction(step), because: 'another controller then takes over' }
+        : {
+            clause: clauseOf(step),
+            because: 'the brokers then elect a new controller',
+            cautions: [
+              caution(
+                'stop',
+                `Do not restart ${sparedBrokers(step, situation, 'any broker')} until a new controller is elected.`,
+                'brokers_until_fixed',
+              ),
+            ],
+          },
+  },
+  disputed: {
+    why: 'The brokers and ZooKeeper disagree on the controller.',
+    words: () => ({
+      instruction:
+        'If this lasts for a minute and no controller.log shows an active controller, delete the znode /controller in ZooKeeper: the brokers then elect a new controller.',
+      cautions: [],
+    }),
+  },
+  not_registered: {
+    why: 'A broker registers again only when it restarts.',
+    words: (step, situation) => ({
+      clause:
+        step.action === 'check_network'
+          ? `make sure that ${targetsText(step)} can reach ${registryName(situation)}`
+          : clauseOf(step),
+      because: 'a broker registers again only when it restarts',
+      cautions: [],
+    }),
+  },
+  certificate: {
+    why: 'Every broker closes the connection during the TLS handshake.',
+    words: () => ({
+      instruction: "If clients are served, check the exporter's certificates (--tls.*).",
+      cautions: [],
+    }),
+  },
+  certificate_expired: {
+    why: 'New connections fail while a certificate of the chain is not valid.',
+    words: renewalWords,
+  },
+  refused: { why: "The exporter's connection is rejected. Kafka may be healthy.", words: rejectionWords },
+  cannot_connect: { why: 'The broker is running, so only the exporter may be affected.', words: linkWords },
+  no_new_connections: { why: 'A client that connects now cannot use this broker.', words: listenerWords },
+  wrong_address: {
+    why: 'Clients reach another server at that address, and Kafka will not fail over.',
+    words: (step) => ({
+      instruction: `Check advertised.listeners of ${targetsText(step)}, and any DNS name or proxy in it.`,
+      details: ['If you change the setting, run may-stop, then restart that broker.'],
+      cautions: [],
+    }),
+  },
+  not_serving: {
+    why: 'The leader refuses requests for a partition, and Kafka will not fail over.',
+    words: (step) => ({
+      instruction: `Search server.log and state-change.log of ${targetsText(step)} for the affected partitions.`,
+      details: ['Likely causes: a topic id that differs from the one on disk, a storage error, or outdated metadata.'],
+      cautions: [],
+    }),
+  },
+  min_isr_raised: {
+    why: 'min.insync.replicas is above the replication factor.',
+    words: (_, situation) => {
+      const cautions = minIsrCautions(situation)
+      const instruction =
+        cautions.length === 0
+          ? `Lower min.insync.replicas${situation.judgement.brokers.size === 1 ? '' : ', or add replicas'}.`
+          : 'Once every partition has a leader, lower min.insync.replicas.'
+      return { instruction, cautions }
+    },
+  },
+  managed: { why: 'The provider runs the servers.', words: providerWords },
+  maintenance: {
+    why: 'This stop was planned with may-stop, or Kubernetes is restarting the pod.',
+    words: (step) => ({
+      instruction: `Wait for ${targetsText(step)}: ${byNumber(step, 'it is', 'they are')} in maintenance.`,
+      why: '',
+      cautions: [],
+    }),
+  },
+  unclean_election: {
+    why: 'An unclean leader election would lose records.',
+    words: (step) => (step.action === 'wait' ? holdWords(step) : noSafeOrderWords(step)),
+  },
+  disk_filling: { why: 'A full disk takes its log directory offline.', words: plainAction },
+  disk_full: { why: 'The disk filled up, and Kafka retries a log directory only at startup.', words: plainAction },
+  disk_failed: {
+    why: 'The disk had an I/O error, and Kafka retries a log directory only at startup.',
+    words: repairedBy(
+      (broker) => `recover the data on the failed disk of ${broker} (an empty disk would lose records)`,
+    ),
+  },
+  port_taken: {
+    why: 'The broker cannot start while its port is in use.',
+    words: repairedBy((broker) => `free the port of ${broker}, which another process is using`),
+  },
+  wrong_disk: { why: 'The cluster id or broker id on the disk is not the expected one.', words: wrongIdsWords },
+  out_of_memory: { why: 'The broker ran out of memory.', words: repairedBy((broker) => `give ${broker} more memory`) },
+  too_many_files: {
+    why: 'The broker ran out of file descriptors.',
+    words: repairedBy((broker) => `raise the open file limit (ulimit -n) of ${broker}`),
+  },
+  no_rights: {
+    why: 'The broker is not authorized in ZooKeeper.',
+    words: repairedBy((broker) => `fix the ZooKeeper credentials or ACLs of ${broker}`),
+  },
+  wrong_setting: {
+    why: 'The broker exited because of its configuration.',
+    words: repairedBy((broker) => `fix the configuration of ${broker}`),
+  },
+  id_in_use: {
+    why: 'The last start found the broker id registered, by the old session or by another process.',
+    words: (step) => ({ clause: `check that no other process has the id of ${targetsText(step)}`, cautions: [] }),
+  },
+  quorum_timeout: {
+    why: 'The last start ended because the broker could not register.',
+    words: (step, { judgement }) => {
+      const quorum = judgement.mode === 'kraft' ? 'the controllers, and that no other process has its id' : 'ZooKeeper'
+      return { clause: `check that ${targetsText(step)} can reach ${quorum}`, cautions: [] }
+    },
+  },
+  start_failed: {
+    why: 'The last start failed, and another would probably fail too.',
+    words: (step) => ({
+      clause: `${step.action === 'repair' ? 'fix the' : 'look for a'} startup error in the log of ${targetsText(step)}`,
+      cautions: [],
+    }),
+  },
+  not_writing: { why: 'The broker stopped writing to its log.', words: degradedWords('not_writing') },
+  not_replicating: { why: 'The broker stopped fetching from its leaders.', words: degradedWords('not_replicating') },
+  not_fetched_from: { why: 'Followers stopped fetching from the broker.', words: degradedWords('not_fetched_from') },
+  isolated: { why: 'Replication to and from the broker stopped.', words: degradedWords('isolated') },
+  slow: { why: 'The broker became much slower than the others.', words: degradedWords('slow') },
+  isr_flapping: { why: 'Replicas keep dropping out of ISRs.', words: degradedWords('isr_flapping') },
+}
+
+export const wordsOf: Words = (step, situation) => reasons[step.reason].words(step, situation)

@@ -1,0 +1,475 @@
+/**
+ * Defines `Step`, one action in the next steps. Builds the steps that recover brokers or a quorum: start, resume or
+ * bring back a server. If a server would only exit again, a repair step comes before its start.
+ */
+import { groupBy } from '../../model/helpers/group-by.ts'
+import type { FailureReason } from '../../model/helpers/result.ts'
+import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
+import type { BrokerExit, ExitCause } from '../../engine/subjects/brokers/exit-causes.ts'
+import { hasLastStartFailed, wasStartedTooEarly } from '../../engine/tracking/failovers/failure-runs.ts'
+import { isUnseen } from '../../engine/tracking/faults/connections.ts'
+import { presenceOf } from '../../engine/subjects/brokers/presence.ts'
+import { lostQuorum } from '../../engine/subjects/quorum/proof.ts'
+import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
+import { unusableAtStart } from '../../engine/questions/servers/certificates.ts'
+import { combinedVoters, controllerIdAt } from '../../engine/questions/servers/controllers.ts'
+import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
+import { isPortClosed, downReasonOf, type Situation } from '../../engine/situation.ts'
+import { hasNoSession, slowStartMs, sessionStateOf } from '../../engine/subjects/brokers/session-state.ts'
+import type { Server } from '../../engine/subjects/quorum/metadata-mode.ts'
+import { surveyOf } from '../../engine/questions/what-if/start-order.ts'
+import type { MigrationProblemName } from '../../engine/questions/migration/problems.ts'
+
+/** The values of the label `action` of `kafka_ha_next_step`. */
+export type Action =
+  | 'start'
+  /** The process hangs or is paused. */
+  | 'resume'
+  /** The host is unreachable, so starting the process is not enough. */
+  | 'bring_back'
+  | 'restart'
+  /** Shut the broker down, and leave it down until its fault is fixed. */
+  | 'stop'
+  /** Like `stop`, but with SIGKILL, because a clean shutdown would hang. */
+  | 'kill'
+  | 'wait'
+  | 'make_room'
+  | 'replace_disk'
+  /** The broker exited for a cause that must be fixed before it is started again. */
+  | 'repair'
+  /** Examine a running broker: its log, disk, load and connections. */
+  | 'check_broker'
+  | 'check_network'
+  | 'check_settings'
+  | 'replace_controller'
+  | 'remove_throttle'
+  | 'raise_throttle'
+  /** Force an unclean leader election. */
+  | 'elect_leader'
+  /** Put the replica with the most records first, because an unclean election takes the first one. */
+  | 'reorder_replicas'
+  /** Remove a voter from a dynamic KRaft quorum, and add it again. */
+  | 'replace_voter'
+  /** Look in the console of a managed service, and open a support case. */
+  | 'escalate'
+  | 'renew_certificate'
+
+/** The values of the label `reason` of `kafka_ha_next_step`. Each has a row in reasons.ts. */
+export type Reason =
+  | ExitCause
+  | DegradedReason
+  | MigrationProblemName
+  /** Leaderless partitions can get a leader only from this broker. */
+  | 'awaited'
+  /** In a total outage, this broker has the newest records. They can be lost if another broker starts first. */
+  | 'newest_records'
+  /** This broker is the only in-sync replica of some partitions. */
+  | 'only_copy'
+  /** The quorum needs this server, and failover needs the quorum. */
+  | 'quorum'
+  /** The broker is also a KRaft controller. Such combined nodes wait for each other at startup. */
+  | 'voter'
+  /** Leaders cannot be elected, so this broker's partitions stay unavailable until the broker is back. */
+  | 'no_failover'
+  /** Too few replicas are in sync for writes with acks=all. */
+  | 'min_isr'
+  | 'down'
+  /** All brokers are down, and none has newer records than the others. */
+  | 'all_down'
+  | 'starting'
+  /** The broker has been starting for so long that it may be stuck. */
+  | 'stuck'
+  /** Kafka will move the leadership of this broker's partitions without any action by the operator. */
+  | 'failover'
+  /** Kafka will remove this broker from the ISRs without any action by the operator. */
+  | 'leaves_isr'
+  /** The expected failover has not happened, and the exporter knows no reason why. */
+  | 'overdue'
+  | 'election'
+  /** The expected election has not happened. */
+  | 'not_elected'
+  /** Partitions have no ISR and no eligible leader replica, so Kafka holds no election. */
+  | 'no_eligible_leader'
+  /** The broker is running, but Kafka reports the awaited replica as offline. */
+  | 'replica_offline'
+  | 'new_disk'
+  /** The lag shrinks. */
+  | 'catching_up'
+  /** Replicas are out of sync, and it is not known yet whether their lag shrinks. */
+  | 'out_of_sync'
+  | 'not_catching_up'
+  /** The first target fetches nothing from the second. */
+  | 'link'
+  | 'stuck_replica'
+  /** This leader does not add followers to the ISR, although they have every record. */
+  | 'isr_not_expanding'
+  | 'throttled'
+  /** High watermarks on this leader do not advance, and no cause is known. */
+  | 'stalled'
+  /** The canary's writes through this leader fail, and no cause is known. */
+  | 'canary_failing'
+  /** The broker is not registered at the moment. */
+  | 'registering'
+  /** The broker's session with ZooKeeper or the KRaft controller is still alive. */
+  | 'lives'
+  | 'host_silent'
+  | 'no_majority'
+  /** No broker can reach ZooKeeper or the controllers. */
+  | 'cut_off'
+  /** ZooKeeper runs, but no longer has the cluster's data. */
+  | 'znodes_lost'
+  /** The high watermark of the KRaft metadata log has fallen. */
+  | 'metadata_log_lost'
+  /** The quorum that the exporter watches lacks the cluster's data. It has lost it, or is not the brokers' quorum. */
+  | 'metadata_missing'
+  | 'not_electing'
+  | 'disputed'
+  | 'not_registered'
+  | 'disk_filling'
+  | 'certificate'
+  /** A certificate in the server's chain has expired, or is not valid yet. */
+  | 'certificate_expired'
+  /** The broker rejects the exporter's connection or credentials. Kafka itself may be healthy. */
+  | 'refused'
+  /** The broker runs, but the exporter's connections to it fail. */
+  | 'cannot_connect'
+  | 'no_new_connections'
+  /** The broker's advertised address leads to another server. */
+  | 'wrong_address'
+  /** The broker refuses a partition that the metadata says it leads. */
+  | 'not_serving'
+  /** min.insync.replicas was raised above the replication factor. */
+  | 'min_isr_raised'
+  /** The server was stopped cleanly within a turn, and the holder of the turn will start it. */
+  | 'maintenance'
+  /** If the broker started now, it would become leader without having the newest records. */
+  | 'unclean_election'
+  /** Only the provider of a managed service can act on the targets. */
+  | 'managed'
+
+export interface Target {
+  /** A broker's id, or the address of a server. */
+  readonly id: string
+  /** The name to show in sentences, such as `zk1` for `zk1:2181`. */
+  readonly name: string
+}
+
+export interface Step {
+  readonly action: Action
+  readonly kind: 'broker' | 'zookeeper' | 'controller' | 'topic'
+  readonly targets: readonly Target[]
+  /** How many of the targets need the action. The operator may choose which. */
+  readonly needed: number
+  readonly reason: Reason
+  /** Seconds until the action may be taken. For a `wait` step, seconds until the awaited event happens. */
+  readonly notBefore?: number | undefined
+  /** `notBefore` is only an upper bound, because the targets are shutting down and will close their sessions. */
+  readonly awaitsShutdown?: boolean
+  /** A detail for the sentence: a log directory, a message from a log, topic names or a partition count. */
+  readonly detail?: string | undefined
+  /** The broker must keep its disk, because it holds records that no running broker has. */
+  readonly needsDisk?: boolean
+  /** Targets that refuse connections although Kafka still lists them. They may be running behind a load balancer. */
+  readonly unconfirmed?: readonly number[]
+  /** The free space on the disk when the broker last answered. */
+  readonly lastFreeBytes?: number | undefined
+  /** The brokers that must answer before the targets may be started. */
+  readonly after?: readonly number[]
+  /** The exporter has no address at which to probe some target, so its process may be running. */
+  readonly isUnprobed?: boolean
+  /** The broker accepts requests but does not finish them, which may be the fault of its disk. */
+  readonly hangs?: boolean
+  /** Another step starts or restarts a broker, so this step's sentence must not seem to forbid that. */
+  readonly beside?: 'start' | 'restart'
+}
+
+export function isRecovery({ action }: Step): boolean {
+  return action === 'start' || action === 'resume' || action === 'bring_back'
+}
+
+export const startsBrokers = (step: Step): boolean => step.kind === 'broker' && isRecovery(step)
+
+/**
+ * A step that waits for a broker's old ZooKeeper session to expire. Its reason `old_session` is not part of the type
+ * `Reason`, because the public JSON never lists this wait as a step.
+ */
+export type SessionWait = Omit<Step, 'reason'> & { readonly reason: 'old_session' }
+
+/**
+ * If a step has to wait for a broker's old ZooKeeper session to expire, returns that wait. A broker that starts earlier
+ * exits with NodeExists.
+ * The advice text and `kafka_ha_next_step` show the wait as a separate step. The JSON shows it as `notBeforeSeconds`.
+ */
+export function sessionWaitBefore(step: Step): SessionWait | undefined {
+  const mustWait = step.action !== 'wait' && step.notBefore !== undefined
+  return mustWait ? { ...step, action: 'wait', reason: 'old_session' } : undefined
+}
+
+/** The broker ids of a step whose targets are brokers. */
+export function idsOf({ targets }: Step): readonly number[] {
+  return targets.map(({ id }) => Number(id))
+}
+
+export function brokerStep(action: Action, ids: readonly number[], reason: Reason, needed = ids.length): Step {
+  return { action, kind: 'broker', targets: ids.map((id) => ({ id: String(id), name: String(id) })), needed, reason }
+}
+
+/**
+ * The steps that bring these brokers back. If only `needed` of them are required, brokers that need no repair are
+ * preferred. A broker with a known exit cause gets a repair step first, because it would otherwise exit again.
+ */
+export function recoverBrokers(
+  situation: Situation,
+  ids: readonly number[],
+  reason: Reason,
+  needed = ids.length,
+): readonly Step[] {
+  if (ids.length === 0) return []
+  const starting = ids.filter((id) => sessionStateOf(situation, id).isStarting)
+  if (starting.length >= needed) return waitForStart(situation, starting)
+  // These brokers are running, so they get a check instead of a start. Either the exporter cannot reach them, or they
+  // reject its connection.
+  const alive = ids.filter((id) => sessionStateOf(situation, id).sessionAlive)
+  const refusing = ids.filter((id) => rejections.has(downReasonOf(situation.judgement, id)))
+  const gone = ids.filter(
+    (id) => !isUnseen(situation, id) && ![starting, alive, refusing].some((running) => running.includes(id)),
+  )
+  const checks = [
+    ...(alive.length > 0 ? [brokerStep('check_network', alive, 'lives')] : []),
+    ...(refusing.length > 0 ? [brokerStep('check_settings', refusing, 'refused')] : []),
+  ]
+  const chosen = withoutRepairIfEnough(situation, gone, needed)
+  const repairs = withOneRenewal(chosen.flatMap((id) => repairBeforeStart(situation, id) ?? []))
+  return [...repairs, ...startSteps(situation, chosen, reason, needed), ...checks]
+}
+
+/** The certificates of a cluster usually end together. */
+function withOneRenewal(repairs: readonly Step[]): readonly Step[] {
+  const renewals = repairs.filter(({ action }) => action === 'renew_certificate')
+  if (renewals.length === 0) return repairs
+  const others = repairs.filter((step) => !renewals.includes(step))
+  return [brokerStep('renew_certificate', renewals.flatMap(idsOf), 'certificate_expired'), ...others]
+}
+
+const rejections: ReadonlySet<FailureReason | undefined> = new Set(['tls', 'auth', 'protocol'])
+
+/** Narrows the brokers to those that need no repair, if there are enough of them. */
+function withoutRepairIfEnough(situation: Situation, ids: readonly number[], needed: number): readonly number[] {
+  const needNoRepair = ids.filter((id) => repairBeforeStart(situation, id) === undefined)
+  return needNoRepair.length >= needed ? needNoRepair : ids
+}
+
+function startSteps(situation: Situation, ids: readonly number[], reason: Reason, needed: number): readonly Step[] {
+  const blocked = ids.map((id) => sessionStateOf(situation, id)).filter((state) => state.startBlockedSeconds)
+  const longestWait = Math.max(0, ...blocked.map(({ startBlockedSeconds = 0 }) => startBlockedSeconds))
+  const awaitsShutdown = blocked.length > 0 && blocked.every(({ isStopping }) => isStopping)
+  const notBefore = longestWait || (mayHaveOldSession(situation, ids) ? sessionWaitAfterQuorumSeconds : undefined)
+  const groups = groupsByAction(ids, (id) => downReasonOf(situation.judgement, id), needed)
+  // "In any order" is said of all brokers, so it does not fit a step for some of them.
+  const groupReason = reason === 'all_down' && groups.length > 1 ? 'down' : reason
+  return groups.map(([action, group]) => {
+    // A killed process keeps its sockets open while its disk hangs, so it cannot be distinguished from a paused one.
+    const hangs = action === 'resume' && group.some((id) => situation.judgement.degradation?.stopped?.has(id) === true)
+    return {
+      ...brokerStep(action, group, groupReason, Math.min(needed, group.length)),
+      notBefore,
+      ...(awaitsShutdown && { awaitsShutdown }),
+      ...(hangs && { hangs }),
+      ...(group.some((id) => downReasonOf(situation.judgement, id) === undefined) &&
+        situation.judgement.reachable === true && { isUnprobed: true }),
+      needsDisk: (action !== 'resume' || hangs) && group.some((id) => surveyOf(situation).lastCopies.has(id)),
+      unconfirmed: group.filter((id) => isOnlyRefusing(situation, id)),
+    }
+  })
+}
+
+const byEffort: readonly Action[] = ['start', 'resume', 'bring_back']
+
+/**
+ * The servers by the action that their state allows. If the operator may choose among them, one group that is large
+ * enough is all that is needed. The group that takes the least effort is chosen.
+ */
+function groupsByAction<Each>(
+  servers: readonly Each[],
+  failureOf: (server: Each) => FailureReason | undefined,
+  needed: number,
+): readonly (readonly [Action, readonly Each[]])[] {
+  const groups = [...groupBy(servers, (server) => recoveryAction(failureOf(server)))]
+  const enough = needed < servers.length ? groups.filter(([, group]) => group.length >= needed) : []
+  const [chosen] = byEffort.flatMap((easiest) => enough.filter(([action]) => action === easiest))
+  return chosen === undefined ? groups : [chosen]
+}
+
+/**
+ * Whether a broker refuses connections although Kafka still lists it. Returns false if Kafka's broker list may be
+ * stale: the list cannot change without a quorum, and cannot be read while no broker responds.
+ */
+function isOnlyRefusing(situation: Situation, id: number): boolean {
+  const { judgement } = situation
+  const isListCurrent = judgement.reachable === true && judgement.hasMetadata && lostQuorum(situation) === undefined
+  if (sessionStateOf(situation, id).isStopping === true) return false
+  return isListCurrent && isPortClosed(downReasonOf(judgement, id)) && presenceOf(situation, id) === 'unknown'
+}
+
+/**
+ * The repair that a broker needs so that it does not exit again. The repair fixes the broker's exit cause, frees
+ * space on a disk that was last seen full or nearly full, or fixes the fault that had degraded the broker.
+ */
+export function repairBeforeStart(situation: Situation, id: number): Step | undefined {
+  const { exitCauses, disks, degradation } = situation.judgement
+  if (unusableAtStart(situation, id) !== undefined) return brokerStep('renew_certificate', [id], 'certificate_expired')
+  const exit = exitCauses.get(id)
+  if (exit !== undefined && !isCuredByOtherSteps(situation, id, exit)) {
+    return { ...brokerStep(repairOf(situation, id, exit.cause), [id], exit.cause), detail: exit.detail }
+  }
+  const disk = disks.find(({ broker, state }) => broker === id && state !== 'failed')
+  if (disk === undefined) {
+    const fault = degradation?.stopped?.get(id)
+    // A paused process writes nothing either. The step that resumes it says what to do if it is not paused.
+    if (downReasonOf(situation.judgement, id) === 'hung') return undefined
+    if (fault !== undefined) return brokerStep('repair', [id], fault)
+    const isUnexplained = exit === undefined && hasLastStartFailed(situation, id) && lostQuorum(situation) === undefined
+    return isUnexplained ? brokerStep('check_broker', [id], 'start_failed') : undefined
+  }
+  const reason = disk.state === 'full' ? 'disk_full' : 'disk_filling'
+  return { ...brokerStep('make_room', [id], reason), detail: disk.path, lastFreeBytes: disk.usableBytes }
+}
+
+/** The start failed for lack of what the steps provide anyway: a quorum, or the end of the old session. */
+function isCuredByOtherSteps(situation: Situation, id: number, { cause, failedStartAt }: BrokerExit): boolean {
+  if (wasStartedTooEarly(situation, id, failedStartAt)) return true
+  if (cause === 'quorum_timeout') return lostQuorum(situation) !== undefined
+  return cause === 'id_in_use' && (sessionStateOf(situation, id).startBlockedSeconds ?? 0) > 0
+}
+
+function repairOf(situation: Situation, id: number, cause: ExitCause): Action {
+  if (cause === 'disk_full') return 'make_room'
+  if (cause === 'id_in_use') return 'check_settings'
+  if (cause === 'quorum_timeout') return 'check_network'
+  // Never advise replacing the disk of a broker that has a partition's last in-sync replica. If that broker became
+  // leader with an empty disk, the followers would truncate their logs.
+  return cause === 'disk_failed' && !surveyOf(situation).lastCopies.has(id) ? 'replace_disk' : 'repair'
+}
+
+/**
+ * The steps for brokers that are starting: wait for them. If a start is slow, a conditional restart is added. The
+ * operator must decide, because only the broker's log shows whether it is recovering its logs or is stuck.
+ */
+function waitForStart(situation: Situation, ids: readonly number[]): readonly Step[] {
+  const { at, conditions } = situation
+  // If only the quorum shows the start, its time is not known, and the whole downtime counts.
+  const downSince = (id: number): number =>
+    conditions.find(({ condition, broker }) => condition === 'broker_down' && broker === String(id))?.since ?? at.mono
+  const slow = ids.filter(
+    (id) => (sessionStateOf(situation, id).startingForMs ?? at.mono - downSince(id)) >= slowStartMs,
+  )
+  // Do not call a slow start stuck while the quorum is lost, because no broker can finish starting without a quorum.
+  const isStuck = slow.length > 0 && lostQuorum(situation) === undefined
+  return [brokerStep('wait', ids, 'starting'), ...(isStuck ? [brokerStep('restart', slow, 'stuck')] : [])]
+}
+
+/**
+ * The seconds to wait before starting a broker after ZooKeeper has regained its quorum. ZooKeeper then restarts the
+ * timeout of every session, including those of dead brokers. So the value is Kafka's default session timeout (18 s)
+ * plus a few ZooKeeper ticks.
+ */
+export const sessionWaitAfterQuorumSeconds = 25
+
+/**
+ * Whether a killed broker may still have its old session when ZooKeeper regains its quorum. That session would block
+ * the broker's start.
+ */
+function mayHaveOldSession(situation: Situation, ids: readonly number[]): boolean {
+  if (lostQuorum(situation) !== 'zookeeper' || situation.judgement.mode === 'kraft') return false
+  return ids.some((id) => isPortClosed(downReasonOf(situation.judgement, id)) && !hasNoSession(situation, id))
+}
+
+/** A process that accepts connections is running, so it is never started. */
+function recoveryAction(reason: FailureReason | undefined): Action {
+  if (reason === 'hung') return 'resume'
+  if (rejections.has(reason)) return 'check_settings'
+  return reason === 'timeout' || reason === 'no_route' ? 'bring_back' : 'start'
+}
+
+export function downBrokers({ judgement }: Situation): readonly number[] {
+  return [...judgement.brokers].flatMap(([id, verdict]) => (verdict.state === 'down' ? [id] : []))
+}
+
+/**
+ * The lost quorum whose servers must be started before any broker. Returns undefined for combined KRaft nodes, because
+ * starting those brokers also starts the voters.
+ */
+export function quorumToStart(situation: Situation): QuorumKind | undefined {
+  return combinedVoters(situation) === undefined ? lostQuorum(situation) : undefined
+}
+
+/** The steps that bring back the missing servers of a quorum. */
+export function recoverQuorum(situation: Situation, quorum: QuorumKind): readonly Step[] {
+  const voters = quorum === 'kraft' ? combinedVoters(situation) : undefined
+  const starts = voters === undefined ? startServers(situation, quorum) : startVoters(situation, voters)
+  const steps = [...starts, ...replaceVoter(situation, quorum), ...waitForLaggingVoters(situation, quorum)]
+  if (steps.length > 0) return steps
+  if (voters !== undefined) return [brokerStep('check_network', voters, 'no_majority')]
+  const all = quorumServers(situation, quorum)
+  const step = { kind: serverKinds[quorum], targets: targetsOf(situation, quorum, all), needed: all.length }
+  // If the exporter watches none of the quorum's servers, it cannot name the ones that are down.
+  return [
+    all.length === 0
+      ? { ...step, action: 'start', reason: 'quorum', isUnprobed: true }
+      : { ...step, action: 'check_network', reason: 'no_majority' },
+  ]
+}
+
+const serverKinds = { kraft: 'controller', zookeeper: 'zookeeper' } as const
+
+function startVoters(situation: Situation, voters: readonly number[]): readonly Step[] {
+  const down = downBrokers(situation).filter((id) => voters.includes(id))
+  return recoverBrokers(situation, down, 'quorum')
+}
+
+/**
+ * Starts just enough servers to restore the majority. If ZooKeeper uses weighted groups, starts all servers that are
+ * down, because not every subset of them would restore the quorum.
+ */
+function startServers(situation: Situation, quorum: QuorumKind): readonly Step[] {
+  const all = quorumServers(situation, quorum)
+  const silent = all.filter(({ state }) => state === 'down')
+  if (silent.length === 0) return []
+  const { failureMargin = -1, weighted } = situation.judgement.quorums.get(quorum) ?? {}
+  const needed = weighted === undefined ? Math.min(silent.length, Math.max(1, -failureMargin)) : silent.length
+  return groupsByAction(silent, ({ reason }) => reason, needed).map(([action, group]) => ({
+    action,
+    kind: serverKinds[quorum],
+    targets: targetsOf(situation, quorum, group),
+    needed: Math.min(needed, group.length),
+    reason: action === 'check_settings' ? 'refused' : 'quorum',
+  }))
+}
+
+/** Kafka changes one voter at a time. */
+function replaceVoter({ judgement }: Situation, quorum: QuorumKind): readonly Step[] {
+  return (judgement.quorums.get(quorum)?.newDisks ?? []).slice(0, 1).map(({ id }) => {
+    const targets = [{ id: String(id), name: `controller ${id}` }]
+    return { action: 'replace_voter', kind: 'controller', targets, needed: 1, reason: 'new_disk' }
+  })
+}
+
+/**
+ * A `wait` step for lagging KRaft voters. They need no action, because they are running and fetching the metadata log.
+ */
+function waitForLaggingVoters({ judgement }: Situation, quorum: QuorumKind): readonly Step[] {
+  const targets = (judgement.quorums.get(quorum)?.lagging ?? []).map((id) => ({ id, name: `controller ${id}` }))
+  if (targets.length === 0) return []
+  return [{ action: 'wait', kind: 'controller', targets, needed: targets.length, reason: 'catching_up' }]
+}
+
+/** Names each server by its host, with the port if several servers share the host. A controller also gets its id. */
+function targetsOf(situation: Situation, quorum: QuorumKind, servers: readonly Server[]): readonly Target[] {
+  const all = quorumServers(situation, quorum)
+  return servers.map(({ id, host }) => {
+    const isAlone = all.filter((server) => server.host === host).length === 1
+    const place = isAlone ? host : id
+    const voter = quorum === 'kraft' ? controllerIdAt(situation, id) : undefined
+    return { id, name: voter === undefined ? place : `controller ${voter} (${place})` }
+  })
+}

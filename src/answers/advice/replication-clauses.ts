@@ -1,0 +1,145 @@
+/**
+ * The wording of stalled writes, canary failures, degraded brokers, broken links, stuck replicas and throttles.
+ * advice/replication-faults.ts decides what to do about them.
+ */
+import { degradedAdvice, maxNamedFaults, type DegradedAdvice } from './replication-faults.ts'
+import { groupBy } from '../../model/helpers/group-by.ts'
+import { brokers, bytesText, capitalize, count, durationText, list, records, truncate } from '../../model/text/text.ts'
+import {
+  stillWorks,
+  type DegradedReason,
+  type ReplicationThrottle,
+  type StuckReplica,
+  type SuspectLink,
+} from '../../engine/subjects/brokers/degraded.ts'
+import type { CanaryFailure } from '../../engine/subjects/canary/canary.ts'
+import { replicaLags } from '../../engine/subjects/partitions/replica-lag.ts'
+import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
+import { stallCauses } from '../../engine/subjects/partitions/stall-causes.ts'
+import type { Situation } from '../../engine/situation.ts'
+
+/** What a degraded broker does, as a predicate. */
+export const symptoms: Readonly<Record<DegradedReason, string>> = {
+  not_replicating: 'fetches from no leader',
+  not_fetched_from: 'serves no follower',
+  isolated: 'is cut off from the other brokers',
+  not_writing: 'does not write to its log',
+  slow: 'is much slower than the other brokers',
+  isr_flapping: 'keeps dropping out of ISRs',
+}
+
+/** `broker 3 is degraded: it fetches from no leader`. */
+export function degradedClause({ broker, reason, asLeader }: DegradedAdvice): string {
+  if (asLeader) return `the followers of broker ${broker} keep dropping out of its ISRs`
+  return `broker ${broker} ${stillWorks(reason) ? '' : 'is degraded: it '}${symptoms[reason]}`
+}
+
+/** Names every explanation that the offsets do not rule out. */
+export function linkClause(link: SuspectLink): string {
+  const { follower, leader, partitions, isFlapping, leaderServesOthers, followerFetchesOthers } = link
+  const symptom = isFlapping === true ? 'keeps dropping out of the ISRs of' : 'fetches nothing from'
+  const suspects = [
+    ...(followerFetchesOthers === true ? [] : [`broker ${follower}`]),
+    ...(leaderServesOthers === true ? [] : [`broker ${leader}`]),
+    'the connection between them',
+  ]
+  return `broker ${follower} ${symptom} broker ${leader} (${count(partitions, 'partition')}): the fault is in ${list(suspects, 'or')}`
+}
+
+export function notAdmittedClause({ follower, leader, partitions }: SuspectLink): string {
+  return `broker ${follower} has all records of ${count(partitions, 'partition')}, and broker ${leader} does not add it to the ISR`
+}
+
+export function stuckClause(replicas: readonly StuckReplica[], total = replicas.length): string {
+  const names = replicas
+    .slice(0, maxNamedFaults)
+    .map(({ topic, partition, follower }) => `${truncate(topic, 100)}-${partition} on broker ${follower}`)
+  const more = total > names.length ? [`${total - names.length} more`] : []
+  return replicas.length === 1
+    ? `the replica of ${list(names)} fetches nothing from its leader`
+    : `the replicas of ${list([...names, ...more])} fetch nothing from their leaders`
+}
+
+export function throttleClause({ brokers: rates, topics, isLeftOver }: ReplicationThrottle): string {
+  const known = [...rates.values()].filter((rate) => rate !== undefined)
+  const rate = known.length === 0 ? '' : ` to ${bytesText(Math.min(...known))}/s`
+  const leftOver = isLeftOver === true ? ', although no reassignment is running' : ''
+  return `replication of ${list(topics.map((topic) => truncate(topic, 60)))} is throttled${rate}${leftOver}`
+}
+
+export function offlineDirClause({ broker, path, state }: DiskProblem): string {
+  return path === ''
+    ? `broker ${broker} has an offline log directory`
+    : `log directory ${path} on broker ${broker} is offline: ${state === 'full' ? 'the disk is full' : 'the disk failed'}`
+}
+
+/** The sentences that name why replication fails. Empty if no cause is known. */
+export function causeSentences(situation: Situation): readonly string[] {
+  const { links = [], replicas = [], stuckReplicas, throttle } = situation.judgement.degradation ?? {}
+  const { logDirs, isThrottled } = stallCauses(situation)
+  const clauses = [
+    ...logDirs.map(offlineDirClause),
+    ...(isThrottled && throttle !== undefined ? [throttleClause(throttle)] : []),
+    ...degradedAdvice(situation).map(degradedClause),
+    ...links.map(linkClause),
+    ...(replicas.length > 0 ? [stuckClause(replicas, stuckReplicas)] : []),
+  ]
+  return clauses.slice(0, maxNamedFaults).map((clause) => `${capitalize(clause)}.`)
+}
+
+/** One sentence for each cause of the canary's failures. */
+export function canarySentences(failures: readonly (readonly [number, CanaryFailure])[]): readonly string[] {
+  const byCause = groupBy(failures, ([, failure]) => canaryCauseText(failure))
+  return [...byCause]
+    .slice(0, maxNamedFaults)
+    .map(([cause, group]) => `Canary writes through ${brokers(group.map(([leader]) => leader))} fail: ${cause}.`)
+}
+
+function canaryCauseText({ cause, followers }: CanaryFailure): string {
+  switch (cause) {
+    case 'no_leader':
+      return 'its partition has no leader'
+    case 'leader_unreachable':
+      return 'the leader cannot be reached'
+    case 'under_min_isr':
+      return 'too few replicas are in sync (under min ISR)'
+    case 'waiting_for_follower':
+      return `they wait for ${followers.length === 0 ? 'a follower' : brokers(followers)}`
+    case 'leader_not_writing':
+      return 'the leader does not write the record'
+    case 'not_read_back':
+      return 'an acknowledged record cannot be read back'
+  }
+}
+
+/**
+ * "Serving", with the canary's evidence if there is any: `Serving, writes verified on 2 of 3 brokers`. Names the leaders
+ * whose write is overdue, but has not failed for long enough to be an outage.
+ */
+export function servingText({ judgement: { canary, brokers: all } }: Situation): string {
+  if (canary === undefined) return 'Serving'
+  const { verified, uncovered, setupProblem } = canary
+  const up = [...all].flatMap(([id, { state }]) => (state === 'up' ? [id] : []))
+  const unconfirmed = up.filter((id) => !verified.includes(id) && !uncovered.includes(id))
+  if (unconfirmed.length > 0 && setupProblem === undefined) {
+    return `Serving, but the canary's last write through ${brokers(unconfirmed)} is not confirmed yet`
+  }
+  if (verified.length === 0) return 'Serving'
+  return `Serving, writes verified${verified.length < up.length ? ` on ${verified.length} of ${up.length} brokers` : ''}`
+}
+
+const maxLaggingBrokers = 3
+
+/** One sentence for each of the brokers with the highest replica lag. */
+export function replicaLagSentences(situation: Situation): readonly string[] {
+  const lags = [...replicaLags(situation)]
+    .filter(([, lag]) => lag.records > 0)
+    .sort(([, a], [, b]) => b.records - a.records)
+  return lags.slice(0, maxLaggingBrokers).map(([id, { records: lag, seconds }]) => {
+    return `Broker ${id} is ${records(lag)} behind${seconds === undefined ? '' : `, about ${durationText(seconds)}`}.`
+  })
+}
+
+export function replicaLagSuffix(situation: Situation): string {
+  return ['', ...replicaLagSentences(situation)].join(' ')
+}

@@ -1,0 +1,287 @@
+/**
+ * Decides what to do when brokers respond but replication does not work: degraded brokers, broken links, stuck replicas
+ * and forgotten throttles. Kafka resolves none of these by itself. It only shrinks ISRs.
+ *
+ * The main decision is whether to stop a degraded broker. A stop ends the outage if other replicas are in sync. It
+ * prolongs the outage if the broker has the only complete copy, and a leader that its followers cannot reach soon has.
+ */
+import { listHas, listLength } from '../../model/helpers/int-lists.ts'
+import { memoize } from '../../model/helpers/memoize.ts'
+import { isOtherStallBeginning, rolesOf, type Roles } from '../../engine/subjects/brokers/degraded-roles.ts'
+import { stillWorks, type DegradedBroker, type DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
+import {
+  defaultReplicaLagMs,
+  hasJustFailedOver,
+  isSessionEnding,
+  maxIsrShrinkMs,
+} from '../../engine/subjects/brokers/failover-timing.ts'
+import type { CanaryFailure } from '../../engine/subjects/canary/canary.ts'
+import { mayPredateIsrChange } from '../../engine/subjects/canary/recovery.ts'
+import type { LagTrend } from '../../engine/subjects/partitions/replica-lag.ts'
+import { stallCauses } from '../../engine/subjects/partitions/stall-causes.ts'
+import { downReasonOf, isPortClosed, type Situation } from '../../engine/situation.ts'
+import { rowsLedBy } from '../../engine/subjects/partitions/leader-rows.ts'
+import { canFailOverWithout } from '../../engine/questions/what-if/quorums.ts'
+import { costsOfStopping } from '../../engine/questions/what-if/without.ts'
+import { brokerStep, type Step } from './recovery.ts'
+import type { Cause } from '../../engine/questions/what-if/objections.ts'
+
+/** Why a stop would not cure a degraded broker, or would make the outage worse. */
+export type Obstacle =
+  /** The broker is the only in-sync replica of some partitions. */
+  | { readonly kind: 'only_copy'; readonly partitions: number }
+  /** Some partitions have other in-sync replicas, but those are degraded, down or about to be stopped. */
+  | { readonly kind: 'no_successor'; readonly partitions: number }
+  /** No follower fetches from the broker, so it is about to become the only in-sync replica. */
+  | { readonly kind: 'soon_only_copy' }
+  /** Partitions that may still work would go offline or under min ISR. */
+  | { readonly kind: 'needed'; readonly partitions: number }
+  | { readonly kind: 'no_failover' }
+  /** The symptoms have not lasted, so the broker may merely be slow. */
+  | { readonly kind: 'too_early' }
+  /** Writes begin to wait for another reason than this broker. The next polls show which replicas can take over. */
+  | { readonly kind: 'other_stall' }
+  /** Brokers are stopped one at a time. */
+  | { readonly kind: 'other_first'; readonly broker: number }
+
+export interface DegradedAdvice {
+  readonly broker: number
+  readonly reason: DegradedReason
+  /** For `isr_flapping`: the broker's followers drop out of its ISRs. */
+  readonly asLeader: boolean
+  /** The number of partitions that the broker leads. */
+  readonly leads: number
+  /** Whether writes to the partitions that the broker leads succeed. */
+  readonly leaderWrites: Roles['leaderWrites']
+  readonly obstacle: Obstacle | undefined
+  readonly steps: readonly Step[]
+}
+
+/** The advice for each degraded broker whose process still runs, ordered by broker id. */
+export const degradedAdvice = memoize((situation: Situation): readonly DegradedAdvice[] => {
+  const degraded = [...(situation.judgement.degradation?.brokers ?? [])].sort(([a], [b]) => a - b)
+  const all: DegradedAdvice[] = []
+  for (const [broker, verdict] of degraded) {
+    if (!isRunning(situation, broker)) continue
+    const stoppedFirst = all.find(({ steps }) => steps.some(stopsBroker))?.broker
+    all.push(adviseOn(situation, broker, verdict, stoppedFirst))
+  }
+  return all
+})
+
+export function stopsBroker({ action }: Step): boolean {
+  return action === 'stop' || action === 'kill'
+}
+
+/**
+ * A broker whose request threads are all blocked no longer responds to probes, but keeps its session. In KRaft mode it
+ * also stops fetching metadata, so `presenceOf` would take it for dead.
+ */
+function isRunning({ judgement }: Situation, id: number): boolean {
+  return !isPortClosed(downReasonOf(judgement, id))
+}
+
+function adviseOn(
+  situation: Situation,
+  broker: number,
+  degraded: DegradedBroker,
+  stoppedFirst: number | undefined,
+): DegradedAdvice {
+  const { reason, since, asLeader = false } = degraded
+  const roles = rolesOf(situation, broker, degraded)
+  const { hangs, leaderWrites } = roles
+  // A broker without metadata is out of the controller's reach, which uses the same listener as followers do.
+  const checks = checksFor(broker, degraded.hasNoMetadata === true ? 'not_fetched_from' : reason, hangs)
+  const advice = {
+    broker,
+    reason,
+    asLeader,
+    leads: roles.leads,
+    leaderWrites,
+    obstacle: undefined,
+    steps: checks,
+  } as const
+  if (stillWorks(reason)) return advice
+  // The broker has been killed. It keeps its sockets open for as long as its disk hangs.
+  if (hangs && isSessionEnding(situation, broker)) {
+    return { ...advice, steps: [brokerStep('wait', [broker], 'failover')] }
+  }
+
+  // An isolated broker may first be named only as a follower. Its own stalled partitions show the other direction.
+  if ((isCutOffFromFollowers(reason) || roles.leadsStalled) && !hangs && roles.leads > 0) {
+    const lastCopies = harmOfStop(situation, broker, harmsIfHanging)
+    if (lastCopies !== undefined) return { ...advice, obstacle: lastCopies }
+    // Do not recommend a stop that is safe only for a few more seconds.
+    const mayStillShrink = situation.at.wall - since < maxIsrShrinkMs(situation, broker) || leaderWrites !== 'fail'
+    if (mayStillShrink) return { ...advice, obstacle: { kind: 'soon_only_copy' } }
+  }
+
+  const blocksWrites = roles.blocksOthers || (roles.leads > 0 && leaderWrites !== 'succeed')
+  if (!blocksWrites) return advice
+  const obstacle = obstacleToStop(situation, broker, hangs ? harmsIfHanging : harmsIfWorking, stoppedFirst)
+  if (obstacle !== undefined) return { ...advice, obstacle }
+  if (degraded.isRecent === true) return { ...advice, obstacle: { kind: 'too_early' } }
+  if (isOtherStallBeginning(situation, broker, roles)) return { ...advice, obstacle: { kind: 'other_stall' } }
+  return { ...advice, steps: [brokerStep(hangs ? 'kill' : 'stop', [broker], reason), ...checks] }
+}
+
+/** The partitions of a broker that hangs are unwritable already, so only the last complete copy forbids its stop. */
+const harmsIfHanging: readonly Cause[] = ['leaderless', 'only_copy_serving']
+const harmsIfWorking: readonly Cause[] = [
+  ...harmsIfHanging,
+  'unwritable',
+  'offline_replicas',
+  'single_replica',
+  'strict_min_isr',
+]
+
+/** Whether followers cannot fetch from a broker with this reason, so that it shrinks its ISRs to itself. */
+function isCutOffFromFollowers(reason: DegradedReason): boolean {
+  return reason === 'isolated' || reason === 'not_fetched_from'
+}
+
+function checksFor(broker: number, reason: DegradedReason, hangs: boolean): readonly Step[] {
+  if (hangs && !stillWorks(reason)) return [{ ...brokerStep('check_broker', [broker], reason), hangs }]
+  if (!isCutOffFromFollowers(reason)) return [brokerStep('check_broker', [broker], reason)]
+  const network = brokerStep('check_network', [broker], reason)
+  // A broker that still fetches from others has a working network, so its address is also suspect.
+  return reason === 'isolated' ? [network] : [network, brokerStep('check_settings', [broker], reason)]
+}
+
+function obstacleToStop(
+  situation: Situation,
+  broker: number,
+  harms: readonly Cause[],
+  stoppedFirst: number | undefined,
+): Obstacle | undefined {
+  if (!canFailOverWithout(situation, broker)) return { kind: 'no_failover' }
+  const harm = harmOfStop(situation, broker, harms)
+  return harm ?? (stoppedFirst === undefined ? undefined : { kind: 'other_first', broker: stoppedFirst })
+}
+
+function harmOfStop(situation: Situation, broker: number, harms: readonly Cause[]): Obstacle | undefined {
+  const found = costsOfStopping(situation, broker).filter(({ cause }) => harms.includes(cause))
+  const lastCopies = found.find(({ cause }) => harmsIfHanging.includes(cause))
+  if (lastCopies !== undefined) {
+    const { first = -1, count = 0 } = lastCopies.partitions ?? {}
+    const isr = situation.judgement.partitions?.isr
+    return { kind: isr !== undefined && listLength(isr, first) > 1 ? 'no_successor' : 'only_copy', partitions: count }
+  }
+  const partitions = found.reduce((sum, objection) => sum + (objection.partitions?.count ?? 0), 0)
+  return partitions === 0 ? undefined : { kind: 'needed', partitions }
+}
+
+/** The sentences name at most this many links or replicas. */
+export const maxNamedFaults = 3
+
+/** For each suspect link: check the network between its two brokers. */
+export function linkSteps({ judgement }: Situation): readonly Step[] {
+  const links = judgement.degradation?.links.slice(0, maxNamedFaults) ?? []
+  return links.map(({ follower, leader }) => brokerStep('check_network', [follower, leader], 'link'))
+}
+
+function stuckFollowers({ judgement }: Situation): readonly number[] {
+  const followers = new Set(judgement.degradation?.replicas.map(({ follower }) => follower))
+  return [...followers].sort((a, b) => a - b)
+}
+
+export function stuckReplicaSteps(situation: Situation): readonly Step[] {
+  const followers = stuckFollowers(situation)
+  return followers.length === 0 ? [] : [brokerStep('check_broker', followers, 'stuck_replica')]
+}
+
+/** For followers that have every record and stay outside the ISR, the fault is at their leaders. */
+export function isrExpansionSteps({ judgement }: Situation): readonly Step[] {
+  const leaders = [...new Set(judgement.degradation?.notAdmitted?.map(({ leader }) => leader))].sort((a, b) => a - b)
+  return leaders.length === 0 ? [] : [brokerStep('check_broker', leaders, 'isr_not_expanding')]
+}
+
+/** Removes a throttle only if no reassignment is known to need it. Raises one that stalls writes. */
+export function throttleSteps(situation: Situation): readonly Step[] {
+  const throttle = situation.judgement.degradation?.throttle
+  if (throttle === undefined) return []
+  // If the brokers' configs cannot be read, only the throttled followers are known.
+  const known = throttle.brokers.size > 0 ? throttle.brokers : throttle.replicas
+  const ids = [...(known?.keys() ?? [])].sort((a, b) => a - b)
+  if (throttle.isLeftOver === true) return [brokerStep('remove_throttle', ids, 'throttled')]
+  return [brokerStep(stallCauses(situation).isThrottled ? 'raise_throttle' : 'wait', ids, 'throttled')]
+}
+
+/**
+ * The steps for failing writes whose cause is not known yet. A leader that waits for a follower is usually healthy, so
+ * it is checked only if no follower is suspected, and the stall has outlasted the time in which Kafka shrinks an ISR.
+ */
+export function stepsWithoutCause(
+  situation: Situation,
+  leaders: readonly number[],
+  failures: readonly (readonly [leader: number, failure: CanaryFailure])[],
+): readonly Step[] {
+  if (failures.length > 0 && failures.every(([, failure]) => mayPredateIsrChange(situation, failure)))
+    return [brokerStep('wait', leaders, 'out_of_sync')]
+  const suspects = new Set(
+    failures.flatMap(([leader, { cause, followers }]) => (cause === 'waiting_for_follower' ? followers : [leader])),
+  )
+  if (suspects.size > 0 && !hasJustFailedOver(situation)) {
+    const ids = [...suspects].sort((a, b) => a - b)
+    return [brokerStep('check_broker', ids, 'canary_failing')]
+  }
+  const hasLasted = stallCauses(situation).lastedMs >= defaultReplicaLagMs
+  return [brokerStep(hasLasted ? 'check_broker' : 'wait', leaders, 'stalled')]
+}
+
+/** The steps for every known cause of failing replication, the most certain cause first. Empty if none is known. */
+export function causeSteps(situation: Situation): readonly Step[] {
+  return [
+    ...degradedAdvice(situation).flatMap(({ steps }) => steps),
+    ...linkSteps(situation),
+    ...stuckReplicaSteps(situation),
+  ]
+}
+
+/**
+ * The brokers whose out-of-sync replicas have a known cause: they are degraded or stuck, or follow a leader that they
+ * cannot fetch from. Waiting does not bring these replicas back.
+ */
+export const blockedFollowers = memoize((situation: Situation): ReadonlySet<number> => {
+  const { judgement } = situation
+  const degraded = degradedAdvice(situation)
+  const blocked = new Set([
+    ...degraded.map(({ broker }) => broker),
+    ...(judgement.degradation?.links.map(({ follower }) => follower) ?? []),
+    ...(judgement.degradation?.notAdmitted?.map(({ follower }) => follower) ?? []),
+    ...stuckFollowers(situation),
+  ])
+  const leaders = new Set(
+    degraded.flatMap(({ broker, reason }) => (reason === 'not_replicating' || stillWorks(reason) ? [] : [broker])),
+  )
+  const { partitions } = judgement
+  if (partitions === undefined || leaders.size === 0) return blocked
+  const { replicas, isr } = partitions
+  for (const row of [...leaders].flatMap((leader) => rowsLedBy(partitions, leader))) {
+    for (let i = replicas.starts[row] ?? 0; i < (replicas.starts[row + 1] ?? 0); i++) {
+      const id = replicas.values[i] ?? -1
+      if (!listHas(isr, row, id)) blocked.add(id)
+    }
+  }
+  return blocked
+})
+
+/** The steps for running brokers with out-of-sync replicas. Says "catching up" only of a broker whose lag shrinks. */
+export function catchUpSteps(situation: Situation, ids: readonly number[]): readonly Step[] {
+  const { degradation } = situation.judgement
+  const withProgress = (progress: LagTrend): readonly number[] =>
+    ids.filter((id) => (degradation?.catchUp.get(id) ?? 'unknown') === progress)
+  // A throttle explains a lag that does not shrink, and has its own step.
+  const throttle = degradation?.throttle
+  const isThrottled = (id: number): boolean => throttle !== undefined && throttle.replicas?.has(id) !== false
+  const steps = [
+    brokerStep(
+      'check_broker',
+      withProgress('not_shrinking').filter((id) => !isThrottled(id)),
+      'not_catching_up',
+    ),
+    brokerStep('wait', withProgress('shrinking'), 'catching_up'),
+    brokerStep('wait', withProgress('unknown'), 'out_of_sync'),
+  ]
+  return steps.filter(({ targets }) => targets.length > 0)
+}

@@ -1,0 +1,82 @@
+/** Says what fills a disk, and how to make room on it. */
+import { brokers, bytesText, list, truncate } from '../../model/text/text.ts'
+import { diskUsage, type Storage } from '../../engine/subjects/brokers/disk-usage.ts'
+import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
+import type { Situation } from '../../engine/situation.ts'
+import { idsOf, type Step } from './recovery.ts'
+
+/** One text covers only the most urgent disks. Each step of the numbered list has its own. */
+const maxDisks = 3
+
+const nameOf = ({ topic }: { readonly topic: string }): string => truncate(topic, 80)
+
+export function usageSentences(situation: Situation, { broker, path }: DiskProblem): readonly string[] {
+  const { topics = [], otherBytes } = diskUsage(situation, broker, path) ?? {}
+  const named = list(topics.map((each) => `${nameOf(each)} (${bytesText(each.bytes)})`))
+  return [
+    ...(otherBytes === undefined ? [] : [`Files other than this broker's log segments take ${bytesText(otherBytes)}.`]),
+    ...(topics.length === 0
+      ? []
+      : [`The largest ${topics.length === 1 ? 'topic there is' : 'topics there are'} ${named}.`]),
+  ]
+}
+
+type Remedy = (topics: string, isManaged: boolean, leaders: string) => string
+
+const uploadCheck = (isManaged: boolean, leaders = 'the leaders'): string =>
+  isManaged ? 'open a support case' : `check the remote storage, and the log of ${leaders} for upload errors`
+
+const ofBacklog =
+  (state: string): Remedy =>
+  (topics, isManaged, leaders) =>
+    `Uploads of ${topics} to remote storage are ${state}, and local retention deletes only uploaded segments: ${uploadCheck(isManaged, leaders)}.`
+
+/** Older brokers do not report uploads, and a backlog below `segment.bytes` looks like the active segment. */
+const ofTiered =
+  (keys: string): Remedy =>
+  (topics, isManaged) =>
+    `To shrink ${topics} (tiered), lower ${keys}: that loses no records. If no space is freed, uploads may be stuck: ${uploadCheck(isManaged)}.`
+
+/** What loses no records comes first. */
+const remedies: Readonly<Record<Storage, Remedy>> = {
+  uploads_stuck: ofBacklog('stuck'),
+  uploads_behind: ofBacklog('behind'),
+  uploads_delayed: (topics) =>
+    `To shrink ${topics} (tiered, with delayed uploads), set remote.copy.lag.ms=0 and lower local.retention.ms.`,
+  uploads_disabled: (topics) =>
+    `To shrink ${topics} (tiered, with uploads turned off), set remote.log.copy.disable=false and lower local.retention.ms.`,
+  tiered: ofTiered('local.retention.ms or local.retention.bytes'),
+  confluent_tiered: ofTiered('confluent.tier.local.hotset.ms'),
+  plain: (topics) =>
+    `To shrink ${topics}, lower retention.ms or retention.bytes: that deletes the oldest records, even unread ones.`,
+  kept_forever: (topics) => `The retention of ${topics} is unlimited: ask the owners before you limit it.`,
+  compacted: (topics, isManaged) =>
+    `Retention does not shrink ${topics} (compacted)${isManaged ? '' : ': check log-cleaner.log for errors'}.`,
+  internal: (topics, isManaged) =>
+    `Do not lower the retention of ${topics} (internal)${isManaged ? '' : '; check log-cleaner.log for errors'}.`,
+  unknown: (topics) =>
+    `Check the configs of ${topics} before lowering any retention: a tiered topic needs a lower local retention, and a compacted one does not shrink.`,
+}
+
+/** Has no sizes, and sorts topics by name, because each new text is a new series of kafka_ha_advice_info. */
+export function roomSentences(steps: readonly Step[], situation: Situation): readonly string[] {
+  const { isManaged, reassignments } = situation.judgement.service
+  const disks = steps.filter(({ action }) => action === 'make_room').slice(0, maxDisks)
+  const usages = disks.flatMap((step) => diskUsage(situation, idsOf(step)[0] ?? -1, step.detail ?? '') ?? [])
+  if ((isManaged ? disks : usages).length === 0) return []
+  const hasOtherFiles = usages.some(({ otherBytes }) => otherBytes !== undefined)
+  const move = reassignments === 'no' || hasOtherFiles ? '' : ', or move partitions to another disk'
+  const topics = usages.flatMap((usage) => usage.topics)
+  return [
+    isManaged ? "Increase the brokers' storage in the provider's console." : `You can enlarge the volume${move}.`,
+    ...(hasOtherFiles && !isManaged
+      ? ['Look for other files on the volume, but delete nothing inside a log directory.']
+      : []),
+    ...Object.entries(remedies).flatMap(([storage, remedy]) => {
+      const same = topics.filter((topic) => topic.storage === storage)
+      if (same.length === 0) return []
+      const ids = [...new Set(same.flatMap(({ leaders = [] }) => leaders))].sort((a, b) => a - b)
+      return remedy(list([...new Set(same.map(nameOf))].sort()), isManaged, brokers(ids))
+    }),
+  ]
+}

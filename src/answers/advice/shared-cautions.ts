@@ -1,0 +1,73 @@
+/** The cautions that several steps and alerts give, and the rule by which a text has each of them only once. */
+import { brokers } from '../../model/text/text.ts'
+import { downReasonOf, isPortClosed, type Situation } from '../../engine/situation.ts'
+import type { Step } from './recovery.ts'
+import { cautionWithReason, isCaution, type Caution, type Scope, type Sentence } from './sentences.ts'
+
+/** The narrower cautions that each one makes needless, together with those that they replace in turn. */
+const replaces: Readonly<Record<Scope, readonly Scope[]>> = {
+  all_servers: ['running_brokers', 'voters'],
+  broker_starts: ['brokers_without_metadata'],
+  brokers_without_metadata: ['running_brokers'],
+  running_brokers: ['brokers_until_fixed'],
+  brokers_until_fixed: ['brokers_until_in_sync'],
+  brokers_until_in_sync: ['brokers_without_step'],
+  brokers_without_step: ['last_leaders', 'any_stop_unasked'],
+  last_leaders: [],
+  any_stop_unasked: ['other_stop_unasked'],
+  other_stop_unasked: [],
+  voters: [],
+  clients: ['consumers'],
+  consumers: [],
+}
+
+function isBroader(scope: Scope, other: Scope): boolean {
+  return replaces[scope].some((narrower) => narrower === other || isBroader(narrower, other))
+}
+
+/** Drops each caution that an earlier or a broader one covers, here or in `said`. The disks to keep share a sentence. */
+export function withEachCautionOnce<Each extends Sentence>(
+  sentences: readonly Each[],
+  said: readonly Caution[] = [],
+): readonly Each[] {
+  const all = [...said, ...sentences].filter(isCaution)
+  const scopes = [...new Set(all.flatMap(({ scope }) => scope ?? []))]
+  const disks = all.flatMap(({ disksOf = [] }) => disksOf)
+  const seen = new Set(said.map(({ scope, text }) => scope ?? text))
+  return sentences.flatMap((each) => {
+    if (!isCaution(each)) return [each]
+    const merged = each.disksOf === undefined ? each : { ...each, ...keepDisks(disks) }
+    const { scope, text } = merged
+    if (seen.has(scope ?? text) || (scope && scopes.some((other) => isBroader(other, scope)))) return []
+    seen.add(scope ?? text)
+    return [merged]
+  })
+}
+
+export function keepDisks(ids: readonly number[]): Caution {
+  const disksOf = [...new Set(ids)].sort((a, b) => a - b)
+  const disks = disksOf.length === 1 ? `${brokers(disksOf)}'s disk` : `the disks of ${brokers(disksOf)}`
+  return { ...cautionWithReason('change', `Keep ${disks}`, 'an empty one can lose acknowledged records'), disksOf }
+}
+
+/** A broker that hangs, starts or is cut off still has a process that a restart would end. */
+export function possiblyRunning({ judgement }: Situation): readonly number[] {
+  return [...judgement.brokers].flatMap(([id, { session }]) =>
+    !isPortClosed(downReasonOf(judgement, id)) || session.isStarting === true || session.sessionAlive === true
+      ? [id]
+      : [],
+  )
+}
+
+/** Names the broker if only one runs. One that does not answer is not named, because a step may bring it back. */
+export function runningBrokersText(situation: Situation, plural = 'running brokers'): string {
+  const running = possiblyRunning(situation)
+  const areUp = running.every((id) => situation.judgement.brokers.get(id)?.state === 'up')
+  return running.length === 1 && areUp ? brokers(running) : plural
+}
+
+/** The brokers that a step's "Do not restart" is about. */
+export function sparedBrokers({ beside }: Step, situation: Situation, otherwise = 'brokers'): string {
+  if (beside === 'restart') return 'other brokers'
+  return runningBrokersText(situation, beside === 'start' ? 'running brokers' : otherwise)
+}

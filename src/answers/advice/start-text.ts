@@ -1,0 +1,109 @@
+/** What an operator has to know before starting or resuming a server, whatever the reason for the step. */
+import type { OptionName } from '../../model/text/option-names.ts'
+import { brokers, list, timeOfDay, truncate } from '../../model/text/text.ts'
+import { topicsWithLostCopies } from '../../engine/subjects/data-loss/lost-copies.ts'
+import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
+import type { Situation } from '../../engine/situation.ts'
+import { outdatedIsrs, type OutdatedIsrs } from '../../engine/questions/what-if/start-order.ts'
+import { idsOf, type Step } from './recovery.ts'
+import { caution, type Caution, type Line } from './sentences.ts'
+import { targetsText } from './step-words.ts'
+import { keepDisks } from './shared-cautions.ts'
+
+export function copyFirstText(starts: readonly Step[], state: Situation): readonly Caution[] {
+  const holders = [...new Set(starts.flatMap(idsOf))]
+    .map((id) => ({ id, topics: topicsWithLostCopies(state, id) }))
+    .filter(({ topics }) => topics.length > 0)
+  if (holders.length === 0) return []
+  const names = brokers(holders.map(({ id }) => id))
+  const topics = list([...new Set(holders.flatMap(({ topics }) => topics))].map((topic) => truncate(topic, 60)))
+  const [its, it] = holders.length === 1 ? ['its', 'it'] : ['their', 'they']
+  return [
+    caution(
+      'start',
+      `If you need the lost records of ${topics}, copy the log directories of ${names} first: ${it} may still have them, and will truncate ${its} logs at startup.`,
+    ),
+  ]
+}
+
+/** A broker that starts with an empty disk and without a configured id registers as a new one. */
+export function newIdText(
+  starts: readonly Step[],
+  { judgement: { brokers: all, replication, awaited } }: Situation,
+): readonly string[] {
+  const missing = starts.filter(({ isUnprobed }) => isUnprobed).flatMap(idsOf)
+  if (missing.length === 0 || replication === undefined) return []
+  const isEmpty = (id: number): boolean => (replication.perBroker.get(id)?.replicas ?? 0) === 0
+  const empty = [...all].flatMap(([id, { state }]) => (state === 'up' && isEmpty(id) ? [id] : []))
+  if (empty.length === 0) return []
+  const remedy = missing.some((id) => awaited?.has(id) === true)
+    ? 'restore the old id and disk: a reassignment cannot copy a partition that has no leader'
+    : 'reassign the replicas instead: Kafka moves none to a new id'
+  return [`If ${brokers(empty)} replaced ${brokers(missing)}, ${remedy}.`]
+}
+
+/** If a majority runs without a leader, the server that is down is not the whole cause. */
+export function failedElectionText(situation: Situation): readonly string[] {
+  const { majority = Infinity, weighted } = situation.judgement.quorums.get('zookeeper') ?? {}
+  const waiting = quorumServers(situation, 'zookeeper').filter(({ role }) => role === 'not_serving')
+  if (weighted !== undefined || waiting.length < majority) return []
+  return ['If the running servers elect no leader, check their logs, and the election and quorum ports between them.']
+}
+
+/** When to use kill -9. From outside, a process that is paused cannot be distinguished from one that hangs. */
+export function stillRunsText(step: Step, { judgement }: Situation): readonly Line[] {
+  if (step.isUnprobed === true)
+    return ['If the process is still running, resume it, and kill it (kill -9) only if its log shows no progress.']
+  // A controlled shutdown waits for the controller, which does not know this broker.
+  if (step.action === 'restart' && step.reason === 'not_registered') return ['If the shutdown hangs, use kill -9.']
+  if (step.action !== 'resume') return []
+  const [is, it] = step.needed === 1 ? ['is', 'it'] : ['are', 'them']
+  const notPaused = `If ${targetsText(step)} ${is} not paused`
+  if (step.hangs === true) return [`${notPaused}, kill ${it} (kill -9), check whether the disk hangs, and start ${it}.`]
+  // A broker that Kafka has dropped serves no client, but it may be recovering its logs.
+  if (step.kind === 'broker' && idsOf(step).every((id) => judgement.brokers.get(id)?.isListed === false))
+    return [`${notPaused} and the log shows no progress, kill ${it} (kill -9) and start ${it}.`]
+  const advice = 'read the log before any restart'
+  return [
+    {
+      text: `${notPaused}, ${advice}: a connection limit looks the same as a hung process or disk.`,
+      withoutReason: `If a server is not paused, ${advice}.`,
+    },
+  ]
+}
+
+export function keepDiskText(starts: readonly Step[]): readonly Caution[] {
+  const ids = starts.filter(({ needsDisk }) => needsDisk === true).flatMap(idsOf)
+  return ids.length === 0 ? [] : [keepDisks(ids)]
+}
+
+export function unconfirmedText(starts: readonly Step[]): readonly string[] {
+  // Skip the steps for an overdue failover, because their advice already says to check the network.
+  const doubted = starts.flatMap(({ reason, unconfirmed = [] }) => (reason === 'overdue' ? [] : unconfirmed))
+  const ids = [...new Set(doubted)]
+  if (ids.length === 0) return []
+  const [runs, it] = ids.length === 1 ? ['it is running', 'it'] : ['they are running', 'them']
+  return [`Kafka still lists ${brokers(ids)}: if ${runs}, check the network or load balancer in front of ${it}.`]
+}
+
+export function outdatedIsrText(starts: readonly Step[], state: Situation, option: OptionName): readonly string[] {
+  const outdated = starts.length === 0 || !state.judgement.service.hasQuorum ? undefined : outdatedIsrs(state)
+  // The ISRs decide only which broker starts first.
+  if (outdated === undefined || state.judgement.brokers.size === 1) return []
+  const time = `This advice is based on the ISRs as of ${timeOfDay(new Date(outdated.asOf).toISOString())} UTC`
+  const unclean = outdated.uncleanTopics?.map((topic) => truncate(topic, 60))
+  const canLoseRecords = unclean?.length !== 0
+  const exposed = unclean === undefined ? 'topics that allow unclean elections' : allowUnclean(unclean)
+  const warning = canLoseRecords ? `; if they have changed since, ${exposed} can lose records` : ''
+  return [`${time}${warning}.`, ...currentIsrsText(outdated, canLoseRecords, option)]
+}
+
+function currentIsrsText({ zookeeper }: OutdatedIsrs, canLoseRecords: boolean, option: OptionName): readonly string[] {
+  if (zookeeper === 'lost') return ['When ZooKeeper is back, check this advice again: ZooKeeper has the current ISRs.']
+  const canHelp = canLoseRecords && zookeeper === 'not_watched'
+  return canHelp ? [`Set ${option('zookeeper.server')} to let the exporter read the current ISRs.`] : []
+}
+
+function allowUnclean(topics: readonly string[]): string {
+  return `${list(topics)}, which ${topics.length === 1 ? 'allows' : 'allow'} unclean elections,`
+}

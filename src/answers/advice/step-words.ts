@@ -1,0 +1,122 @@
+/** What a row of reasons.ts says about a step, and the phrases that all rows share. */
+import { brokers, bytesText, list, ranges } from '../../model/text/text.ts'
+import type { Situation } from '../../engine/situation.ts'
+import type { Action, Step } from './recovery.ts'
+import type { Caution, Line } from './sentences.ts'
+
+interface Parts {
+  /** Replaces the row's `why` in a list of steps. Empty if the other parts already give the reason. */
+  readonly why?: string | undefined
+  /** The explanations and commands that follow the instruction. */
+  readonly details?: readonly Line[]
+  readonly cautions: readonly Caution[]
+}
+
+/** An action that running text joins to its neighbours: "Make room on broker 2, then start it." */
+export interface ClauseWords extends Parts {
+  readonly clause: string
+  /** Follows a colon, if the clause ends its sentence. */
+  readonly because?: string | undefined
+  /** When the clause says "first", if it opens its sentence. */
+  readonly isFirst?: 'always' | 'if_followed'
+}
+
+export interface SentenceWords extends Parts {
+  readonly instruction: Line
+  /**
+   * Set if running text omits the instruction.
+   * - `details`: they imply it.
+   * - `forecast`: the details only say what Kafka will do, so a notification still opens with the instruction.
+   * - `cautions`: they are the whole step, and follow the other steps.
+   */
+  readonly saidBy?: 'details' | 'forecast' | 'cautions'
+}
+
+export type StepWords = ClauseWords | SentenceWords
+export type Words = (step: Step, situation: Situation) => StepWords
+
+/** A verb that takes the targets as its object, or a whole clause. */
+export const actionPhrases: Readonly<Record<Action, string | ((targets: string, step: Step) => string)>> = {
+  start: 'start',
+  resume: 'resume',
+  bring_back: 'bring back',
+  restart: 'restart',
+  stop: 'stop',
+  kill: 'kill',
+  wait: 'wait for',
+  check_broker: 'check',
+  make_room: (targets, step) =>
+    `make room on ${targets}, whose disk ${fullnessText(step)}${directoryText(step.detail)}`,
+  replace_disk: (targets, { detail }) => `repair or replace the disk of ${targets}${directoryText(detail)}`,
+  repair: (targets) => `find the exit cause in the log of ${targets}`,
+  check_network: (targets) => `make sure that ${targets} can reach ZooKeeper or the controllers`,
+  check_settings: (targets) => `fix the exporter's certificate or password for ${targets}`,
+  replace_controller: () => 'delete the znode /controller in ZooKeeper',
+  remove_throttle: () => 'remove the throttle',
+  raise_throttle: () => 'raise the throttle',
+  elect_leader: () => 'force an unclean election',
+  reorder_replicas: () => 'reorder the replicas',
+  replace_voter: (targets) => `make ${targets} a voter again`,
+  escalate: () => 'open a support case',
+  renew_certificate: (targets) => `renew the certificate of ${targets}`,
+}
+
+export function clauseOf(step: Step, targets = targetsText(step)): string {
+  const phrase = actionPhrases[step.action]
+  return typeof phrase === 'string' ? `${phrase} ${targets}` : phrase(targets, step)
+}
+
+/** For a step whose action says everything. */
+export const plainAction = (step: Step): ClauseWords => ({ clause: clauseOf(step), cautions: [] })
+
+/** For a cause that has to be fixed before the broker is started again. */
+export function repairedBy(fix: (broker: string) => string): (step: Step) => ClauseWords {
+  return (step) => (step.action === 'repair' ? { clause: fix(targetsText(step)), cautions: [] } : plainAction(step))
+}
+
+function fullnessText({ reason, lastFreeBytes }: Step): string {
+  if (lastFreeBytes !== undefined) return `had ${bytesText(lastFreeBytes)} left`
+  return reason === 'disk_full' ? 'is full' : 'is nearly full'
+}
+
+function directoryText(directory: string | undefined): string {
+  return directory === undefined || directory === '' ? '' : ` (${directory})`
+}
+
+/** Names the targets of a step: `broker 2 or 3`, `zk1 and zk2`, `2 of c1, c2 and c3`. */
+export function targetsText({ kind, targets, needed }: Step): string {
+  const names = targets.map(({ name }) => name)
+  const isAny = needed === 1 && names.length > 1
+  if (kind === 'broker') return isAny ? anyBrokerText(names.map(Number)) : brokers(names.map(Number))
+  // Write "ZooKeeper on node1" or "the controller on node1", unless the host name already shows the service, as `zk1`
+  // does.
+  const saysWhat = names.every((name) => /zk|zoo|controller|broker/i.test(name))
+  const what = saysWhat ? '' : kind === 'zookeeper' ? 'ZooKeeper on ' : 'the controller on '
+  if (names.length === 0) return `the ${kind === 'zookeeper' ? 'ZooKeeper servers' : 'controllers'} that are down`
+  return `${what}${needed < names.length && !isAny ? `${needed} of ` : ''}${list(names, isAny ? 'or' : 'and')}`
+}
+
+/** More alternatives than this are hard to read as a list. */
+const maxAlternatives = 6
+
+/** `broker 2 or 3`, `one of brokers 3-100`. One broker is enough, so a list that is still too long is simply cut. */
+function anyBrokerText(ids: readonly number[]): string {
+  const asRanges = ranges(ids.toSorted((a, b) => a - b))
+  const isList = ids.length <= maxAlternatives || asRanges.endsWith('...')
+  return isList ? brokers(ids.slice(0, maxAlternatives), 'or') : `one of brokers ${asRanges}`
+}
+
+export function byNumber({ targets }: Step, singular: string, plural: string): string {
+  return targets.length === 1 ? singular : plural
+}
+
+/** Where the brokers register. During a migration, that differs between them. */
+export function registryName({ judgement: { mode, coordinator } }: Situation): string {
+  if (mode === undefined || mode !== coordinator) return 'ZooKeeper or the controllers'
+  return mode === 'kraft' ? 'the controllers' : 'ZooKeeper'
+}
+
+/** Names the broker of a cluster that has only one. */
+export function allBrokersText({ judgement }: Situation): string {
+  return judgement.brokers.size === 1 ? brokers([...judgement.brokers.keys()]) : 'the brokers'
+}

@@ -1,0 +1,246 @@
+/**
+ * Keeps each topic's availability for writes over 30 days. The ledger measures the time without writes and the time
+ * observed. This file spreads both over days, and carries them across restarts. A calm judgement visits no topic.
+ *
+ * Days are those of a calendar of its own. It begins at the system time, then follows the monotonic clock, and takes
+ * from the system clock only the length of a restart.
+ */
+import type { Availability, TopicAvailability } from '../../model/records/availability.ts'
+import { groupBy } from '../../model/helpers/group-by.ts'
+import type { Instant } from '../../model/time/instant.ts'
+import { topicsByName } from '../../model/facts/topology.ts'
+import { nothingAffected, type AffectedByName } from '../../engine/tracking/ledger/account.ts'
+import { emptyLedger, unwritableSecondsOf, type Ledger } from '../../engine/tracking/ledger/ledger.ts'
+import { canaryTopicOf } from '../../engine/subjects/partitions/table.ts'
+import { noUnprovenTopics, unprovenTopics } from '../../engine/subjects/partitions/unproven-topics.ts'
+import type { Confirmation } from './confirmation.ts'
+import type { Observed } from './sample.ts'
+import { hasLostWrites, shared, withDay, withoutDoubt, type TopicDay, type TopicDays } from './topic-days.ts'
+
+export const windowDays = 30
+const dayMs = 86_400_000
+/** Any other topic can be asked for by name. */
+const maxListedTopics = 1_000
+/** Deleted topics are kept only up to this total, which bounds memory if topics come and go without end. */
+export const maxTopics = 100_000
+
+const hasSameNames = (a: AffectedByName, b: AffectedByName): boolean =>
+  a === b || (a.size === b.size && [...a.keys()].every((name) => b.has(name)))
+
+export interface Calendar {
+  /** When counting began, and the time of the last judgement, on this calendar. */
+  readonly since: number
+  readonly now: number
+  /** The system time of the last judgement. */
+  readonly wall: number
+  /** For how long the cluster has been observed in total. */
+  readonly observedMs: number
+  /** The last days on which the exporter ran, each with the value of `observedMs` at its start. */
+  readonly days: readonly (readonly [day: number, observedMs: number])[]
+  readonly doubt?: 'probable' | 'improbable' | undefined
+}
+
+export interface SavedAvailability {
+  readonly calendar: Calendar
+  readonly topics: readonly (TopicDays & { readonly names: readonly string[] })[]
+}
+
+const dayOf = (time: number): number => Math.floor(time / dayMs)
+
+/** If the system clock was behind the calendar and has caught up with it, it was set, and that is no absence. */
+function absenceMs(before: Calendar, wall: number): number {
+  return Math.max(0, wall - (wall >= before.now ? Math.max(before.now, before.wall) : before.wall))
+}
+
+export class AvailabilityRecorder {
+  #calendar: Calendar | undefined
+  #topics = new Map<string, TopicDays>()
+  /** `mono` ms of this process's last judgement. */
+  #judgedAt: number | undefined
+  #ledger = emptyLedger
+  /** The ledger as far as `#topics` includes it. */
+  #posted = emptyLedger
+  #unproven = noUnprovenTopics
+  /** The topics whose time counts however the current doubt ends. */
+  #undoubted = nothingAffected
+  #deleted: ReadonlySet<string> = new Set()
+
+  /** `confirmation`: whether the brokers that the current incident could not reach had really failed. */
+  observe(
+    { at, ledger, judgement }: Observed,
+    confirmation: Confirmation | undefined,
+    undoubted = nothingAffected,
+  ): void {
+    if (this.#judgedAt === undefined) this.#ledger = this.#posted = { ...ledger, booked: undefined }
+    const doubt = confirmation === 'probable' || confirmation === 'improbable' ? confirmation : undefined
+    const doubtBefore = this.#calendar?.doubt
+    if (doubt !== undefined && (doubtBefore === undefined || !hasSameNames(undoubted, this.#undoubted))) this.#post()
+    if (doubt !== undefined) this.#undoubted = undoubted
+    const calendar = this.#advance(at)
+    const before = this.#ledger
+    const observedMs = calendar.observedMs + Math.round(ledger.now) - Math.round(before.now)
+    this.#calendar = { ...calendar, observedMs, doubt: doubt ?? doubtBefore }
+    this.#ledger = ledger
+    if (doubt === undefined && doubtBefore !== undefined) {
+      const isOutage = confirmation === undefined ? doubtBefore === 'probable' : confirmation === 'confirmed'
+      this.#rewrite((days) => days.map((day) => withoutDoubt(day, isOutage)))
+      this.#calendar = { ...this.#calendar, doubt }
+    }
+    const health = ledger.booked?.health
+    if (health === undefined || health === before.booked?.health) return
+    const unproven = unprovenTopics(health)
+    const hasOtherTopics = health.layout !== before.booked?.health.layout
+    if (hasOtherTopics || unproven !== this.#unproven) this.#post()
+    this.#unproven = unproven
+    if (!hasOtherTopics) return
+    const appeared = shared((isInternal: boolean): TopicDays => ({ appearedAt: observedMs, isInternal, days: [] }))
+    for (const { name, internal } of health.layout.topics) {
+      if (!this.#topics.has(name)) this.#topics.set(name, appeared(internal))
+    }
+    // The ledger exempts the canary's partitions from most faults, so their figure would flatter.
+    this.#topics.delete(canaryTopicOf(judgement) ?? '')
+    const listed = topicsByName(health.layout)
+    this.#keepDeleted([...this.#topics.keys()].filter((name) => !listed.has(name)))
+  }
+
+  /** `only`: the name of a topic. undefined before the first judgement. */
+  report(only?: string): Availability | undefined {
+    this.#post()
+    if (this.#calendar === undefined) return undefined
+    const { since, now, wall, observedMs: total, days, doubt } = this.#calendar
+    const firstDay = dayOf(now) - windowDays + 1
+    const windowMs = Math.round(now - firstDay * dayMs)
+    const atStart = days.find(([day]) => day >= firstDay)?.[1] ?? total
+    const figuresOf = ({ appearedAt, isInternal, days: own }: TopicDays) => {
+      let unwritableMs = 0
+      let missedMs = 0
+      for (const entry of own) {
+        if (entry[0] < firstDay) continue
+        const day = withoutDoubt(entry, doubt === 'probable')
+        unwritableMs += day[1]
+        missedMs += day[2]
+      }
+      // A period can be backdated into a time in which the topic's state was not known.
+      const observedMs = Math.max(unwritableMs, total - Math.max(atStart, appearedAt) - missedMs)
+      const ratio = observedMs === 0 ? undefined : 1 - unwritableMs / observedMs
+      return { isInternal, ratio, unwritableMs, observedMs, unobservedMs: Math.max(0, windowMs - observedMs) }
+    }
+    // A deleted topic is of interest only for what it suffered.
+    const isShown = (name: string, topic: TopicDays): boolean =>
+      only === undefined ? !this.#deleted.has(name) || hasLostWrites(topic) : name === only
+    const groups = this.#groups()
+      .map((group) => ({ names: group.names.filter((name) => isShown(name, group)), figures: figuresOf(group) }))
+      .sort(
+        ({ figures: a }, { figures: b }) =>
+          Number(a.isInternal) - Number(b.isInternal) || (a.ratio ?? 1) - (b.ratio ?? 1) || a.observedMs - b.observedMs,
+      )
+    const topics: TopicAvailability[] = []
+    for (const { names, figures } of groups) {
+      for (const topic of names.slice(0, maxListedTopics - topics.length)) {
+        const isNeverWritable = this.#unproven.get(topic) === 'never'
+        topics.push({ topic, isDeleted: this.#deleted.has(topic), isNeverWritable, ...figures })
+      }
+    }
+    return {
+      from: wall - windowMs,
+      until: wall,
+      countedSince: now - since < windowMs ? wall - Math.round(now - since) : undefined,
+      observedMs: Math.min(windowMs, total - atStart),
+      topics,
+      moreTopics: groups.reduce((sum, { names }) => sum + names.length, 0) - topics.length,
+    }
+  }
+
+  save(): SavedAvailability | undefined {
+    this.#post()
+    return this.#calendar && { calendar: this.#calendar, topics: this.#groups() }
+  }
+
+  restore(saved: SavedAvailability | undefined): void {
+    this.#calendar = saved?.calendar
+    this.#topics = new Map()
+    for (const { names, ...topic } of saved?.topics ?? []) for (const name of names) this.#topics.set(name, topic)
+    this.#judgedAt = undefined
+    this.#posted = this.#ledger
+    this.#deleted = new Set()
+  }
+
+  #groups(): SavedAvailability['topics'] {
+    const groups = new Map<TopicDays, TopicDays & { names: string[] }>()
+    for (const [name, topic] of this.#topics) {
+      const { appearedAt, isInternal, days } = topic
+      const group = groups.get(topic)
+      if (group === undefined) groups.set(topic, { appearedAt, isInternal, days, names: [name] })
+      else group.names.push(name)
+    }
+    return [...groups.values()]
+  }
+
+  #advance({ mono, wall }: Instant): Calendar {
+    const before = this.#calendar ?? { since: wall, now: wall, wall, observedMs: 0, days: [] }
+    const now = before.now + (this.#judgedAt === undefined ? absenceMs(before, wall) : mono - this.#judgedAt)
+    this.#judgedAt = mono
+    if (dayOf(now) === before.days.at(-1)?.[0]) return this.#withoutFalseAbsence({ ...before, now, wall })
+    // Days expire by their number and not by their age, because the system clock may have been wrong at the start.
+    const days = [...before.days, [dayOf(now), before.observedMs] as const].slice(-windowDays)
+    const oldest = days[0]?.[0] ?? 0
+    this.#rewrite((own) => own.filter(([day]) => day >= oldest))
+    this.#keepDeleted([...this.#deleted], 0)
+    return { ...before, now, wall, days }
+  }
+
+  /** A calendar that is days ahead of the system clock has taken a wrong clock at a restart for an absence. */
+  #withoutFalseAbsence(calendar: Calendar): Calendar {
+    const { now, wall, days } = calendar
+    const aheadDays = Math.round((now - wall) / dayMs)
+    if (aheadDays < 1) return calendar
+    const absences = days.map(([day], i) => ({ end: day, length: day - 1 - (days[i - 1]?.[0] ?? day) }))
+    const absence = absences.findLast(({ length }) => length > 0)
+    if (absence === undefined) return calendar
+    const byDays = Math.min(aheadDays, absence.length)
+    const moved = (day: number): number => (day >= absence.end ? day - byDays : day)
+    this.#rewrite((own) => own.map(([day, ...amounts]) => [moved(day), ...amounts]))
+    return { ...calendar, now: now - byDays * dayMs, days: days.map(([day, ms]) => [moved(day), ms]) }
+  }
+
+  /** Adds to today what the ledger has counted since the last call. */
+  #post(): void {
+    const [before, ledger, calendar] = [this.#posted, this.#ledger, this.#calendar]
+    if (calendar === undefined || before === ledger) return
+    this.#posted = ledger
+    const passedMs = Math.round(ledger.now) - Math.round(before.now)
+    const msOf = (of: Ledger, name: string): number => Math.round(unwritableSecondsOf(of, name) * 1_000)
+    const today = dayOf(calendar.now)
+    const adder = (isProven: boolean, isCertain = calendar.doubt === undefined) =>
+      shared((ms: number) => {
+        const missedMs = isProven ? 0 : Math.max(0, passedMs - ms)
+        const day: TopicDay = isCertain ? [today, ms, missedMs, 0] : [today, 0, missedMs, ms]
+        return shared((topic: TopicDays) => (ms + missedMs === 0 ? topic : withDay(topic, day)))
+      })
+    const [toProven, toUnproven, toUndoubted] = [adder(true), adder(false), adder(true, true)]
+    const isCalm = ledger.closedMs === before.closedMs && ledger.unwritable.count === 0
+    for (const name of isCalm ? [...this.#unproven.keys(), ...this.#deleted] : this.#topics.keys()) {
+      const topic = this.#topics.get(name)
+      const toKnown = this.#undoubted.has(name) ? toUndoubted : toProven
+      const add = this.#unproven.has(name) || this.#deleted.has(name) ? toUnproven : toKnown
+      if (topic !== undefined) this.#topics.set(name, add(Math.max(0, msOf(ledger, name) - msOf(before, name)))(topic))
+    }
+  }
+
+  #rewrite(change: (days: TopicDays['days']) => TopicDays['days']): void {
+    this.#post()
+    const changed = shared((topic: TopicDays) => ({ ...topic, days: change(topic.days) }))
+    for (const [name, topic] of this.#topics) this.#topics.set(name, changed(topic))
+  }
+
+  /** A topic that lost no writes is kept for the rest of the day, because a starting broker can list too few topics. */
+  #keepDeleted(names: readonly string[], maxUnaffected = maxTopics): void {
+    const byLoss = groupBy(names, (name) => {
+      const topic = this.#topics.get(name)
+      return topic !== undefined && hasLostWrites(topic)
+    })
+    const kept = [...(byLoss.get(true) ?? []), ...(byLoss.get(false) ?? []).slice(0, maxUnaffected)]
+    this.#deleted = new Set(kept.slice(0, Math.max(0, maxTopics - (this.#topics.size - names.length))))
+    for (const name of names) if (!this.#deleted.has(name)) this.#topics.delete(name)
+  }
+}

@@ -1,0 +1,43 @@
+/** All kinds of causes: lost servers, degraded brokers, and the faults in origins.ts. Their names are in the JSON. */
+import type { Cause as AnyCause } from '../../model/records/incident.ts'
+import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
+import type { LossCause } from '../../engine/tracking/failovers/server-loss.ts'
+import { workedAgain, type Traits } from './cause-traits.ts'
+import { originKinds, type OriginKind } from './origins.ts'
+
+export type CauseKind = LossCause | 'down' | 'unconfirmed' | DegradedReason | OriginKind
+
+export interface Cause extends AnyCause<CauseKind> {
+  /** The same server failed more than once. */
+  readonly isRepeated?: true
+}
+
+const lost = { evidence: 'observed', about: 'lost_server', ended: workedAgain } as const
+const degraded = { evidence: 'degraded', ended: workedAgain } as const
+
+export const causeKinds: Readonly<Record<CauseKind, Traits>> = {
+  crash: lost,
+  clean_stop: lost,
+  hung: { ...lost, isSilent: true, typicalOf: 'a paused process or a hung disk' },
+  unreachable: { ...lost, isSilent: true, typicalOf: 'a failed host or network' },
+  /** It is not known how the server was lost. */
+  down: lost,
+  /** Only the exporter missed the server. */
+  unconfirmed: { evidence: 'observed', ended: workedAgain },
+
+  not_replicating: { ...degraded, about: 'replication' },
+  not_fetched_from: { ...degraded, about: 'replication' },
+  isolated: { ...degraded, about: 'replication', isSilent: true },
+  not_writing: { ...degraded, isSilent: true, typicalOf: 'a hung disk' },
+  slow: { ...degraded, isSurvivable: true },
+  isr_flapping: { ...degraded, isSurvivable: true },
+
+  ...originKinds,
+
+  /** The impact began for an unknown reason, before the causes that follow. */
+  unknown: { evidence: 'unspecific', ended: workedAgain },
+}
+
+export function isOfCertificate({ kind }: { readonly kind: CauseKind }): boolean {
+  return causeKinds[kind].about === 'certificate'
+}

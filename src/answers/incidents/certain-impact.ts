@@ -1,0 +1,81 @@
+/** Finds the partitions that take no writes even if the brokers that the exporter cannot reach are working. */
+import { listOf } from '../../model/helpers/int-lists.ts'
+import { memoize } from '../../model/helpers/memoize.ts'
+import { noLeader } from '../../model/facts/topology.ts'
+import { nothingAffected, type AffectedByName, type OpenPeriod } from '../../engine/tracking/ledger/account.ts'
+import { isUnusable, isUnwritable, writeStates, type PartitionHealth } from '../../engine/subjects/partitions/health.ts'
+import type { PartitionTable } from '../../engine/subjects/partitions/table.ts'
+import { doubtedBrokers, type Doubt } from './confirmation.ts'
+import { isDown } from './episodes.ts'
+import type { Loss } from './record.ts'
+import type { Observed, Sample } from './sample.ts'
+
+interface Share {
+  readonly open: AffectedByName
+  readonly count: number
+}
+
+export interface CertainImpact {
+  readonly unwritable: Share
+  readonly unreadable: Share
+}
+
+const none: Share = { open: nothingAffected, count: 0 }
+
+export function certainImpactOf(doubt: Doubt, losses: readonly Loss[], sample: Sample, state: Observed): CertainImpact {
+  const { health, partitions, stalls } = state.judgement
+  if (health === undefined || partitions === undefined) return { unwritable: none, unreadable: none }
+  const doubted = doubtedBrokers(doubt, losses)
+  const others = losses.filter((loss) => loss.kind === 'broker' && isDown(loss) && !doubted.has(Number(loss.id)))
+  const lostAt = new Map(others.map((loss) => [Number(loss.id), loss.lostAt]))
+  const stalled = stalls?.layout === health.layout && stalls.rows.length > 0 ? stalls : undefined
+  return sharesOf(health, sample.unwritable, partitions.leader, partitions.isr, stalled, doubted, lostAt, doubt.from)
+}
+
+const sharesOf = memoize(
+  (
+    health: PartitionHealth,
+    affected: AffectedByName,
+    leaders: PartitionTable['leader'],
+    isr: PartitionTable['isr'],
+    stalls: Observed['judgement']['stalls'],
+    doubted: ReadonlySet<number>,
+    lostAt: ReadonlyMap<number, number>,
+    from: number,
+  ): CertainImpact => {
+    const stalledSince = new Map(Array.from(stalls?.rows ?? [], (row, i) => [row, stalls?.since[i]]))
+    /** Infinity: from now on. undefined: only the doubted brokers make this partition look unwritable. */
+    const failingSince = (row: number): number | undefined => {
+      const since = health.unwritableSince[row] ?? Infinity
+      const members = listOf(isr, row)
+      const otherLostAt = Math.min(...Array.from(members, (id) => lostAt.get(id) ?? Infinity))
+      if (since < from || !members.some((id) => doubted.has(id))) return Math.min(since, otherLostAt)
+      if (otherLostAt < Infinity) return otherLostAt
+      if (doubted.has(leaders[row] ?? noLeader)) return undefined
+      return stalledSince.get(row) ?? (health.writes[row] === writeStates.waiting ? undefined : Infinity)
+    }
+    const [unwritable, unreadable] = [new Tally(), new Tally()]
+    for (const { name, first, count } of health.layout.topics) {
+      const period = affected.get(name)
+      for (let row = first; period !== undefined && row < first + count; row++) {
+        const since = isUnwritable(health, row) ? failingSince(row) : undefined
+        if (since === undefined) continue
+        unwritable.add(name, period, since)
+        if (isUnusable(health.known[row]) && !doubted.has(leaders[row] ?? noLeader))
+          unreadable.add(name, period, Math.max(since, health.unusableSince[row] ?? since))
+      }
+    }
+    return { unwritable, unreadable }
+  },
+)
+
+class Tally implements Share {
+  readonly open = new Map<string, OpenPeriod>()
+  count = 0
+
+  add(topic: string, { isInternal }: OpenPeriod, from: number): void {
+    const { since = from, partitions = 0 } = this.open.get(topic) ?? {}
+    this.open.set(topic, { isInternal, since: Math.min(since, from), partitions: partitions + 1 })
+    this.count++
+  }
+}

@@ -1,0 +1,376 @@
+/**
+ * Adds up the impact of one incident: for how long each topic took no writes and no reads, for how long each group was
+ * stalled, and the longest period in each state. The ledger dates the periods. This file cuts them to the incident, and
+ * bridges the exporter's short absences. Topics and groups are visited only when the affected set changes.
+ */
+import { offsetsTopic } from '../../model/facts/groups.ts'
+import type { Event, TopicImpact } from '../../model/records/incident.ts'
+import type { QuorumEvent } from '../../engine/tracking/failovers/quorum-events.ts'
+import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
+import { quorumEventText } from './events.ts'
+import { nothingAffected, type AffectedByName, type Periods } from '../../engine/tracking/ledger/account.ts'
+import {
+  bounded,
+  byImpact,
+  keepEnds,
+  lengthOf,
+  longestRuns,
+  maxItems,
+  ofClients,
+  severities,
+  type ImpactPeriods,
+  type ImpactRecord,
+  type Period,
+  type Run,
+} from './record.ts'
+import { affectsClients, type Sample } from './sample.ts'
+import { unionOf } from './story.ts'
+
+/**
+ * A fault that is seen before and after a gap of at most this length is taken to have lasted through it. Kafka needs
+ * about as long to recover from one failure and run into the next.
+ */
+export const maxBridgedGapMs = 60_000
+/** A gap in which the cluster changed is bridged only if it is too short for a failover to finish. */
+const maxEventfulGapMs = 5_000
+/** After a gap, a stall that still lasts is dated to the first poll of the offsets, which comes within this time. */
+const firstPollMs = 5_000
+/** Bounds memory if topics or groups are created without end during an incident. */
+const maxNames = 200_000
+/** The number of topics, and of groups, whose running totals survive a restart. */
+const maxSavedNames = 1_000
+
+export interface Total {
+  readonly name: string
+  readonly ms: number
+  /** The peak number of affected partitions. */
+  readonly partitions: number
+  readonly isInternal: boolean
+  /** The last moment that `ms` includes. */
+  readonly until: number
+}
+
+export interface SavedDurations {
+  readonly totals: readonly Total[]
+  /** Includes the names that `totals` has no room for. */
+  readonly count: number
+}
+
+export interface SavedImpact extends ImpactPeriods {
+  readonly span?: Period | undefined
+  readonly unwritable: SavedDurations
+  readonly unreadable: SavedDurations
+  readonly groups: SavedDurations
+  readonly areGroupsKnown: boolean
+  /** The groups were unknown while `__consumer_offsets` took no writes. */
+  readonly mayHaveMissedGroups?: boolean | undefined
+  readonly latestRuns: readonly Run[]
+  readonly longestRuns: readonly Run[]
+  readonly events: readonly Event[]
+  /** The quorums whose loss is among the events, and whose return is not. */
+  readonly lostQuorums?: readonly QuorumKind[] | undefined
+}
+
+/** How the ledger's periods relate to the incident. */
+export interface Dating {
+  /** The start of the incident, or the end of the last period whose impact was taken back. */
+  readonly from: number
+  readonly lastGap: Period | undefined
+  /** A server, a leader or an ISR changed after `lastGap` began. The fault after it may be another one. */
+  readonly hasClusterChanged: boolean
+  /** When a broker stopped responding, if this sample is the first to show it as down. */
+  readonly lostAt?: number | undefined
+  /** The ends of the periods that this sample no longer shows. Any other period ends with the sample. */
+  readonly closed?: Readonly<Partial<Record<'unwritable' | 'groups', Periods['closed'] | undefined>>>
+}
+
+/** From when a fault counts. `since` is its start in the ledger, and `countedUntil` the end of its previous period. */
+function startOf(since: number, countedUntil: number | undefined, dating: Dating): number {
+  const { from, lastGap, hasClusterChanged } = dating
+  if (lastGap !== undefined && countedUntil === lastGap.from) {
+    const maxGapMs = hasClusterChanged ? maxEventfulGapMs : maxBridgedGapMs
+    const isBridged = lengthOf(lastGap) <= maxGapMs && since <= lastGap.until + firstPollMs
+    if (isBridged) return countedUntil
+  }
+  return Math.max(since, from, countedUntil ?? from, lastGap?.until ?? from)
+}
+
+/** The first `limit` items in the given order. Much quicker than sorting 100,000 items. */
+function first<T>(items: Iterable<T>, limit: number, compare: (a: T, b: T) => number): readonly T[] {
+  let kept: T[] = []
+  let last: T | undefined
+  for (const item of items) {
+    if (last !== undefined && compare(item, last) >= 0) continue
+    kept.push(item)
+    if (kept.length < 2 * limit) continue
+    kept = kept.sort(compare).slice(0, limit)
+    last = kept.at(-1)
+  }
+  return kept.sort(compare).slice(0, limit)
+}
+
+type MutableTotal = { -readonly [Key in keyof Total]: Total[Key] }
+
+/** For how long each topic, or each group, has been affected. */
+class Durations {
+  /** For the names in `#current`, the time from `until` to `#seenAt` has yet to be added. */
+  readonly #totals: Map<string, MutableTotal>
+  readonly #savedCount: number
+  #current = nothingAffected
+  #seenAt = 0
+
+  constructor({ totals, count }: SavedDurations = { totals: [], count: 0 }) {
+    this.#totals = new Map(totals.map((total) => [total.name, { ...total }]))
+    this.#savedCount = count
+  }
+
+  get count(): number {
+    let count = 0
+    for (const name of this.#totals.keys()) if (this.msOf(name) > 0) count++
+    return Math.max(this.#savedCount, count)
+  }
+
+  /** Returns the earliest start of a period that has begun and the latest end of one that is over, or else `now`. */
+  observe(affected: AffectedByName, now: number, dating: Dating, closed?: Periods['closed']): Period {
+    this.#seenAt = now
+    if (affected === this.#current) return { from: now, until: now }
+    this.#flush()
+    const until = this.#close(affected, closed)
+    let earliest = now
+    for (const [name, { since, partitions, isInternal }] of affected) {
+      const total = this.#totals.get(name)
+      const start = this.#current.has(name) ? now : Math.min(now, startOf(since, total?.until, dating))
+      earliest = Math.min(earliest, start)
+      if (total !== undefined) {
+        total.ms += now - start
+        total.until = now
+        total.partitions = Math.max(total.partitions, partitions)
+      } else if (this.#totals.size < maxNames) {
+        this.#totals.set(name, { name, ms: now - start, partitions, isInternal, until: now })
+      }
+    }
+    this.#current = affected
+    return { from: earliest, until }
+  }
+
+  /** Stops counting at the last observation. */
+  interrupt(): void {
+    this.#flush()
+    this.#current = nothingAffected
+  }
+
+  msOf(name: string): number {
+    const total = this.#totals.get(name)
+    if (total === undefined) return 0
+    return total.ms + (this.#current.has(name) ? this.#seenAt - total.until : 0)
+  }
+
+  /** User topics first, then the longest. Leaves out the names that were affected for no time at all. */
+  longest(limit: number): readonly Total[] {
+    this.#flush()
+    const compare = (a: Total, b: Total): number =>
+      Number(a.isInternal) - Number(b.isInternal) || b.ms - a.ms || b.partitions - a.partitions
+    const affected = [...this.#totals.values()].filter(({ ms }) => ms > 0)
+    return first(affected, limit, compare).map((total) => ({ ...total }))
+  }
+
+  save(): SavedDurations {
+    return { totals: this.longest(maxSavedNames), count: this.count }
+  }
+
+  /** Cuts the periods that are over to their ends. Returns the latest of these. */
+  #close(stillAffected: AffectedByName, closed: Periods['closed'] | undefined): number {
+    let latest: number | undefined
+    for (const name of this.#current.keys()) {
+      const total = stillAffected.has(name) ? undefined : this.#totals.get(name)
+      if (total === undefined) continue
+      const excessMs = Math.min(total.ms, Math.max(0, total.until - (closed?.get(name) ?? total.until)))
+      total.ms -= excessMs
+      total.until -= excessMs
+      latest = Math.max(latest ?? total.until, total.until)
+    }
+    return latest ?? this.#seenAt
+  }
+
+  #flush(): void {
+    for (const name of this.#current.keys()) {
+      const total = this.#totals.get(name)
+      if (total === undefined) continue
+      total.ms += this.#seenAt - total.until
+      total.until = this.#seenAt
+    }
+  }
+}
+
+function periodsOf(runs: readonly Run[], earlier: readonly Period[] = []): readonly Period[] {
+  return unionOf([...earlier, ...runs.filter((run) => ofClients.has(run.severity) && lengthOf(run) > 0)])
+}
+
+export class ClientImpact {
+  readonly #unwritable: Durations
+  readonly #unreadable: Durations
+  readonly #groups: Durations
+  #areGroupsKnown: boolean
+  #mayHaveMissedGroups: boolean
+  #span: Period | undefined
+  /** Its `periods` lack the latest runs, whose ends may still be corrected. */
+  #past: ImpactPeriods
+  #latestRuns: readonly Run[]
+  #longestRuns: readonly Run[]
+  #events: readonly Event[]
+  readonly #lostQuorums: Set<QuorumKind>
+  /** The previous sample, unless a gap has followed it. */
+  #last: Sample | undefined
+
+  constructor(saved?: SavedImpact) {
+    this.#unwritable = new Durations(saved?.unwritable)
+    this.#unreadable = new Durations(saved?.unreadable)
+    this.#groups = new Durations(saved?.groups)
+    this.#areGroupsKnown = saved?.areGroupsKnown ?? false
+    this.#mayHaveMissedGroups = saved?.mayHaveMissedGroups ?? false
+    this.#span = saved?.span
+    this.#latestRuns = saved?.latestRuns ?? []
+    this.#longestRuns = saved?.longestRuns ?? []
+    const { periods = periodsOf(this.#longestRuns), unlistedMs, stretches } = saved ?? {}
+    this.#past = {
+      periods,
+      unlistedMs,
+      stretches:
+        stretches ?? [...this.#longestRuns, ...this.#latestRuns].filter(({ severity }) => severity === 'unwritable'),
+    }
+    this.#events = saved?.events ?? []
+    this.#lostQuorums = new Set(saved?.lostQuorums)
+  }
+
+  get runs(): readonly Run[] {
+    return longestRuns([...this.#latestRuns, ...this.#longestRuns])
+  }
+
+  /** The current or last run of each severity. */
+  get latestRuns(): readonly Run[] {
+    return this.#latestRuns
+  }
+
+  latestRun(severity: Run['severity']): Run | undefined {
+    return this.#latestRuns.find((run) => run.severity === severity)
+  }
+
+  /** Assumes that the previous sample held until this one. */
+  observe(sample: Sample, dating: Dating): void {
+    const { at } = sample
+    const changes = {
+      unwritable: this.#unwritable.observe(sample.unwritable, at, dating, dating.closed?.unwritable),
+      unreadable: this.#unreadable.observe(sample.unreadable, at, dating),
+      stalled_groups: this.#groups.observe(sample.groups ?? nothingAffected, at, dating, dating.closed?.groups),
+    }
+    this.#areGroupsKnown ||= sample.groups !== undefined
+    this.#mayHaveMissedGroups ||= sample.groups === undefined && sample.unwritable.has(offsetsTopic)
+    const wasAffected = this.#last !== undefined && affectsClients(this.#last)
+    this.#followRuns(sample, changes, dating)
+    this.#followStretches(sample)
+    if (affectsClients(sample) || wasAffected) {
+      const from = Math.min(this.#span?.from ?? at, ...Object.values(changes).map((change) => change.from))
+      const ends = this.#latestRuns.flatMap(({ severity, until }) => (ofClients.has(severity) ? [until] : []))
+      this.#span = { from, until: Math.max(from, ...ends) }
+    }
+    this.#last = sample
+  }
+
+  interrupt(): void {
+    for (const durations of [this.#unwritable, this.#unreadable, this.#groups]) durations.interrupt()
+    this.#last = undefined
+  }
+
+  addEvents(events: readonly Event[]): void {
+    if (events.length > 0) this.#events = keepEnds([...this.#events, ...events], maxItems.events)
+  }
+
+  get lostQuorums(): ReadonlySet<QuorumKind> {
+    return this.#lostQuorums
+  }
+
+  addQuorumEvent(event: QuorumEvent, at: number): void {
+    if (event.kind === 'lost') this.#lostQuorums.add(event.quorum)
+    if (event.kind === 'back') this.#lostQuorums.delete(event.quorum)
+    this.addEvents([{ at, text: quorumEventText(event) }])
+  }
+
+  record(): ImpactRecord {
+    const topics = this.#unwritable
+      .longest(maxItems.topics)
+      .map(({ name, isInternal, ms, partitions }): TopicImpact => {
+        return { topic: name, isInternal, unwritableMs: ms, unreadableMs: this.#unreadable.msOf(name), partitions }
+      })
+    const groups = this.#groups.longest(maxItems.groups).map(({ name, ms }) => ({ group: name, stalledMs: ms }))
+    return {
+      span: this.#span !== undefined && lengthOf(this.#span) > 0 ? this.#span : undefined,
+      topics: topics.sort(byImpact),
+      moreTopics: this.#unwritable.count - topics.length,
+      groups: groups.length > 0 || (this.#areGroupsKnown && !this.#mayHaveMissedGroups) ? groups : undefined,
+      moreGroups: this.#groups.count - groups.length,
+      runs: this.runs,
+      ...this.#past,
+      periods: periodsOf(this.#latestRuns, this.#past.periods),
+      events: this.#events,
+    }
+  }
+
+  save(): SavedImpact {
+    return {
+      ...this.#past,
+      span: this.#span,
+      unwritable: this.#unwritable.save(),
+      unreadable: this.#unreadable.save(),
+      groups: this.#groups.save(),
+      areGroupsKnown: this.#areGroupsKnown,
+      mayHaveMissedGroups: this.#mayHaveMissedGroups,
+      latestRuns: this.#latestRuns,
+      longestRuns: this.#longestRuns,
+      events: this.#events,
+      lostQuorums: [...this.#lostQuorums],
+    }
+  }
+
+  #followStretches({ at, counts: { unwritable: count } }: Sample): void {
+    const run = this.latestRun('unwritable')
+    const wasRunning = (this.#last?.counts.unwritable ?? 0) > 0
+    if (run === undefined || (count === 0 && !wasRunning)) return
+    // The end of a run can be dated back, to before its last stretches.
+    const stretches = (this.#past.stretches ?? []).filter(({ from }) => from <= run.until)
+    const last = (stretches.at(-1)?.from ?? -Infinity) >= run.from ? stretches.pop() : undefined
+    if (last === undefined) stretches.push(run)
+    else {
+      const [min, max] = [Math.min(last.min, count), Math.max(last.max, count)]
+      if (max < 2 * min) stretches.push({ ...last, until: at, min, max })
+      // A bridged gap gets the lower of the counts on its two sides.
+      else if (!wasRunning && count < last.min)
+        stretches.push(last, { ...run, from: last.until, min: count, max: count })
+      else
+        stretches.push(
+          { ...last, until: run.until },
+          ...(count > 0 ? [{ ...run, from: at, min: count, max: count }] : []),
+        )
+    }
+    this.#past = bounded({ ...this.#past, stretches })
+  }
+
+  /** `changes`: the dates of the states that the ledger keeps. The other states are those of servers. */
+  #followRuns({ at, counts }: Sample, changes: Partial<Record<Run['severity'], Period>>, dating: Dating): void {
+    this.#latestRuns = severities.flatMap((severity) => {
+      const run = this.latestRun(severity)
+      const count = counts[severity]
+      const wasRunning = (this.#last?.counts[severity] ?? 0) > 0
+      const { from: began = dating.lostAt ?? at, until: ended = at } = changes[severity] ?? {}
+      if (count === 0) return run === undefined ? [] : [wasRunning ? { ...run, until: Math.max(run.from, ended) } : run]
+      const from = Math.min(at, startOf(began, run?.until, dating))
+      if (run !== undefined && (wasRunning || from === run.until)) {
+        return [{ ...run, until: at, min: Math.min(run.min, count), max: Math.max(run.max, count) }]
+      }
+      if (run !== undefined) {
+        this.#longestRuns = longestRuns([...this.#longestRuns, run])
+        this.#past = bounded({ ...this.#past, periods: periodsOf([run], this.#past.periods) })
+      }
+      return [{ severity, from, until: at, min: count, max: count }]
+    })
+  }
+}

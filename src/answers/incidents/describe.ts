@@ -1,0 +1,360 @@
+/** Turns a record into the incident that people read. causes.ts, ending.ts and worst.ts find the parts of its story. */
+import type { Event, Incident, IncidentDataLoss, ServerEpisode, Span } from '../../model/records/incident.ts'
+import { groupBy } from '../../model/helpers/group-by.ts'
+import { capitalize, durationText, records } from '../../model/text/text.ts'
+import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
+import { resolveAfterMs } from '../../engine/tracking/alert-lifecycle/alerts.ts'
+import { causeKinds, isOfCertificate, type Cause } from './cause-kinds.ts'
+import { causesOf, diagnose } from './causes.ts'
+import { maxBridgedGapMs } from './client-impact.ts'
+import { consequencesOf, totalOutageOf } from './consequences.ts'
+import { hasImpact, isDataAtRisk } from './draft.ts'
+import { endingOf } from './ending.ts'
+import { isPlanned, isSucceededBy } from './episodes.ts'
+import { degradedLabels, electedText, exitClauseOf, memberEvents, serverName } from './loss-text.ts'
+import { testNote } from './older-records.ts'
+import {
+  briefMs,
+  lengthOf,
+  minImpactMs,
+  totalOf,
+  type DataLossRecord,
+  type DegradedPeriod,
+  type IncidentRecord,
+  type Loss,
+  type LossCheck,
+  type Period,
+  type Severity,
+} from './record.ts'
+import { hasOnlyRestarts, isCausedByTest, isMaintenance, showsIntent } from './rolling-restart.ts'
+import { tellStory, togetherMs, unionOf, type StoryFacts } from './story.ts'
+import {
+  distinct,
+  eventTextOf,
+  howLost,
+  isOfDisk,
+  isUnconfirmed,
+  mayHaveBeenKilled,
+  serversText,
+  serversWere,
+  type Suspect,
+} from './suspects.ts'
+import { worstRun, worstText } from './worst.ts'
+
+/** `now` is the time of the last observation. Whatever an open record shows until then still lasts. */
+export function describeIncident(
+  record: IncidentRecord,
+  now: number,
+  isProvisional = record.until === undefined,
+): Incident {
+  const { id, from, until, impact, alerts, lanes } = record
+  const { topics, moreTopics, groups, moreGroups, periods = [], unlistedMs = 0 } = impact
+  const spanOf = (period: Period): Span => ({
+    from: period.from,
+    until: until === undefined && period.until >= now ? undefined : period.until,
+  })
+  // The time in which the impact of another fault was counted is no gap.
+  const isCounted = (doubted: Period): boolean =>
+    periods.some((period) => period.from < doubted.from && period.until > doubted.from + lengthOf(doubted) / 2)
+  const gaps = unionOf([...record.gaps, ...record.unconfirmed.filter((doubted) => !isCounted(doubted))])
+  const worst = worstRun(impact)
+  const kind = kindOf(record, until ?? now)
+  const servers = [
+    ...record.losses.map((loss) => lossEpisode(loss, record)),
+    ...record.degraded.map((period) => degradedEpisode(period, record)),
+  ]
+  const isLowerBound = gaps.length > 0 || !record.isStartSeen
+  const facts = {
+    origin: 'exporter',
+    kind,
+    until,
+    topics,
+    moreTopics,
+    groups,
+    moreGroups,
+    dataLoss: dataLossOf(record.dataLoss),
+    isLowerBound,
+  } as const
+  const isTest = isCausedByTest(record)
+  const story = tellStory({
+    ...facts,
+    ...causesAndTitle(record, kind, until ?? now),
+    now,
+    isTest,
+    absences: record.gaps,
+    periods: periods.map(spanOf),
+    stretches: impact.stretches ?? impact.runs.filter(({ severity }) => severity === 'unwritable'),
+    // A record of an earlier release may lack some of its periods.
+    impactMs: Math.max(totalOf(periods) + unlistedMs, ...topics.map(({ unwritableMs }) => unwritableMs)),
+    ending: endingOf(record, now, kind === 'maintenance' && !isTest),
+    consequences: consequencesOf(record),
+    symptom: symptomOf(record),
+  })
+  return {
+    id,
+    from,
+    ...facts,
+    ...story,
+    isProvisional,
+    impact: impact.span && spanOf(impact.span),
+    worst: worst && { ...spanOf(worst), text: worstText(worst, record) },
+    servers: servers.sort((a, b) => a.from - b.from),
+    events: [
+      ...impact.events,
+      ...faultEvents(record),
+      ...totalOutageEvents(record),
+      ...sharedElections(record),
+      ...testEvents(record),
+    ].sort((a, b) => a.at - b.at),
+    advice: adviceOf(record),
+    alerts,
+    gaps: gaps.map(spanOf),
+    lanes,
+    notes: notesOf(record),
+  }
+}
+
+export function kindOf(record: IncidentRecord, now: number): Incident['kind'] {
+  const { impact, dataLoss, unconfirmed, losses, degraded } = record
+  // Kafka's clients connect only to brokers.
+  if (record.faults?.some((fault) => isOfCertificate(fault) && fault.subject.startsWith('broker '))) return 'outage'
+  const blocksClients = ({ kind, fault }: Suspect): boolean =>
+    causeKinds[kind].blocks !== undefined && (fault?.brokers.length ?? 0) > 0
+  if (diagnose(record).roots.some(blocksClients)) return 'outage'
+  if (isMaintenance(record, now)) return 'maintenance'
+  if (hasImpact(impact.runs, minImpactMs) || record.isDisruptive || isDataAtRisk(dataLoss)) return 'outage'
+  const hasSeenFault = diagnose(record).roots.some(isOfDisk)
+  const isOnlyUnreachable =
+    degraded.length === 0 && !hasSeenFault && losses.every((loss) => isUnconfirmed(loss, record))
+  return unconfirmed.length > 0 && isOnlyUnreachable ? 'unconfirmed' : 'reduced_redundancy'
+}
+
+/** The loss of a quorum is among the recorded events. */
+function faultEvents(record: IncidentRecord): readonly Event[] {
+  return diagnose(record).roots.flatMap((root) =>
+    root.fault === undefined || root.kind === 'quorum_lost'
+      ? []
+      : [{ at: root.fault.from, text: capitalize(eventTextOf(root)) }],
+  )
+}
+
+function totalOutageEvents(record: IncidentRecord): readonly Event[] {
+  const run = totalOutageOf(record)
+  return run === undefined ? [] : [{ at: run.from, text: worstText(run, record) }]
+}
+
+function testEvents({ notes, test, from }: IncidentRecord): readonly Event[] {
+  return notes.filter((note) => testNote.test(note)).map((text) => ({ at: Math.max(from, test?.from ?? from), text }))
+}
+
+/** No leader was elected for a broker that only the exporter missed. */
+const hasElection = (loss: Loss, record: IncidentRecord): boolean =>
+  loss.electedAt !== undefined && howLost(loss, record).cause !== 'unconfirmed'
+
+/** A loss counts the partitions of the whole cluster, so an election that ends several losses is told once. */
+function sharedElections(record: IncidentRecord): readonly Event[] {
+  const byTime = groupBy(
+    record.losses.filter((loss) => hasElection(loss, record)),
+    ({ electedAt = 0 }) => electedAt,
+  )
+  return [...byTime].flatMap(([at, losses]) =>
+    losses.length > 1
+      ? [{ at, text: electedText(losses.reduce((a, b) => ((b.led ?? 0) > (a.led ?? 0) ? b : a))) }]
+      : [],
+  )
+}
+
+/** Advice that merely returns after a brief interruption is folded away with it. */
+function adviceOf({ advice, until: end = Infinity }: IncidentRecord): readonly Event[] {
+  let shown: string | undefined
+  return advice.map(({ at, text, until }, index) => {
+    const isBrief = (until ?? advice[index + 1]?.at ?? end) - at < briefMs || text === shown
+    if (!isBrief) shown = text
+    if (until !== undefined) shown = undefined
+    return { at, text, ...(isBrief && { isBrief }) }
+  })
+}
+
+// Servers
+
+function lossEpisode(loss: Loss, record: IncidentRecord): ServerEpisode {
+  const { kind, id, lostAt, overAt, isInTurn, isLostAgain } = loss
+  const { cause, verb } = howLost(loss, record)
+  const isOwnElection =
+    hasElection(loss, record) &&
+    !record.losses.some((other) => other !== loss && other.electedAt === loss.electedAt && hasElection(other, record))
+  // A server can start and fail again in such a gap. One that has just come back is seen with the first polls after it.
+  const gaps = record.gaps.filter(
+    (gap) =>
+      lengthOf(gap) >= minOutageMs &&
+      gap.from >= lostAt &&
+      gap.until + togetherMs < (loss.backAt ?? overAt ?? record.until ?? record.seenUntil ?? 0),
+  )
+  const events = [
+    ...memberEvents({
+      ...loss,
+      electedAt: isOwnElection ? loss.electedAt : undefined,
+      overAt: isLostAgain === true ? undefined : overAt,
+    }),
+    ...gaps.map(
+      ({ until }) => [until, `${serverName(loss)} was found down (it may have run in the meantime)`] as const,
+    ),
+  ]
+  return {
+    kind,
+    id,
+    name: serverName(loss),
+    from: lostAt,
+    until: overAt,
+    cause,
+    causeText: `${verb}${isInTurn === true ? ' during its turn' : ''}${exitClauseOf(loss)}${gaps.length > 0 ? '; found down after a gap in which it may have run' : ''}`,
+    phases: events
+      .flatMap(([at, text]) => (at === undefined ? [] : [{ at, text: capitalize(text) }]))
+      .sort((a, b) => a.at - b.at),
+  }
+}
+
+function degradedEpisode(period: DegradedPeriod, record: IncidentRecord): ServerEpisode {
+  const { id, reason, from, until } = period
+  const isBrief =
+    (until ?? Infinity) - from < briefMs && !diagnose(record).roots.some(({ degraded }) => degraded === period)
+  const name = serverName({ kind: 'broker', id })
+  const isOver = until !== undefined && !record.degraded.some((next) => isSucceededBy(period, next))
+  const phases = [
+    { at: from, text: `${capitalize(name)} responds, but is ${degradedLabels[reason]}` },
+    ...(isOver ? [{ at: until, text: `${capitalize(name)} no longer shows this symptom` }] : []),
+  ]
+  return {
+    kind: 'broker',
+    id,
+    name,
+    from,
+    until,
+    cause: reason,
+    causeText: `was ${degradedLabels[reason]}`,
+    phases,
+    ...(isBrief && { isBrief }),
+  }
+}
+
+// Title
+
+/** Planned work is one cause, however many servers it stops. */
+function causesAndTitle(
+  record: IncidentRecord,
+  kind: Incident['kind'],
+  now: number,
+): Pick<StoryFacts, 'causes' | 'plannedTitle'> {
+  const causes = causesOf(record)
+  if (isCausedByTest(record)) {
+    const servers = diagnose(record).roots.flatMap((root) => root.servers)
+    return { causes, plannedTitle: `Failover test of ${serversText(servers)}` }
+  }
+  const [first] = causes
+  if (first === undefined || !hasOnlyRestarts(record, now) || !showsIntent(record.losses)) return { causes }
+  const losses = diagnose(record).roots.flatMap(({ loss }) => loss ?? [])
+  const planned = (what: string, done: string): Pick<StoryFacts, 'causes' | 'plannedTitle'> => {
+    const servers = distinct(causes.flatMap((cause) => cause.servers))
+    const cause: Cause = { ...first, servers, text: `${serversWere(losses)} ${done}` }
+    return { causes: [cause], plannedTitle: `${what} of ${serversText(losses)}` }
+  }
+  if (kind === 'maintenance' && losses.every(({ isRemoved }) => isRemoved === true))
+    return planned('Removal', 'stopped')
+  if (losses.some(({ isRemoved }) => isRemoved === true)) return { causes }
+  if (distinct(losses).length > 1 && isOneAtATime(losses))
+    return planned('Rolling restart', 'restarted one after another')
+  // Each step may have stopped several servers, such as those of one node or rack.
+  if (record.aliases.length > 0)
+    return kind === 'maintenance' ? planned('Rolling restart', 'restarted in several steps') : { causes }
+  return kind === 'maintenance' && losses.every(({ backAt }) => backAt !== undefined)
+    ? planned('Restart', 'restarted')
+    : { causes }
+}
+
+function isOneAtATime(losses: readonly Loss[]): boolean {
+  return losses.slice(1).every(({ lostAt }, i) => (losses[i]?.backAt ?? Infinity) <= lostAt)
+}
+
+const titles: Readonly<Record<Severity, string>> = {
+  all_brokers_down: 'All brokers were down',
+  unreadable: 'Partitions were offline',
+  unwritable: 'Partitions took no writes',
+  quorum_lost: 'The quorum was lost',
+  stalled_groups: 'Consumer groups were stalled',
+  servers_down: 'Servers were down',
+  degraded: 'Brokers were degraded',
+  under_replicated: 'Partitions were under-replicated',
+}
+
+function symptomOf({ dataLoss, impact }: IncidentRecord): string {
+  if (dataLoss.records + dataLoss.canaryRecords > 0) return 'Committed records were lost'
+  if (dataLoss.check === 'unclean_election') return 'Unclean leader election'
+  const worst = worstRun(impact)
+  return worst === undefined ? 'A voter was missing from the quorum' : titles[worst.severity]
+}
+
+// Data loss
+
+const checkTexts: Readonly<Record<LossCheck, string>> = {
+  passed:
+    'Every leader still has the records up to the last high watermark that the exporter read before each leader change. Records committed after that poll were not checked.',
+  pending: 'The leaders have not all been checked for the records that were committed before the incident.',
+  off: 'The check for lost records is off: it needs the sources offsets and epochs.',
+  incomplete: 'Some leaders did not report where their leader epochs end, so only log end offsets were compared.',
+  start_not_seen:
+    'The exporter did not see the incident begin, so it may not know which records were committed before.',
+  unclean_election: 'A replica that was not in sync became leader, so acknowledged records may be lost.',
+}
+
+function dataLossOf({ check, records: lost, topics, canaryRecords }: DataLossRecord): IncidentDataLoss {
+  if (lost > 0) {
+    const basis = 'Kafka no longer has records below a high watermark that a leader had reported.'
+    return { state: 'lost', basis, records: lost, topics }
+  }
+  if (canaryRecords > 0) {
+    const basis = `The canary lost ${records(canaryRecords)} that Kafka had acknowledged. Other topics may have lost records too.`
+    return { state: 'lost', basis, records: undefined, topics }
+  }
+  return { state: check === 'passed' ? 'none_seen' : 'unknown', basis: checkTexts[check], records: undefined, topics }
+}
+
+// What is not known
+
+function notesOf(record: IncidentRecord): readonly string[] {
+  const { notes, gaps, unconfirmed, isStartSeen, losses, alerts } = record
+  const totalText = (periods: readonly Period[]): string =>
+    durationText(Math.max(1, Math.round(totalOf(periods) / 1_000)))
+  const candidates: readonly (readonly [applies: boolean, text: string])[] = [
+    [!isStartSeen, 'The incident may have begun before the exporter first saw it.'],
+    [
+      gaps.length > 0,
+      `For ${totalText(gaps)} the exporter was not running, was paused or got no metadata. ` +
+        `A gap of up to ${maxBridgedGapMs / 1_000} s is counted for a topic that was affected before and after it, if no server failed or returned in it.`,
+    ],
+    [
+      unconfirmed.length > 0,
+      `For ${totalText(unconfirmed)} the exporter could not reach brokers, and Kafka showed no sign of a failure. ` +
+        'This time is not counted: the fault may have been in the network of the exporter.',
+    ],
+    [
+      losses.some((loss) => loss.kind !== 'broker' && loss.hasEnded && !isPlanned(loss) && loss.cause === 'unknown'),
+      'A ZooKeeper server or controller does not show whether it stopped cleanly or crashed.',
+    ],
+    [
+      losses.some((loss) => loss.kind === 'broker' && loss.isOnlyBroker !== true && isPlanned(loss)),
+      'A broker still responds while it hands over its partitions. Writes that failed briefly during these leader changes are not counted.',
+    ],
+    [
+      losses.some((loss) => mayHaveBeenKilled(loss, record)),
+      'A broker that is killed while its disk hangs keeps its port open, so the exporter cannot distinguish that from a hang.',
+    ],
+    [
+      alerts.some(({ state }) => state === 'resolved'),
+      `An alert normally resolves ${resolveAfterMs / 1_000} s after its condition has ended.`,
+    ],
+  ]
+  return [
+    ...notes.filter((note) => !testNote.test(note)),
+    ...candidates.flatMap(([applies, text]) => (applies ? [text] : [])),
+  ]
+}

@@ -1,0 +1,396 @@
+/**
+ * Follows the newest incident while it can still change. recorder.ts decides when an incident begins and ends, and this
+ * file adds each sample to it.
+ */
+import { urgentParts } from '../../engine/tracking/faults/conditions.ts'
+import type { Event } from '../../model/records/incident.ts'
+import { serversText, type ServerName } from '../../model/records/turns.ts'
+import { quorumEventsBetween } from '../../engine/tracking/failovers/quorum-events.ts'
+import { lossCheckOf } from '../../engine/tracking/failovers/recovery-proofs.ts'
+import { certainImpactOf } from './certain-impact.ts'
+import { ClientImpact, type Dating, type SavedImpact } from './client-impact.ts'
+import { confirmationOf, nextDoubt, type Confirmation, type Doubt } from './confirmation.ts'
+import { crashLoopStart } from './crash-loop.ts'
+import { isConfirmed, isDown, nextDegraded, nextFaults, nextLosses } from './episodes.ts'
+import { dataLossBetween, dataLossEvents } from './events.ts'
+import { fingerprintOf } from './fingerprint.ts'
+import { OverlappingDoubt } from './overlapping-doubt.ts'
+import {
+  keepEnds,
+  lengthOf,
+  maxItems,
+  minImpactMs,
+  noDataLossRecord,
+  ofClients,
+  sumOfDataLoss,
+  worseCheck,
+  type IncidentRecord,
+  type LossCheck,
+  type Period,
+  type Run,
+} from './record.ts'
+import { affectsClients, type Observed, type Sample } from './sample.ts'
+import { minOutageMs, serverKey } from '../../engine/tracking/failovers/server-loss.ts'
+import { isUncheckedReplacement } from '../../engine/tracking/transitions.ts'
+
+/** The parts of a draft that are plain data. */
+export interface DraftFacts extends Omit<
+  IncidentRecord,
+  'aliases' | 'impact' | 'lanes' | 'isDisruptive' | 'seenUntil'
+> {
+  /** The state of the check for lost records now. `dataLoss.check` holds the obstacles that are final. */
+  readonly lossCheck: LossCheck
+  /** A condition was overdue although it was no accepted effect of maintenance. */
+  readonly wasOverdue: boolean
+  /** When a server was last lost, or the impact on clients last began or ended. */
+  readonly changedAt: number
+  /** The first failure of a lost broker's crash loop. The incidents since then are one. */
+  readonly crashLoopFrom?: number | undefined
+  /** Of the last sample that knew the partitions. */
+  readonly fingerprint?: number | undefined
+  /** The draft is more than a blip. Once listed it stays, because its address may have been passed on. */
+  readonly isListed: boolean
+}
+
+export interface SavedDraft {
+  readonly facts: DraftFacts
+  readonly impact: SavedImpact
+  readonly doubt?: (Doubt & { readonly impactBefore: SavedImpact; readonly isProbable: boolean }) | undefined
+}
+
+/** A period whose impact was taken back, and the runs of other faults that still count in it. */
+interface Refuted {
+  readonly period: Period
+  readonly remainingRuns: readonly Run[]
+}
+
+/** Any sign that lasts this long is an incident. Replicas drop out of an ISR for a few seconds in a healthy cluster. */
+const minSignMs = 30_000
+
+const lateIsrNote =
+  'Before Kafka 2.7, Metadata shows a grown ISR late. A time under min ISR ends when the followers had caught up, which is an estimate.'
+
+const overlapNote =
+  'While the exporter could not reach a working broker, only the effects of other faults were counted.'
+
+/** Whether clients were affected for at least `minMs` at a stretch. */
+export function hasImpact(runs: readonly Run[], minMs: number): boolean {
+  return runs.some((run) => ofClients.has(run.severity) && lengthOf(run) >= minMs)
+}
+
+function isRejectingWrites({ conditions, at }: Observed): boolean {
+  return conditions.some(
+    ({ condition, holds, since = at.mono }) =>
+      condition === 'under_min_isr' && holds === true && at.mono - since > minImpactMs,
+  )
+}
+
+/** Whether a leader stalls or rejects writes. No orderly leader change looks like either. */
+function failsAtLeader({ conditions, judgement }: Observed): boolean {
+  const isRejecting = conditions.some(({ condition, holds }) => condition === 'under_min_isr' && holds === true)
+  return isRejecting || (judgement.stalls?.rows.length ?? 0) > 0
+}
+
+export class Draft {
+  #facts: DraftFacts
+  #impact: ClientImpact
+  #doubt: SavedDraft['doubt']
+  #overlap: OverlappingDoubt | undefined
+  #confirmation: Confirmation | undefined
+  #last: Sample | undefined
+  #hasChangedSinceGap = false
+
+  constructor({ facts, impact, doubt }: Pick<SavedDraft, 'facts'> & Partial<SavedDraft>) {
+    this.#facts = facts
+    this.#impact = new ClientImpact(impact)
+    this.#doubt = doubt
+  }
+
+  static open(start: Pick<DraftFacts, 'id' | 'from' | 'isStartSeen' | 'gaps' | 'notes'>): Draft {
+    const lists = { losses: [], degraded: [], advice: [], alerts: [], unconfirmed: [] }
+    const dataLoss = { ...noDataLossRecord, check: start.isStartSeen ? 'passed' : 'start_not_seen' } as const
+    const flags = { wasOverdue: false, isListed: false }
+    return new Draft({ facts: { ...start, ...lists, ...flags, dataLoss, lossCheck: 'pending', changedAt: start.from } })
+  }
+
+  get facts(): DraftFacts {
+    return this.#facts
+  }
+
+  /** The start of the impact that is probably not real. */
+  get doubtedSince(): number | undefined {
+    return this.#doubt?.isProbable === false ? this.#doubt.from : undefined
+  }
+
+  /** Whether the newest loss of brokers is real. undefined if there was none. */
+  get confirmation(): Confirmation | undefined {
+    if (this.#doubt === undefined) return this.#confirmation
+    return this.#doubt.isProbable ? 'probable' : 'improbable'
+  }
+
+  /** The topics that take no writes however the current doubt ends. */
+  get undoubtedTopics(): Sample['unwritable'] | undefined {
+    return this.#overlap?.certainTopics
+  }
+
+  get latestRuns(): readonly Run[] {
+    return this.#impact.latestRuns
+  }
+
+  /** Whether partitions have taken no writes since the last change. */
+  get isStillUnwritable(): boolean {
+    return (this.#impact.latestRun('unwritable')?.until ?? 0) > this.#facts.changedAt
+  }
+
+  change(changes: Partial<DraftFacts>): void {
+    this.#facts = { ...this.#facts, ...changes }
+  }
+
+  /** Adds or extends a period that was not observed. */
+  addGap(gap: Period): void {
+    const earlier = this.#facts.gaps.filter(({ from }) => from !== gap.from)
+    this.change({ gaps: keepEnds([...earlier, gap], maxItems.gaps) })
+    this.#hasChangedSinceGap = false
+    this.#impact.interrupt()
+    this.#overlap?.impactIfRefuted.interrupt()
+  }
+
+  addNote(note: string): void {
+    if (!this.#facts.notes.includes(note)) this.change({ notes: [...this.#facts.notes, note] })
+  }
+
+  /** Adds or extends the period of a failover test. */
+  addTest(servers: readonly ServerName[], period: Period): void {
+    this.change({ test: { ...period, servers: servers.map(serverKey) } })
+    // Earlier releases know a test only by this note. A report shows it as an event.
+    this.addNote(`A failover test of ${serversText(servers)} was running.`)
+  }
+
+  /** An empty text means that there is nothing to do any more. */
+  addAdvice({ at, text }: Event): void {
+    const { advice } = this.#facts
+    const current = advice.at(-1)?.until === undefined ? advice.at(-1) : undefined
+    if (text === (current?.text ?? '')) return
+    const next =
+      current !== undefined && text === '' ? advice.with(-1, { ...current, until: at }) : [...advice, { at, text }]
+    this.change({ advice: keepEnds(next, maxItems.advice) })
+  }
+
+  /** Whether this state shows a server's loss, or an impact on clients, that the previous one did not. */
+  hasNewFault(sample: Sample, state: Observed): boolean {
+    const isNewImpact = affectsClients(sample) && this.#last !== undefined && !affectsClients(this.#last)
+    const down = new Set(this.#facts.losses.filter(isDown).map(serverKey))
+    return (
+      isNewImpact || nextLosses(this.#facts.losses, state).some((loss) => isDown(loss) && !down.has(serverKey(loss)))
+    )
+  }
+
+  /** Returns the period whose impact was taken back, if this sample refutes one. */
+  observe(sample: Sample, state: Observed, before: Observed): Refuted | undefined {
+    const { from, gaps, unconfirmed, faults, losses: known } = this.#facts
+    const losses = nextLosses(known, state)
+    const added = losses.filter(
+      (loss) => !known.some((k) => k.lostAt === loss.lostAt && serverKey(k) === serverKey(loss)),
+    )
+    const brokers = added.filter(({ kind }) => kind === 'broker')
+    const lostAt = brokers.length > 0 ? Math.min(...brokers.map((loss) => loss.lostAt)) : undefined
+    const wasAffected = this.#last !== undefined && affectsClients(this.#last)
+    const isChanged = added.length > 0 || (sample.isKnown && affectsClients(sample) !== wasAffected)
+    this.change({
+      losses,
+      degraded: nextDegraded(this.#facts.degraded, state, from),
+      faults: nextFaults(faults ?? [], state, from, faults === undefined ? before : undefined),
+      crashLoopFrom: this.#facts.crashLoopFrom ?? crashLoopStart(state),
+      // An urgent part makes its general condition overdue, and only that one is judged against maintenance.
+      wasOverdue:
+        this.#facts.wasOverdue ||
+        state.conditions.some(({ condition, isOverdue }) => isOverdue === true && !urgentParts.has(condition)),
+      changedAt: isChanged ? sample.at : this.#facts.changedAt,
+    })
+    if (this.#facts.wasUnderMinIsr !== true && isRejectingWrites(state))
+      this.change({ wasUnderMinIsr: true, underMinIsrAt: sample.at - minImpactMs })
+    this.#followDemotions(state, before)
+    if (lostAt !== undefined) this.#beginDoubt(lostAt, before)
+    if (sample.isKnown) {
+      const lastGap = gaps.at(-1)
+      this.#followChanges(state, lastGap)
+      const earliest = unconfirmed.at(-1)?.until ?? from
+      const { unwritable, groups, lateIsr } = state.ledger
+      const closed = { unwritable: unwritable.closed, groups: groups?.closed }
+      const dating = { from: earliest, lastGap, hasClusterChanged: this.#hasChangedSinceGap, lostAt, closed }
+      this.#impact.observe(sample, dating)
+      this.#followCertainImpact(sample, state, dating)
+      if (lateIsr?.hasUnderMinIsr === true) this.addNote(lateIsrNote)
+      this.#last = sample
+    }
+    this.observeAftermath(state, before)
+    const refuted = this.#followOverlap(sample, state) ?? this.#followDoubt(sample, state)
+    if (!this.#facts.isListed && this.#isWorthListing(state, before)) this.change({ isListed: true })
+    return refuted
+  }
+
+  /** Adds what may come to light only after the recovery, above all lost records. */
+  observeAftermath(state: Observed, before: Observed): void {
+    const { until, lossCheck, dataLoss } = this.#facts
+    for (const impact of [this.#impact, this.#overlap?.impactIfRefuted]) {
+      for (const event of quorumEventsBetween(before, state, impact?.lostQuorums))
+        impact?.addQuorumEvent(event, state.at.wall)
+      impact?.addEvents(dataLossEvents(before, state))
+    }
+    if (until === undefined || lossCheck === 'pending') this.change({ lossCheck: lossCheckOf(state) })
+    if (isUncheckedReplacement(before, state)) {
+      this.change({ dataLoss: { ...dataLoss, check: worseCheck(dataLoss.check, 'pending') } })
+      this.addNote(replacedNote)
+    }
+    const found = dataLossBetween(before, state)
+    if (found === undefined) return
+    this.change({ dataLoss: sumOfDataLoss(this.#facts.dataLoss, found) })
+    if (found.check === 'unclean_election') this.change({ uncleanAt: state.at.wall })
+    if (isDataAtRisk(found)) this.change({ isListed: true })
+  }
+
+  /** The record as of `now`, without lanes. */
+  record(now: number): Omit<IncidentRecord, 'lanes'> {
+    const { id, from, until, losses, degraded, advice, alerts, gaps, isStartSeen, notes } = this.#facts
+    const { dataLoss, lossCheck, wasOverdue, unconfirmed, faults, test, demotions, uncleanAt, wasUnderMinIsr } =
+      this.#facts
+    const doubt = this.#doubt?.isProbable === false ? this.#doubt : undefined
+    const impact = (doubt ? new ClientImpact(doubt.impactBefore) : this.#impact).record()
+    const isAccepted = losses.length > 0 && losses.every(({ isInTurn }) => isInTurn === true) && !wasOverdue
+    return {
+      id,
+      aliases: [],
+      from,
+      until,
+      losses,
+      degraded,
+      faults,
+      test,
+      demotions,
+      uncleanAt,
+      wasUnderMinIsr,
+      underMinIsrAt: this.#facts.underMinIsrAt,
+      seenUntil: until === undefined ? now : undefined,
+      impact,
+      dataLoss: { ...dataLoss, check: worseCheck(dataLoss.check, lossCheck) },
+      advice,
+      alerts,
+      gaps,
+      unconfirmed: doubt ? [...unconfirmed, { from: Math.max(from, doubt.from), until: until ?? now }] : unconfirmed,
+      isStartSeen,
+      isDisruptive: hasImpact(impact.runs, wasUnderMinIsr === true ? minImpactMs : minOutageMs) && !isAccepted,
+      notes,
+    }
+  }
+
+  save(): SavedDraft {
+    return { facts: this.#facts, impact: this.#impact.save(), doubt: this.#doubt }
+  }
+
+  /** Kafka ends an outage by an election or an ISR change, and an operator by starting a server. */
+  #followChanges({ judgement: { partitions } }: Observed, gap: Period | undefined): void {
+    const { losses, fingerprint: before } = this.#facts
+    const fingerprint = partitions === undefined ? before : fingerprintOf(partitions, losses)
+    this.change({ fingerprint })
+    if (gap === undefined) return
+    const haveServersChanged = losses.some(({ lostAt, backAt = lostAt }) => backAt > gap.from)
+    this.#hasChangedSinceGap ||= haveServersChanged || (before !== undefined && before !== fingerprint)
+  }
+
+  #followDemotions(
+    { at, judgement: { replication } }: Observed,
+    { judgement: { replication: previous } }: Observed,
+  ): void {
+    if (replication === undefined || replication === previous) return
+    const isDemoted = [...replication.perBroker].some(([id, { leaders, inSync = Infinity }]) => {
+      const share = previous?.perBroker.get(id)
+      return inSync < (share?.inSync ?? 0) || leaders < (share?.leaders ?? 0)
+    })
+    if (isDemoted) this.change({ demotions: keepEnds([...(this.#facts.demotions ?? []), at.wall], maxItems.events) })
+  }
+
+  #beginDoubt(from: number, before: Observed): void {
+    if (this.#doubt !== undefined || this.#overlap !== undefined) return
+    const doubt = { from, underReplicated: before.judgement.underReplicated ?? 0, wasAlive: false }
+    const impactBefore = this.#impact.save()
+    if (this.#last !== undefined && affectsClients(this.#last))
+      this.#overlap = new OverlappingDoubt(doubt, impactBefore, this.#last.groups)
+    else this.#doubt = { ...doubt, isProbable: true, impactBefore }
+  }
+
+  /** Another fault can also begin during a doubt. Its impact neither confirms the doubt, nor is taken back with it. */
+  #followCertainImpact(sample: Sample, state: Observed, dating: Dating): void {
+    const doubt = this.#overlap?.doubt ?? this.#doubt
+    if (doubt === undefined) return
+    const certain = certainImpactOf(doubt, this.#facts.losses, sample, state)
+    if (this.#doubt !== undefined && certain.unwritable.count > 0) {
+      this.#overlap = new OverlappingDoubt(doubt, this.#doubt.impactBefore)
+      this.#doubt = undefined
+    }
+    this.#overlap?.observe(sample, certain, dating)
+  }
+
+  #followOverlap(sample: Sample, state: Observed): Refuted | undefined {
+    const overlap = this.#overlap
+    if (overlap === undefined) return undefined
+    this.#confirmation = overlap.judge(this.#facts.losses, sample, state)
+    if (this.#confirmation !== 'probable') this.#overlap = undefined
+    if (this.#confirmation !== 'refuted') return undefined
+    this.addNote(overlapNote)
+    return {
+      period: this.#takeBack(overlap.doubt.from, sample.at, overlap.impactIfRefuted),
+      remainingRuns: overlap.runs,
+    }
+  }
+
+  #followDoubt(sample: Sample, state: Observed): Refuted | undefined {
+    if (this.#doubt === undefined) return undefined
+    const { losses } = this.#facts
+    const doubt = { ...this.#doubt, ...nextDoubt(this.#doubt, losses, state) }
+    const confirmation = confirmationOf(doubt, losses, sample, state)
+    this.#confirmation = confirmation
+    const isOver = confirmation === 'confirmed' || confirmation === 'refuted'
+    this.#doubt = isOver ? undefined : { ...doubt, isProbable: confirmation === 'probable' }
+    if (confirmation !== 'refuted') return undefined
+    return { period: this.#takeBack(doubt.from, sample.at, new ClientImpact(doubt.impactBefore)), remainingRuns: [] }
+  }
+
+  #takeBack(since: number, until: number, remaining: ClientImpact): Period {
+    const { from, unconfirmed } = this.#facts
+    const period = { from: Math.max(from, since), until }
+    this.#impact = remaining
+    this.change({ unconfirmed: keepEnds([...unconfirmed, period], maxItems.gaps) })
+    return period
+  }
+
+  /** Leaves out what a healthy cluster does, such as electing the leaders of a new topic. */
+  #isWorthListing(state: Observed, before: Observed): boolean {
+    const now = state.at.wall
+    const { from, losses, degraded, gaps } = this.#facts
+    // Wait for the cause, so that the next stop of a rolling restart is never listed as an incident of its own.
+    const isLost = losses.some(
+      (loss) =>
+        isConfirmed(loss) &&
+        (loss.cause !== 'unknown' || loss.overAt !== undefined || now - loss.lostAt >= minOutageMs),
+    )
+    const observedMs = now - from - gaps.reduce((sum, gap) => sum + lengthOf(gap), 0)
+    const isLasting =
+      this.#last?.hasSign !== false &&
+      (observedMs >= minSignMs || losses.some((loss) => isDown(loss) && now - loss.lostAt >= minSignMs))
+    const { runs } = this.#impact
+    const hasLostQuorum = runs.some((run) => run.severity === 'quorum_lost' && lengthOf(run) >= minOutageMs)
+    // The counters include what a brief fault cost. Its last sample adds time, but no longer shows the fault.
+    const isFault = this.#confirmation === 'confirmed' || [before, state].some(failsAtLeader)
+    const minMs = isFault ? minImpactMs : minOutageMs
+    const isSerious = this.doubtedSince === undefined && (hasImpact(runs, minMs) || hasLostQuorum)
+    return isLost || isLasting || isSerious || degraded.length > 0
+  }
+}
+
+/** Whether records were lost, or may have been. */
+export function isDataAtRisk({ records, canaryRecords, check }: IncidentRecord['dataLoss']): boolean {
+  return records > 0 || canaryRecords > 0 || check === 'unclean_election'
+}
+
+const replacedNote =
+  'The cluster id or the metadata log changed. Either the addresses now lead to another cluster, or the brokers started on empty disks and the earlier records are lost.'

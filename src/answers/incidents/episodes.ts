@@ -1,0 +1,167 @@
+/**
+ * Keeps an incident's own list of lost servers and other faults. Failover records will not do: they keep only the
+ * last loss of a server, and only the newest fifty records.
+ */
+import { truncate } from '../../model/text/text.ts'
+import type { Stop } from '../../model/records/turns.ts'
+import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
+import { wouldShowDegradation } from '../../engine/tracking/fault-ends.ts'
+import { faultsOf } from '../../engine/tracking/faults/faults.ts'
+import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
+import { combinedVoters, controllerIdAt } from '../../engine/questions/servers/controllers.ts'
+import { causeKinds } from './cause-kinds.ts'
+import { originKinds, originsOf, type Origin } from './origins.ts'
+import { briefMs, keepEnds, maxItems, type DegradedPeriod, type FaultPeriod, type Loss } from './record.ts'
+import { isPartOfBroker, type Observed } from './sample.ts'
+import { serverKey, type LostMember } from '../../engine/tracking/failovers/server-loss.ts'
+
+/** Two times of the same loss can differ by rounding after the system clock was set back. */
+const sameLossMs = 1
+
+/** Updates the losses from the failover records, and appends the servers that have gone down since. */
+export function nextLosses(before: readonly Loss[], state: Observed): readonly Loss[] {
+  const now = state.at.wall
+  // A pod's restart does not count here, because an incident treats the impact of a turn as accepted.
+  const maintenance = serversInMaintenance({ turns: state.turns })
+  const members = newestMembers(state)
+  const withTurn = (loss: Loss): Loss =>
+    isInMaintenance(loss, maintenance, state) ? { ...loss, isInTurn: true } : loss
+  const updated = before.map((loss): Loss => {
+    if (loss.overAt !== undefined) return loss
+    const member = members.get(serverKey(loss))
+    if (member !== undefined && isSameLoss(loss, member)) {
+      const { lostAt, isInTurn, isSpare, nodeId } = loss
+      return withTurn({ ...member, lostAt, isInTurn, isSpare, nodeId })
+    }
+    // The server is down again before it was in sync, or its failover record was dropped because it recovered at once.
+    const isLostAgain = member !== undefined && member.lostAt > loss.lostAt
+    return isLostAgain
+      ? { ...loss, overAt: member.lostAt, isLostAgain }
+      : { ...loss, backAt: loss.backAt ?? now, overAt: now }
+  })
+  const followed = new Set(updated.filter(({ overAt }) => overAt === undefined).map(serverKey))
+  const added = [...members.values()].filter(
+    (member) => isDown(member) && !followed.has(serverKey(member)) && !isPartOfBroker(member, state),
+  )
+  return withoutExcess([...updated, ...added.map((member) => withTurn(newLoss(member, state)))])
+}
+
+function newLoss(member: LostMember, state: Observed): Loss {
+  const { kind, id } = member
+  if (kind === 'controller') return { ...member, nodeId: controllerIdAt(state, id)?.toString() }
+  const isSpare =
+    kind === 'broker' &&
+    combinedVoters(state)?.includes(Number(id)) !== true &&
+    state.judgement.brokers.get(Number(id))?.state === 'down' &&
+    faultsOf(state, ['broker_down']).some(({ subject, holds }) => subject['broker'] === id && holds === false)
+  return isSpare ? { ...member, isSpare } : member
+}
+
+export const isDown = ({ backAt, overAt }: LostMember): boolean => backAt === undefined && overAt === undefined
+
+function newestMembers({ failovers }: Observed): ReadonlyMap<string, LostMember> {
+  const newest = new Map<string, LostMember>()
+  for (const member of failovers.records.flatMap(({ members }) => members)) {
+    const other = newest.get(serverKey(member))
+    if (other === undefined || other.overAt !== undefined) newest.set(serverKey(member), member)
+  }
+  return newest
+}
+
+function isSameLoss(loss: Loss, member: LostMember): boolean {
+  return Math.abs(member.lostAt - loss.lostAt) < sameLossMs || (isDown(loss) && member.overAt === undefined)
+}
+
+/** Never drops a server that is still followed, because it would be added again as a new loss. */
+function withoutExcess(losses: readonly Loss[]): readonly Loss[] {
+  if (losses.length <= maxItems.servers) return losses
+  const kept = new Set(keepEnds(losses, maxItems.servers))
+  return losses.filter((loss) => kept.has(loss) || loss.overAt === undefined)
+}
+
+function isInMaintenance({ kind, id }: LostMember, maintenance: Stop, state: Observed): boolean {
+  if (kind === 'broker') return maintenance.brokers.has(Number(id))
+  if (kind === 'zookeeper') return maintenance.zookeepers.has(id)
+  return maintenance.controllers.has(id) || maintenance.controllers.has(String(controllerIdAt(state, id)))
+}
+
+/** Whether a server was stopped on purpose. A broker that shuts down because its disk has failed was not. */
+export function isPlanned({ isInTurn, cause, reason }: Loss): boolean {
+  return reason === undefined && (isInTurn === true || cause === 'clean_stop')
+}
+
+/** Whether anything but the exporter's failed connections shows that the server was lost. */
+export function isConfirmed(loss: Loss): boolean {
+  return loss.hasEnded || loss.givenUpAt !== undefined || loss.cause !== 'unknown' || loss.isInTurn === true
+}
+
+/**
+ * A new reason usually refines the diagnosis of the same fault. But the canary shows a hung disk within seconds, so
+ * replication that failed long before had another cause.
+ */
+function isFurtherFault({ reason, from }: DegradedPeriod, next: DegradedReason, now: number): boolean {
+  return next === 'not_writing' && causeKinds[reason].about === 'replication' && now - from >= briefMs
+}
+
+/** Whether a period ended only because a further fault of its broker hides it. */
+export function isSucceededBy(period: DegradedPeriod, next: DegradedPeriod): boolean {
+  return next.id === period.id && next.from === period.until && next.reason !== period.reason
+}
+
+/** `earliest` limits the backdating of a broker's first symptom. */
+export function nextDegraded(
+  before: readonly DegradedPeriod[],
+  state: Observed,
+  earliest: number,
+): readonly DegradedPeriod[] {
+  const { at, judgement } = state
+  const current = judgement.degradation?.brokers
+  if (current === undefined) return before
+  const updated = before.map((period): DegradedPeriod => {
+    if (period.until !== undefined) return period
+    const reason = current.get(Number(period.id))?.reason
+    if (reason !== undefined)
+      return isFurtherFault(period, reason, at.wall) ? { ...period, until: at.wall } : { ...period, reason }
+    // Once the broker is down, the record of that loss takes over.
+    const isLost = judgement.brokers.get(Number(period.id))?.state === 'down'
+    return isLost || wouldShowDegradation(state, period.reason) ? { ...period, until: at.wall } : period
+  })
+  const added = [...current].flatMap(([broker, { reason, since }]): readonly DegradedPeriod[] => {
+    const id = String(broker)
+    const last = updated.findLast((period) => period.id === id)
+    if (last !== undefined && last.until === undefined) return []
+    return [{ id, reason, from: Math.min(at.wall, Math.max(since, last?.until ?? earliest)) }]
+  })
+  return keepEnds([...updated, ...added], maxItems.servers)
+}
+
+const keyOf = ({ kind, brokers, subject }: Origin): string => `${kind} ${brokers.join()} ${truncate(subject)}`
+
+/** `calm` is the state before the incident, if this is its first sample. */
+export function nextFaults(
+  before: readonly FaultPeriod[],
+  state: Observed,
+  earliest: number,
+  calm: Observed | undefined,
+): readonly FaultPeriod[] {
+  const now = state.at.wall
+  const current = new Map(
+    originsOf(state)
+      .slice(0, maxItems.events / 2)
+      .map((origin) => [keyOf(origin), origin]),
+  )
+  const older = new Set(calm && originsOf(calm).map(keyOf))
+  const isOver = (period: FaultPeriod): boolean =>
+    !current.has(keyOf(period)) && state.judgement.hasMetadata && originKinds[period.kind].isChecked(state, period)
+  const updated = before.map((period) =>
+    period.until === undefined && isOver(period) ? { ...period, until: now } : period,
+  )
+  const newest = new Map(updated.map((period) => [keyOf(period), period]))
+  const added = [...current].flatMap(([key, { since = now, kind, brokers, subject }]): readonly FaultPeriod[] => {
+    const last = newest.get(key)
+    if (last !== undefined && last.until === undefined) return []
+    const from = Math.min(now, Math.max(since, last?.until ?? earliest))
+    return [{ kind, brokers, subject: truncate(subject), from, ...(older.has(key) && { isOlder: true }) }]
+  })
+  return keepEnds([...updated, ...added], maxItems.events)
+}

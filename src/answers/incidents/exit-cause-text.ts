@@ -1,0 +1,27 @@
+/**
+ * The wording of each broker exit cause. The status page, the failover records and `analyze` all take it from here.
+ */
+import type { ExitCause } from '../../engine/subjects/brokers/exit-causes.ts'
+
+const withDetail =
+  (text: string) =>
+  (detail?: string): string =>
+    detail === undefined ? text : `${text} (${detail})`
+
+/**
+ * Each phrase follows a colon, as in `exited: disk full (/data)`. `detail` is a path, a port or a message from the
+ * broker's log. Failover records keep only the detail of a failed start.
+ */
+export const exitCauseText: Readonly<Record<ExitCause, (detail?: string) => string>> = {
+  disk_full: withDetail('disk full'),
+  disk_failed: withDetail('disk failure'),
+  port_taken: withDetail('port already in use'),
+  wrong_disk: () => 'the cluster id or broker id on its disk is not the expected one',
+  out_of_memory: () => 'out of memory',
+  too_many_files: () => 'too many open files',
+  no_rights: () => 'not authorized in ZooKeeper',
+  wrong_setting: (message) => message ?? 'invalid configuration',
+  id_in_use: () => 'its id was still registered in ZooKeeper (NodeExists)',
+  quorum_timeout: withDetail('it could not register with ZooKeeper or the controllers'),
+  start_failed: (message) => message?.replace(/(?<!\.)\.$/, '') ?? 'it exited during startup',
+}

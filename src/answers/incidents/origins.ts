@@ -1,0 +1,358 @@
+/**
+ * What each kind of fault means for an incident: whether it can be the origin, how it is found, and how a report words
+ * it. The names of the origins are in the state file and in the JSON, so they never change.
+ */
+import { brokers } from '../../model/text/text.ts'
+import { areCertificatesRead } from '../../engine/tracking/faults/certificates.ts'
+import { wouldShowStuckReplicas } from '../../engine/tracking/fault-ends.ts'
+import { faultsOf } from '../../engine/tracking/faults/faults.ts'
+import type { FaultKind } from '../../engine/tracking/faults/kinds.ts'
+import { areDisksKnown } from '../../engine/tracking/faults/replicas.ts'
+import { isAddressRight } from '../../engine/tracking/faults/setup.ts'
+import {
+  rejectedCertificates,
+  rejectingTheExporter,
+  type CertificateVerdict,
+} from '../../engine/questions/servers/certificates.ts'
+import { combinedVoters } from '../../engine/questions/servers/controllers.ts'
+import type { Situation } from '../../engine/situation.ts'
+import { workedAgain, type Traits } from './cause-traits.ts'
+
+interface Occurrence {
+  /** For a link: the follower, then the leader. For a quorum: the brokers that are voters. */
+  readonly brokers: readonly number[]
+  /** The directory, address, topic, voter or kind of quorum, or empty. */
+  readonly subject: string
+  /** Unix ms, if the fault is known to have begun before it was detected. */
+  readonly since?: number | undefined
+}
+
+interface OriginRow extends Traits {
+  readonly kind: string
+  readonly find: (situation: Situation) => readonly Partial<Occurrence>[]
+  /** Whether `find` would see the fault now. Only then does its absence end it. */
+  readonly isChecked: (situation: Situation, fault: Occurrence) => boolean
+  /** A clause that can follow "It began when". */
+  readonly began: (servers: string, fault: Occurrence, were: 'was' | 'were') => string
+  /** The fault is an incident by itself, although every partition and server may look healthy. */
+  readonly opensIncident?: true
+}
+
+/** The fault follows from another one. */
+const effect = [] as const
+/** An incident keeps its own records of lost servers and degraded brokers. */
+const ofServer = [] as const
+/** The origins in another row include this fault. */
+const included = [] as const
+/** The fault interrupts no partition, or it is only about what the exporter sees. */
+const noCause = [] as const
+
+/** One change of a broker default raises the min ISR of every topic. */
+const maxNamedTopics = 3
+
+export const inBrackets = (text: string): string => (text === '' ? '' : ` (${text})`)
+
+const isHolding = ({ holds }: { readonly holds: boolean | undefined }): boolean => holds === true
+
+function offlineDirs(situation: Situation, isFull: boolean): readonly Occurrence[] {
+  return faultsOf(situation, ['log_dir_offline', 'replicas_offline'])
+    .filter(({ detail }) => (detail.state === 'full') === isFull)
+    .map(({ detail }) => ({ brokers: [detail.broker], subject: detail.path }))
+}
+
+function rejected(test: (verdict: CertificateVerdict) => boolean): OriginRow['find'] {
+  return (situation) =>
+    rejectedCertificates(situation)
+      .filter(test)
+      .map(({ kind, member, state, certificate }) => ({
+        subject: `${kind} ${member}`,
+        since: state === 'expired' ? certificate.notAfter : undefined,
+      }))
+}
+
+/** Fresh metadata, which every end needs, is enough. */
+const byMetadata = (): boolean => true
+
+const isKnownFalse =
+  (kind: 'quorum_lost' | 'controller_down') =>
+  (situation: Situation): boolean =>
+    faultsOf(situation, [kind]).every(({ since }) => since === undefined)
+
+/** A directory without a path was found in the metadata. Once its broker is down, the record of that loss takes over. */
+function isDirChecked(situation: Situation, { brokers: [id = -1], subject }: Occurrence): boolean {
+  const isDown = situation.judgement.brokers.get(id)?.state === 'down'
+  return subject === '' || isDown || areDisksKnown(situation, { broker: String(id) })
+}
+
+const ofDisk = { evidence: 'observed', about: 'disk', isChecked: isDirChecked, ended: workedAgain } as const
+/** The subject is the server's kind and id, such as `zookeeper zk1:2281`. */
+const ofCertificate = {
+  evidence: 'observed',
+  about: 'certificate',
+  isChecked: areCertificatesRead,
+  ended: workedAgain,
+} as const
+const ofServerCertificate = { ...ofCertificate, opensIncident: true, blocks: 'new TLS connections' } as const
+
+const asCause = {
+  log_dir_offline: [
+    {
+      ...ofDisk,
+      kind: 'disk_failed',
+      find: (situation) => offlineDirs(situation, false),
+      began: (servers) => `a log directory of ${servers} failed`,
+    },
+    {
+      ...ofDisk,
+      kind: 'disk_full',
+      find: (situation) => offlineDirs(situation, true),
+      began: (servers) => `a log directory of ${servers} ran out of space`,
+    },
+  ],
+  broker_unregistered: [
+    {
+      kind: 'session_expired',
+      evidence: 'symptom',
+      // The fault waits for a minute, and most brokers have a new session before that.
+      find: ({ judgement }) =>
+        [...judgement.brokers]
+          .filter(([, { state, isListed, isHidden }]) => state === 'up' && isListed === false && !isHidden)
+          .map(([id]) => ({ brokers: [id], subject: judgement.coordinator ?? '' })),
+      isChecked: byMetadata,
+      began: (servers, { subject }) =>
+        `${servers} kept running but lost the session with ${subject === 'zookeeper' ? 'ZooKeeper' : 'the controller'}`,
+      ended: (servers) => `${servers} registered again`,
+    },
+  ],
+  no_new_connections: [
+    {
+      kind: 'no_new_connections',
+      blocks: 'new connections',
+      evidence: 'symptom',
+      find: (situation) =>
+        faultsOf(situation, ['no_new_connections'])
+          .filter(isHolding)
+          .map(({ subject }) => ({ brokers: [Number(subject['broker'])] })),
+      isChecked: ({ judgement }, { brokers: [id = -1] }) => judgement.brokers.get(id)?.state !== 'unknown',
+      began: (servers) => `${servers} stopped taking new connections`,
+      ended: (servers) => `${servers} took new connections again`,
+      opensIncident: true,
+    },
+  ],
+  cannot_connect: noCause,
+  address_wrong: [
+    {
+      kind: 'address_wrong',
+      evidence: 'diagnosis',
+      // An address that no broker advertises is a mistake in the exporter's own options.
+      find: (situation) =>
+        faultsOf(situation, ['address_wrong'])
+          .filter(({ detail }) => detail.brokers.length > 0)
+          .map(({ detail, brokers: ids = detail.brokers }) => ({ brokers: ids, subject: detail.address })),
+      isChecked: (situation, { subject }) => isAddressRight(situation, { address: subject }),
+      began: (servers, { subject }) => `${servers} advertised a wrong or unreachable address${inBrackets(subject)}`,
+      ended: (servers) => `the address of ${servers} worked again`,
+    },
+  ],
+  quorum_lost: [
+    {
+      kind: 'quorum_lost',
+      evidence: 'diagnosis',
+      find: (situation) =>
+        faultsOf(situation, ['quorum_lost'])
+          .filter(isHolding)
+          .map(({ subject }) => ({ brokers: combinedVoters(situation) ?? [], subject: subject['kind'] ?? '' })),
+      isChecked: isKnownFalse('quorum_lost'),
+      began: (_, { subject }) => `the ${subject === 'zookeeper' ? 'ZooKeeper' : 'KRaft'} quorum was lost`,
+      ended: () => 'the quorum was restored',
+      implies: 'quorum_lost',
+    },
+  ],
+  voters_missing: [
+    {
+      kind: 'voter_missing',
+      evidence: 'symptom',
+      find: ({ judgement }) => (judgement.quorums.get('kraft')?.absent ?? []).map((subject) => ({ subject })),
+      isChecked: ({ judgement }) => judgement.quorums.get('kraft')?.available !== undefined,
+      began: (servers, _, were) => `${servers} ${were} missing from the quorum`,
+      ended: (servers) => `${servers} joined the quorum`,
+    },
+  ],
+  controller_down: [
+    {
+      kind: 'controller_down',
+      evidence: 'unspecific',
+      find: (situation) => (faultsOf(situation, ['controller_down', 'no_elections']).some(isHolding) ? [{}] : []),
+      isChecked: isKnownFalse('controller_down'),
+      began: () => 'no controller was able to act',
+      ended: () => 'a controller was able to act again',
+    },
+  ],
+  min_isr_raised: [
+    {
+      kind: 'min_isr_raised',
+      evidence: 'observed',
+      about: 'setting',
+      find: (situation) =>
+        faultsOf(situation, ['min_isr_raised']).map(() => {
+          const topics = situation.judgement.minIsrRaised
+          return topics.size > maxNamedTopics ? {} : { subject: [...topics.keys()].join(', ') }
+        }),
+      isChecked: ({ judgement }) => judgement.replication?.underMinIsr !== undefined,
+      began: (_, { subject }) =>
+        `a change put min.insync.replicas of ${subject || 'several topics'} above the replication factor`,
+      ended: () => 'min.insync.replicas no longer exceeded the replication factor',
+      implies: 'under_min_isr',
+    },
+  ],
+  throttled: [
+    {
+      kind: 'throttled',
+      evidence: 'unspecific',
+      find: (situation) => faultsOf(situation, ['throttled']).map(() => ({})),
+      isChecked: wouldShowStuckReplicas,
+      // A throttled replica that copies nothing looks like one with a broken link or disk.
+      began: () => 'replicas were out of sync under a replication throttle (cause not known)',
+      ended: () => 'no throttled replica was out of sync any more',
+    },
+  ],
+  certificate_expired: [
+    {
+      ...ofServerCertificate,
+      kind: 'certificate_expired',
+      find: rejected(({ state, isCa }) => state === 'expired' && !isCa),
+      began: (servers) => `the TLS certificate of ${servers} expired`,
+    },
+    {
+      ...ofServerCertificate,
+      kind: 'ca_expired',
+      find: rejected(({ state, isCa }) => state === 'expired' && isCa),
+      began: (servers) => `a CA certificate of ${servers} expired`,
+    },
+    {
+      ...ofServerCertificate,
+      kind: 'certificate_not_yet_valid',
+      find: rejected(({ state }) => state !== 'expired'),
+      began: (servers) => `a TLS certificate of ${servers} was not valid yet`,
+    },
+    {
+      ...ofCertificate,
+      kind: 'exporter_certificate',
+      find: (situation) => rejectingTheExporter(situation).map(({ kind, id }) => ({ subject: `${kind} ${id}` })),
+      began: (servers) => `${servers} rejected the exporter's client certificate, which was expired or not yet valid`,
+    },
+  ],
+  // The last origin, because there can be more links than a record has room for.
+  link_broken: [
+    {
+      kind: 'link_broken',
+      evidence: 'link',
+      about: 'replication',
+      isSurvivable: true,
+      find: ({ judgement: { degradation } }) =>
+        [...(degradation?.links ?? []), ...(degradation?.replicas ?? [])].map(({ follower, leader, since }) => ({
+          brokers: [follower, leader],
+          since,
+        })),
+      isChecked: wouldShowStuckReplicas,
+      began: (_, { brokers: ids }) => `${brokers(ids.slice(0, 1))} could not replicate from ${brokers(ids.slice(1))}`,
+      ended: (servers) => `replication between ${servers} resumed`,
+    },
+  ],
+
+  cluster_unreachable: ofServer,
+  broker_down: ofServer,
+  broker_degraded: ofServer,
+  maintenance: ofServer,
+
+  replicas_offline: included,
+  replicas_stuck: included,
+  no_elections: included,
+
+  under_replicated: effect,
+  isr_not_expanding: effect,
+  catching_up: effect,
+  leaderless: effect,
+  leaderless_redundant: effect,
+  unreachable_leader: effect,
+  unreachable_isr: effect,
+  writes_stalled: effect,
+  canary_failing: effect,
+  under_min_isr: effect,
+  under_min_isr_several_missing: effect,
+  probably_under_min_isr: effect,
+  stalled_groups: effect,
+  transactions_stalled: effect,
+  coordinator_loading: effect,
+  no_broker_margin: effect,
+  no_quorum_margin: effect,
+  broker_crash_loop: ofServer,
+  access_revoked: noCause,
+  controller_silent: noCause,
+  metadata_disputed: noCause,
+  metadata_not_fetched: noCause,
+  quorum_unstable: effect,
+  controller_unstable: effect,
+  records_truncated: effect,
+  canary_records_lost: effect,
+  unclean_election: effect,
+  outage_unresolved: effect,
+
+  never_writable: noCause,
+  unneeded_quorum_lost: noCause,
+  voters_unconfirmed: noCause,
+  loss_unchecked: noCause,
+  controller_disputed: noCause,
+  quorum_address_wrong: noCause,
+  internal_topic_unusable: noCause,
+  transaction_hanging: noCause,
+  disk_filling: noCause,
+  certificate_expiring: noCause,
+  group_behind: noCause,
+  migration_unsafe: noCause,
+  migration_stuck: noCause,
+  migration_left_over: noCause,
+  group_lost_records: noCause,
+  group_near_retention: noCause,
+  group_beyond_end: noCause,
+  group_never_committed: noCause,
+  blind: noCause,
+  canary_not_working: noCause,
+  canary_waiting: noCause,
+  canary_uncovered: noCause,
+  no_access: noCause,
+  starting: noCause,
+  over_limit: noCause,
+  leaders_unprobed: noCause,
+  partitions_unknown: noCause,
+  writes_unproven: noCause,
+  stalls_unwatched: noCause,
+  too_large: noCause,
+  min_isr_unread: noCause,
+  min_isr_restored: noCause,
+  quorum_suspect: noCause,
+  quorum_unwatched: noCause,
+  zookeeper_silent: noCause,
+} as const satisfies Record<FaultKind, readonly OriginRow[]>
+
+export type OriginKind = (typeof asCause)[FaultKind][number]['kind']
+
+export interface Origin extends Occurrence {
+  readonly kind: OriginKind
+}
+
+const rows: readonly (OriginRow & { readonly kind: OriginKind })[] = Object.values(asCause).flat()
+
+export const originKinds = Object.fromEntries(rows.map((row): [string, OriginRow] => [row.kind, row])) as Readonly<
+  Record<OriginKind, OriginRow>
+>
+
+export function originsOf(situation: Situation): readonly Origin[] {
+  return rows.flatMap(({ kind, find }) =>
+    find(situation).map((found) => ({ kind, brokers: [], subject: '', ...found })),
+  )
+}
+
+export function opensIncident(situation: Situation): boolean {
+  return rows.some((row) => row.opensIncident === true && row.find(situation).length > 0)
+}

@@ -1,0 +1,239 @@
+/**
+ * What is recorded of an incident: facts and times (Unix ms), from which describe.ts makes the sentences. Records are
+ * saved in the state file as they are, so their field names must not change.
+ */
+import type { AlertEvent, Event, GroupImpact, Lane, TopicImpact } from '../../model/records/incident.ts'
+import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
+import type { LostMember } from '../../engine/tracking/failovers/server-loss.ts'
+import type { Origin } from './origins.ts'
+
+export interface Period {
+  readonly from: number
+  readonly until: number
+}
+
+/** One stop or failure of one server. */
+export interface Loss extends LostMember {
+  /** The server stopped cleanly during a turn. */
+  readonly isInTurn?: boolean | undefined
+  /** The server went down again before it was in sync. `overAt` is the time of that next loss. */
+  readonly isLostAgain?: boolean | undefined
+  /** The broker had no replicas that clients use when it went down, and was no voter. */
+  readonly isSpare?: boolean | undefined
+  /** A controller's node id. Its `id` is its address. */
+  readonly nodeId?: string | undefined
+}
+
+/** One period in which a broker responded, but did not work. */
+export interface DegradedPeriod {
+  readonly id: string
+  readonly reason: DegradedReason
+  readonly from: number
+  readonly until?: number | undefined
+}
+
+/** One period of any other fault that can cause an incident. */
+export interface FaultPeriod extends Omit<Origin, 'since'> {
+  readonly from: number
+  readonly until?: number | undefined
+  /** The fault was already there while the cluster was healthy. */
+  readonly isOlder?: boolean | undefined
+}
+
+/** A failover test. `servers` holds the `serverKey` of each name of the tested servers. */
+export interface TestPeriod extends Period {
+  readonly servers: readonly string[]
+}
+
+export interface Advice extends Event {
+  /** Set if no other advice followed directly. */
+  readonly until?: number | undefined
+}
+
+/** The states that can be an incident's worst moment, the gravest first. */
+export const severities = [
+  'all_brokers_down',
+  'unreadable',
+  'unwritable',
+  'quorum_lost',
+  'stalled_groups',
+  'servers_down',
+  'degraded',
+  'under_replicated',
+] as const
+export type Severity = (typeof severities)[number]
+
+/** The states in which clients are affected. */
+export const ofClients: ReadonlySet<Severity> = new Set([
+  'all_brokers_down',
+  'unreadable',
+  'unwritable',
+  'stalled_groups',
+])
+
+/** An uninterrupted period in one of these states. `min` and `max` count its partitions, groups or servers. */
+export interface Run extends Period {
+  readonly severity: Severity
+  readonly min: number
+  readonly max: number
+}
+
+/** When clients were affected. The keys are absent in the files of earlier releases. */
+export interface ImpactPeriods {
+  /** Ascending, and without overlap. */
+  readonly periods?: readonly Period[] | undefined
+  /** The sum of the periods that the list has no room for. */
+  readonly unlistedMs?: number | undefined
+  /** The runs without writes, cut wherever the number of partitions doubled or halved. */
+  readonly stretches?: readonly Run[] | undefined
+}
+
+export interface ImpactRecord extends ImpactPeriods {
+  /** From the first to the last moment at which clients were affected. */
+  readonly span?: Period | undefined
+  readonly topics: readonly TopicImpact[]
+  readonly moreTopics: number
+  /** undefined: the consumer groups were not known. */
+  readonly groups?: readonly GroupImpact[] | undefined
+  readonly moreGroups: number
+  /** The longest run of each severity. */
+  readonly runs: readonly Run[]
+  readonly events: readonly Event[]
+}
+
+/** Why the check for lost records proves nothing, the weightiest reason first. */
+export const lossCheckObstacles = ['unclean_election', 'off', 'incomplete', 'start_not_seen', 'pending'] as const
+export type LossCheck = (typeof lossCheckObstacles)[number] | 'passed'
+
+export interface DataLossRecord {
+  readonly check: LossCheck
+  readonly records: number
+  readonly topics: readonly { readonly topic: string; readonly records: number }[]
+  /** Acknowledged records of the canary that could not be read back. */
+  readonly canaryRecords: number
+}
+
+export interface IncidentRecord {
+  readonly id: string
+  /** The ids of the restarts that were joined to this one. Links to them keep working. */
+  readonly aliases: readonly string[]
+  readonly from: number
+  readonly until?: number | undefined
+  readonly losses: readonly Loss[]
+  readonly degraded: readonly DegradedPeriod[]
+  readonly faults?: readonly FaultPeriod[] | undefined
+  readonly test?: TestPeriod | undefined
+  /** The times at which a broker lost leaderships or left ISRs. */
+  readonly demotions?: readonly number[] | undefined
+  /** The time of the last unclean leader election. */
+  readonly uncleanAt?: number | undefined
+  /** Partitions rejected writes for lack of in-sync replicas. */
+  readonly wasUnderMinIsr?: boolean | undefined
+  /** When they first did. It is absent in the files of earlier releases. */
+  readonly underMinIsrAt?: number | undefined
+  /** For an open record: the time of the last observation. */
+  readonly seenUntil?: number | undefined
+  readonly impact: ImpactRecord
+  readonly dataLoss: DataLossRecord
+  readonly advice: readonly Advice[]
+  readonly alerts: readonly AlertEvent[]
+  /** The exporter was not running, was paused, or got no current metadata. */
+  readonly gaps: readonly Period[]
+  /** The exporter could not reach brokers, and nothing confirmed that they had failed. */
+  readonly unconfirmed: readonly Period[]
+  readonly isStartSeen: boolean
+  /** Clients were affected for longer than a leader change takes, and no turn had accepted that. */
+  readonly isDisruptive: boolean
+  readonly lanes: readonly Lane[]
+  readonly notes: readonly string[]
+}
+
+export type RecordFacts = Omit<IncidentRecord, 'lanes'>
+
+/** The exporter's metadata is up to a second old, so a shorter impact may be an orderly leader change. */
+export const minImpactMs = 1_000
+/** A broker that waits for another can look degraded for this long. Nobody acts on advice that is gone so soon. */
+export const briefMs = 10_000
+
+/** The length of each list in a record. They keep a record of the largest incident at a few hundred kilobytes. */
+export const maxItems = {
+  topics: 100,
+  groups: 50,
+  servers: 300,
+  events: 100,
+  advice: 50,
+  alerts: 200,
+  gaps: 50,
+  periods: 100,
+}
+
+export const noImpactRecord: ImpactRecord = { topics: [], moreTopics: 0, moreGroups: 0, runs: [], events: [] }
+
+export const noDataLossRecord: DataLossRecord = { check: 'pending', records: 0, topics: [], canaryRecords: 0 }
+
+export const lengthOf = ({ from, until }: Period): number => until - from
+
+/** Proportional to the total wait of all records: a pause twice as long holds up twice as many, for twice as long. */
+export const costOf = (period: Period, partitions: number): number => partitions * lengthOf(period) ** 2
+
+/** Keeps the newest period and stretch, which may still grow, and of the others those that cost most. */
+export function bounded({ periods = [], unlistedMs = 0, stretches = [] }: ImpactPeriods): ImpactPeriods {
+  const excessOf = <T>(items: readonly T[], weigh: (item: T) => number): readonly T[] =>
+    items.length <= maxItems.periods
+      ? []
+      : items
+          .slice(0, -1)
+          .sort((a, b) => weigh(b) - weigh(a))
+          .slice(maxItems.periods - 1)
+  const shortest = excessOf(periods, lengthOf)
+  const cheapest = excessOf(stretches, (run) => costOf(run, run.max))
+  return {
+    periods: periods.filter((period) => !shortest.includes(period)),
+    unlistedMs: unlistedMs + totalOf(shortest),
+    stretches: stretches.filter((run) => !cheapest.includes(run)),
+  }
+}
+
+export const totalOf = (periods: readonly Period[]): number =>
+  periods.reduce((sum, period) => sum + lengthOf(period), 0)
+
+/** Shortens a list in the middle: a postmortem needs the beginning of an incident, and the page needs the present. */
+export function keepEnds<T>(items: readonly T[], max: number): readonly T[] {
+  return items.length <= max ? items : [...items.slice(0, Math.ceil(max / 2)), ...items.slice(-Math.floor(max / 2))]
+}
+
+export function worseCheck(a: LossCheck, b: LossCheck): LossCheck {
+  return lossCheckObstacles.find((obstacle) => obstacle === a || obstacle === b) ?? 'passed'
+}
+
+export function sumOfDataLoss(a: DataLossRecord, b: DataLossRecord): DataLossRecord {
+  const byTopic = new Map<string, number>()
+  for (const { topic, records } of [...a.topics, ...b.topics]) byTopic.set(topic, (byTopic.get(topic) ?? 0) + records)
+  const topics = [...byTopic].map(([topic, records]) => ({ topic, records })).sort((x, y) => y.records - x.records)
+  return {
+    check: worseCheck(a.check, b.check),
+    records: a.records + b.records,
+    topics: topics.slice(0, maxItems.topics),
+    canaryRecords: a.canaryRecords + b.canaryRecords,
+  }
+}
+
+/** User topics first, then the longest outage. */
+export function byImpact(a: TopicImpact, b: TopicImpact): number {
+  return Number(a.isInternal) - Number(b.isInternal) || b.unwritableMs - a.unwritableMs || b.partitions - a.partitions
+}
+
+/** The longest run of each severity. */
+export function longestRuns(runs: readonly Run[]): readonly Run[] {
+  const longestFirst = runs.toSorted((a, b) => lengthOf(b) - lengthOf(a))
+  return severities.flatMap((severity) => longestFirst.find((run) => run.severity === severity) ?? [])
+}
+
+/** The start in UTC, such as `20261226-031204`, with a suffix if another incident already has that id. */
+export function newId(from: number, others: readonly IncidentRecord[]): string {
+  const time = new Date(from).toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')
+  const taken = new Set(others.flatMap(({ id, aliases }) => [id, ...aliases]))
+  let id = time
+  for (let number = 2; taken.has(id); number++) id = `${time}-${number}`
+  return id
+}

@@ -1,0 +1,469 @@
+/**
+ * Records incidents: decides when one begins and ends, notices the gaps in the exporter's own observation, and keeps 30
+ * days of records. There is one incident at a time, so everything that overlaps belongs to the same one.
+ */
+import type { AlertEvent, Incident, Lane } from '../../model/records/incident.ts'
+import type { Instant } from '../../model/time/instant.ts'
+import { memoize } from '../../model/helpers/memoize.ts'
+import type { ServerName } from '../../model/records/turns.ts'
+import { ClockFollower, time, type ClockStep, type WithClockSteps } from '../../model/time/time-shift.ts'
+import { AvailabilityRecorder } from './availability.ts'
+import { maxBridgedGapMs } from './client-impact.ts'
+import { recordsSince, unstableSince } from './crash-loop.ts'
+import { describeIncident, kindOf } from './describe.ts'
+import { Draft, isDataAtRisk, type SavedDraft } from './draft.ts'
+import { isDown } from './episodes.ts'
+import { dataLossBetween } from './events.ts'
+import { alertNames, isAboutGroup } from '../../engine/tracking/faults/alerts.ts'
+import { chronicMs, maxBackdatingMs, maxJudgementGapMs } from '../../engine/tracking/ledger/ledger.ts'
+import { lengthOf, maxItems, newId, type IncidentRecord, type Period } from './record.ts'
+import { awaitsNextRestart, continuesRollingRestart, joined } from './rolling-restart.ts'
+import { sampleOf, type Observed, type Sample } from './sample.ts'
+import { shiftPeriod, shiftProgress } from './time-shift.ts'
+import { readingsOf, Timeline, timelineMs, type StoredLane } from './timeline.ts'
+
+export const retentionMs = 30 * 86_400_000
+/** These two bound the state file and the heap, however often the cluster fails. */
+export const maxRecords = 300
+const maxRecordBytes = 4 * 1024 * 1024
+
+/** A new sign within this time after the recovery continues the incident, so that a flapping fault is one entry. */
+const relapseMs = 15_000
+/** Lost records that are found within this time after the recovery belong to the incident. */
+const aftermathMs = 120_000
+/**
+ * A new failure in an incident that has not changed for `chronicMs` is a new incident. While partitions take no writes,
+ * this longer time applies: a long outage stays one incident, but a forgotten topic must not hide all others.
+ */
+const chronicOutageMs = 86_400_000
+/** After a longer gap, the list of incidents no longer counts as complete for the days before. */
+const maxUnrecordedMs = 86_400_000
+/** The recovery is proven within this time after a gap, if the cluster has recovered during the gap. */
+const firstProofMs = 15_000
+/** While the cluster is calm and nothing changes, the lanes are extended this often. */
+const calmIntervalMs = 900
+const pruneIntervalMs = 60_000
+/** An incident's lanes reach this share of its length beyond each end, to show the healthy state around it. */
+const laneMargin = 0.05
+
+const clockNote =
+  'The system clock was set during this incident. All times follow the new clock, and the durations leave out the jump.'
+
+/** What a restarted exporter needs to continue, apart from the finished records. */
+export interface SavedProgress {
+  readonly recordedSince: number
+  /** The time of the last sample, and of the last sample in which the partitions' availability was known. */
+  readonly sampledAt: number
+  readonly knownAt?: number | undefined
+  readonly draft?: SavedDraft | undefined
+  readonly lanes: readonly StoredLane[]
+}
+
+const describeFinished = memoize((record: IncidentRecord, isProvisional: boolean) =>
+  describeIncident(record, record.until ?? record.from, isProvisional),
+)
+const sizeOf = memoize((record: IncidentRecord) => ({ bytes: JSON.stringify(record).length }))
+
+export class IncidentRecorder {
+  readonly availability = new AvailabilityRecorder()
+  /** Oldest first. */
+  #finished: readonly IncidentRecord[] = []
+  #draft: Draft | undefined
+  #timeline = new Timeline()
+  #sampledAt: number | undefined
+  #knownAt: number | undefined
+  /** Whether this process has taken the last sample. */
+  #isRunning = false
+  #lastGap: Period | undefined
+  /** The start of the time that has been observed without a gap. undefined during a gap. */
+  #observedSince: number | undefined
+  /** When the cluster was first proven healthy since `#observedSince`. */
+  #provenAt: number | undefined
+  /** The first failure of the brokers that have not been stable since. Later records may yet join a crash loop. */
+  #unstableSince = Infinity
+  #prunedAt = -Infinity
+  readonly #clock = new ClockFollower()
+  /** Since when (`mono` ms) this process has seen the system clock run without a step. */
+  #steadySince: number | undefined
+  #test: { readonly servers: readonly ServerName[]; readonly startedAt: number } | undefined
+  #recordedSince: number | undefined
+  /** The last long gap, and the start of the list before it. A wrong clock at boot looks like such a gap. */
+  #unrecorded: (Period & { readonly recordedSince: number | undefined }) | undefined
+
+  get finished(): readonly IncidentRecord[] {
+    return this.#finished
+  }
+
+  /** The facts of the newest incident while it can still change. It may be a blip that is never listed. */
+  get current(): Draft['facts'] | undefined {
+    return this.#draft?.facts
+  }
+
+  /** Since when the incidents of the last 30 days are all that there were. undefined before the first sample. */
+  get recordedSince(): number | undefined {
+    const expired = this.#finished.findLast((record) => isExpired(record, this.#sampledAt ?? 0))
+    return expired?.until === undefined ? this.#recordedSince : Math.max(this.#recordedSince ?? 0, expired.until)
+  }
+
+  get isOpen(): boolean {
+    return this.#draft !== undefined && this.#draft.facts.until === undefined
+  }
+
+  observe(state: Observed & WithClockSteps, before: Observed): void {
+    if (state.judgement.reachable === undefined) return
+    const now = state.at.wall
+    this.#followClock(state)
+    if (this.#isCalm(state, before)) return
+    this.#unstableSince = unstableSince(state)
+    // The state before was observed too, even if it was too calm to be sampled.
+    const observedAt = Math.max(this.#sampledAt ?? now, before.at.wall)
+    const previousAt = this.#isRunning && now - observedAt <= maxJudgementGapMs ? this.#sampledAt : undefined
+    const sample = sampleOf(state, this.#draft?.facts.losses ?? [])
+    this.#followGaps(sample, previousAt !== undefined)
+    this.#followIncident(sample, state, before)
+    this.availability.observe(state, this.#draft?.confirmation, this.#draft?.undoubtedTopics)
+    this.#timeline.add(readingsOf(sample, state, this.#draft?.facts.losses ?? []), now, previousAt)
+    this.#timeline.show(this.#draft?.latestRuns ?? [])
+    if (this.#sampledAt !== undefined && now - this.#sampledAt > maxUnrecordedMs) {
+      this.#unrecorded = { from: this.#sampledAt, until: now, recordedSince: this.#recordedSince }
+      this.#recordedSince = now
+    }
+    this.#sampledAt = now
+    this.#isRunning = true
+    this.#recordedSince ??= now
+    if (Math.abs(now - this.#prunedAt) >= pruneIntervalMs) this.#prune(state.at)
+  }
+
+  /** The fault of a failover test begins an incident of its own, which says that it was a test. */
+  beginTest(servers: readonly ServerName[], startedAt: number): void {
+    this.#test = { servers, startedAt }
+  }
+
+  endTest(): void {
+    this.#test = undefined
+  }
+
+  /** Adds advice to the open incident. An empty text ends the previous advice. */
+  advise(at: number, text: string): void {
+    if (this.isOpen) this.#draft?.addAdvice({ at, text })
+  }
+
+  /**
+   * Takes the current state of an alert that has fired. `startsAt` is when it began to fire. An alert belongs to the
+   * incident in which it began, however much later it resolves.
+   */
+  noteAlert(event: AlertEvent, startsAt: number): void {
+    const draft = this.#draft
+    if (draft !== undefined && startsAt >= draft.facts.from) {
+      const alerts = withAlert(draft.facts.alerts, event, startsAt, draft.facts.until)
+      if (alerts !== draft.facts.alerts) draft.change({ alerts, isListed: draft.facts.isListed || this.isOpen })
+      return
+    }
+    const record = this.#finished.findLast(({ from }) => from <= startsAt)
+    const alerts = record && withAlert(record.alerts, event, startsAt, record.until)
+    if (record === undefined || alerts === undefined || alerts === record.alerts) return
+    this.#finished = this.#finished.map((other) => (other === record ? { ...record, alerts } : other))
+  }
+
+  /** The id of the incident in which the alert fired that began at `startsAt`. */
+  idOfAlert(name: string, startsAt: number): string | undefined {
+    const records = [...this.#finished, ...(this.#draft?.facts.isListed === true ? [this.#draft.facts] : [])]
+    return records.findLast(({ alerts }) => alerts.some((alert) => alert.name === name && alert.at === startsAt))?.id
+  }
+
+  /** The newest first. */
+  incidents(): readonly Incident[] {
+    return this.#records()
+      .map((record) => this.#describe(record))
+      .reverse()
+  }
+
+  incident(id: string): Incident | undefined {
+    const record = this.#records().find((other) => other.id === id || other.aliases.includes(id))
+    return record && this.#describe(record)
+  }
+
+  lanes(windowMs: number, now: number): readonly Lane[] {
+    return this.#lanesOf({ from: now - windowMs, until: now })
+  }
+
+  save(): SavedProgress | undefined {
+    if (this.#sampledAt === undefined) return undefined
+    return {
+      recordedSince: this.#recordedSince ?? this.#sampledAt,
+      sampledAt: this.#sampledAt,
+      knownAt: this.#knownAt,
+      draft: this.#draft?.save(),
+      lanes: this.#timeline.save(),
+    }
+  }
+
+  restore(finished: readonly IncidentRecord[], progress: SavedProgress | undefined, state?: Observed): void {
+    this.#finished = finished.slice(-maxRecords)
+    this.#unstableSince = state === undefined ? Infinity : unstableSince(state)
+    this.#resume(progress)
+    this.#isRunning = false
+    this.#observedSince = undefined
+    this.#lastGap = undefined
+    this.#prunedAt = -Infinity
+  }
+
+  #resume(progress: SavedProgress | undefined): void {
+    this.#draft = progress?.draft && new Draft(progress.draft)
+    this.#timeline = new Timeline(progress?.lanes)
+    this.#sampledAt = progress?.sampledAt
+    this.#knownAt = progress?.knownAt
+    this.#recordedSince = progress?.recordedSince
+  }
+
+  #followClock(state: Observed & WithClockSteps): void {
+    this.#steadySince ??= state.at.mono
+    for (const step of this.#clock.newSteps(state)) {
+      this.#shift(step)
+      this.#steadySince = state.at.mono
+      if (this.isOpen) this.#draft?.addNote(clockNote)
+    }
+    // A step that is too small for the store to notice must not make a duration negative.
+    const aheadMs = (this.#sampledAt ?? -Infinity) - state.at.wall
+    if (aheadMs > 0) this.#shift({ byMs: -aheadMs })
+  }
+
+  #shift(step: ClockStep): void {
+    const saved = this.save()
+    this.#resume(saved && shiftProgress(saved, step))
+    this.#observedSince &&= time(this.#observedSince, step)
+    this.#provenAt &&= time(this.#provenAt, step)
+    this.#lastGap &&= shiftPeriod(this.#lastGap, step)
+    this.#test &&= { ...this.#test, startedAt: time(this.#test.startedAt, step) }
+    this.#unrecorded &&= { ...this.#unrecorded, ...shiftPeriod(this.#unrecorded, step) }
+    if (this.#unrecorded === undefined || lengthOf(this.#unrecorded) > maxUnrecordedMs) return
+    this.#recordedSince = this.#unrecorded.recordedSince
+    this.#unrecorded = undefined
+  }
+
+  #isCalm(state: Observed, before: Observed): boolean {
+    const isRecent = this.#isRunning && state.at.wall - (this.#sampledAt ?? 0) < calmIntervalMs
+    const isSame =
+      state.failovers === before.failovers &&
+      state.ledger.booked === before.ledger.booked &&
+      dataLossBetween(before, state) === undefined
+    return this.#draft === undefined && isRecent && isSame
+  }
+
+  /** A gap lasts from the last sample that knew the partitions' availability to the next one that does. */
+  #followGaps({ at, isKnown, isRecovered }: Sample, isContinuous: boolean): void {
+    if (!isContinuous || !isKnown) this.#observedSince = undefined
+    if (this.#observedSince === undefined) this.#provenAt = undefined
+    if (this.#observedSince === undefined && this.#knownAt !== undefined) {
+      this.#lastGap = { from: this.#knownAt, until: at }
+      const draft = this.isOpen ? this.#draft : undefined
+      draft?.addGap({ from: Math.max(this.#knownAt, draft.facts.from), until: at })
+    } else if (this.#observedSince === undefined && this.isOpen) {
+      this.#draft?.addGap({ from: this.#draft.facts.from, until: at })
+    }
+    if (!isKnown) return
+    this.#observedSince ??= at
+    if (isRecovered) this.#provenAt ??= at
+    this.#knownAt = at
+  }
+
+  #followIncident(sample: Sample, state: Observed, before: Observed): void {
+    const { at } = sample
+    const found = dataLossBetween(before, state)
+    const endedAt = this.#draft?.facts.until
+    if (endedAt !== undefined) {
+      const isNewTest = this.#test !== undefined && this.#test.startedAt >= endedAt
+      const losses = this.#draft?.facts.losses ?? []
+      const wasRemoval = losses.length > 0 && losses.every(({ isRemoved }) => isRemoved === true)
+      if (sample.hasSign && at - endedAt <= relapseMs && !isNewTest && !wasRemoval) this.#reopen(endedAt)
+      else if (sample.hasSign || at - endedAt > aftermathMs) this.#finish()
+    }
+    if (
+      this.#draft !== undefined &&
+      this.isOpen &&
+      at - this.#draft.facts.changedAt > (this.#draft.isStillUnwritable ? chronicOutageMs : chronicMs) &&
+      this.#draft.hasNewFault(sample, state)
+    ) {
+      this.#split(this.#draft, sample, state)
+    }
+    if (this.#draft === undefined && (sample.hasSign || (found !== undefined && isDataAtRisk(found)))) {
+      this.#draft = this.#open(sample, state)
+    }
+    const draft = this.#draft
+    if (draft === undefined) return
+    if (!this.isOpen) {
+      draft.observeAftermath(state, before)
+      return
+    }
+    if (this.#test !== undefined) draft.addTest(this.#test.servers, { from: this.#test.startedAt, until: at })
+    // A hang takes longer to detect than a crash, so a fault can be older than the one that opened the incident.
+    if (state.ledger.booked !== before.ledger.booked) {
+      draft.change({ from: Math.min(draft.facts.from, this.#startOf(sample, state).from) })
+    }
+    const refuted = draft.observe(sample, state, before)
+    if (refuted !== undefined) {
+      this.#timeline.retract(refuted.period)
+      this.#timeline.show(refuted.remainingRuns)
+    }
+    if (sample.isRecovered) this.#close(draft, at)
+  }
+
+  /** The first sign of the faults that this sample shows, and the start that it gives an incident. */
+  #startOf({ at, unwritable }: Sample, { failovers, judgement }: Observed): { firstSign: number; from: number } {
+    const signs = [
+      ...failovers.records.flatMap(({ members }) => members.filter(isDown)).map(({ lostAt }) => lostAt),
+      ...[...(judgement.degradation?.brokers.values() ?? [])].map(({ since }) => since),
+    ]
+    let firstSign = Math.min(at, ...signs)
+    for (const { since } of unwritable.values()) firstSign = Math.min(firstSign, since)
+    const previousEnd = this.#finished.findLast(({ until = at }) => until <= at)?.until ?? -Infinity
+    return { firstSign, from: Math.max(firstSign, at - maxBackdatingMs, this.#observedSince ?? at, previousEnd) }
+  }
+
+  #open(sample: Sample, state: Observed, notes: readonly string[] = []): Draft {
+    const down = state.failovers.records.flatMap(({ members }) => members.filter(isDown))
+    const { firstSign, from } = this.#startOf(sample, state)
+    const observedSince = this.#observedSince ?? sample.at
+    // A fault that shows in the first polls after a gap may be older, unless a server of a healthy cluster went down.
+    const wasHealthy = down.length > 0 && this.#provenAt !== undefined && firstSign >= this.#provenAt
+    const isStartSeen =
+      (wasHealthy || from - observedSince > maxJudgementGapMs) && !down.some(({ isFoundLost }) => isFoundLost)
+    return Draft.open({ id: newId(from, this.#finished), from, isStartSeen, gaps: [], notes })
+  }
+
+  /** A gap between the recovery and the relapse is now part of the incident. */
+  #reopen(endedAt: number): void {
+    this.#draft?.change({ until: undefined })
+    const gap = this.#lastGap
+    if (gap === undefined || gap.until <= endedAt) return
+    this.#draft?.addGap({ from: Math.max(gap.from, endedAt), until: gap.until })
+  }
+
+  #close(draft: Draft, now: number): void {
+    const gap = this.#lastGap
+    const isEndUnseen =
+      gap !== undefined &&
+      lengthOf(gap) > maxBridgedGapMs &&
+      now - gap.until <= firstProofMs &&
+      gap.from > draft.facts.from
+    if (!isEndUnseen) {
+      draft.change({ until: now })
+      return
+    }
+    const note =
+      'The incident ended while the exporter was away. Its end is given as the last time at which it was seen.'
+    draft.change({ until: gap.from, notes: [...draft.facts.notes, note] })
+  }
+
+  #split(draft: Draft, sample: Sample, state: Observed): void {
+    const { id, notes } = draft.facts
+    const note = 'The cluster had not recovered when another failure began. The next incident has the rest.'
+    draft.change({ until: this.#sampledAt, notes: [...notes, note] })
+    this.#finish()
+    this.#draft = this.#open(sample, state, [`The cluster had not yet recovered from incident ${id}.`])
+  }
+
+  #finish(): void {
+    this.#finished = this.#records()
+    this.#draft = undefined
+    this.#prunedAt = -Infinity
+  }
+
+  /** The finished records and the draft. The draft joins a rolling restart only for as long as it is a restart. */
+  #records(): readonly IncidentRecord[] {
+    const now = this.#sampledAt ?? 0
+    if (this.#draft?.facts.isListed !== true) return this.#finished
+    const own = this.#draft.record(now)
+    const previous = this.#finished.at(-1)
+    const isJoined =
+      previous !== undefined && own.from >= (previous.until ?? 0) && continuesRollingRestart(previous, own, now)
+    const ofLoop = recordsSince(this.#draft.facts.crashLoopFrom, this.#finished, own)
+    const earlier = ofLoop.length === 0 && isJoined ? [previous] : ofLoop
+    const record = earlier.reduceRight((later, other) => joined(other, later), own)
+    const { from, until = now } = record
+    const marginMs = (until - from) * laneMargin
+    const lanes = this.#lanesOf({ from: from - marginMs, until: until + marginMs })
+    return [...this.#finished.slice(0, this.#finished.length - earlier.length), { ...record, lanes }]
+  }
+
+  #describe(record: IncidentRecord): Incident {
+    const now = this.#sampledAt ?? record.from
+    if (record.until === undefined) return describeIncident(record, now)
+    const isDraft = !this.#finished.includes(record)
+    const mayJoinLoop = record.until >= this.#unstableSince && record.test === undefined
+    return describeFinished(
+      record,
+      isDraft || mayJoinLoop || (record === this.#finished.at(-1) && awaitsNextRestart(record, now)),
+    )
+  }
+
+  #lanesOf(period: Period): readonly Lane[] {
+    const from = this.#draft?.doubtedSince
+    return this.#timeline.lanes(period, from === undefined ? undefined : { from, until: Infinity })
+  }
+
+  /** The system clock may be wrong, so nothing counts as older than the time for which it was seen to run steadily. */
+  #prune({ wall: now, mono }: Instant): void {
+    this.#prunedAt = now
+    const steadyMs = mono - (this.#steadySince ?? mono)
+    if (steadyMs >= timelineMs) this.#timeline.forgetBefore(Math.min(now - timelineMs, this.#draft?.facts.from ?? now))
+    const kept = withinLimits(this.#finished, now, steadyMs >= retentionMs)
+    if (kept.length === this.#finished.length) return
+    const newestDropped = this.#finished.findLast((record) => !kept.includes(record))
+    this.#recordedSince = Math.max(this.#recordedSince ?? 0, newestDropped?.until ?? 0)
+    this.#finished = kept
+  }
+}
+
+const groupAlerts: ReadonlySet<string> = new Set(alertNames.filter(isAboutGroup))
+
+/** Returns the same list if the event changes nothing, or if the alert did not begin during the incident. */
+function withAlert(
+  alerts: readonly AlertEvent[],
+  event: AlertEvent,
+  startsAt: number,
+  until: number | undefined,
+): readonly AlertEvent[] {
+  const find = (state: AlertEvent['state'], at: number): AlertEvent | undefined =>
+    alerts.find(
+      (other) =>
+        other.name === event.name && other.subject === event.subject && other.state === state && other.at === at,
+    )
+  const known = find(event.state, event.at)
+  if (known !== undefined) {
+    const isNewlyDelivered = event.isDelivered === true && known.isDelivered !== true
+    // The first reason explains the delay. Only a receiver's failure matters more.
+    const [before, reason] = [known.undeliveredReason, event.undeliveredReason]
+    const isExplained =
+      known.isDelivered === false && reason !== before && (before === undefined || reason === 'not_accepted')
+    return isNewlyDelivered || isExplained ? alerts.map((other) => (other === known ? event : other)) : alerts
+  }
+  const belongs =
+    event.state === 'firing'
+      ? until === undefined || startsAt <= until + relapseMs
+      : find('firing', startsAt) !== undefined
+  // An outage can put hundreds of groups over their limits. They must leave room for Kafka's alerts, and for resolutions.
+  const room = event.state === 'firing' && groupAlerts.has(event.name) ? maxItems.alerts / 4 : maxItems.alerts
+  return belongs && alerts.length < room ? [...alerts, event] : alerts
+}
+
+const isExpired = ({ until = Infinity }: IncidentRecord, now: number): boolean => now - until > retentionMs
+
+/** Drops the oldest records. Within the 30 days outages stay longest, so that a flapping replica cannot push them out. */
+function withinLimits(
+  records: readonly IncidentRecord[],
+  now: number,
+  isClockTrusted: boolean,
+): readonly IncidentRecord[] {
+  const kept = records.filter((record) => !isClockTrusted || !isExpired(record, now))
+  let bytes = kept.reduce((sum, record) => sum + sizeOf(record).bytes, 0)
+  while (kept.length > 1 && (kept.length > maxRecords || bytes > maxRecordBytes)) {
+    const older = kept.slice(0, kept.length / 2)
+    const minor = older.findIndex(
+      (record) => isExpired(record, now) || kindOf(record, record.until ?? now) !== 'outage',
+    )
+    const [dropped] = kept.splice(Math.max(0, minor), 1)
+    bytes -= dropped === undefined ? 0 : sizeOf(dropped).bytes
+  }
+  return kept
+}

@@ -1,0 +1,213 @@
+/** Decides which records are planned work, and joins the restarts of a rolling restart into one record. */
+import { groupBy } from '../../model/helpers/group-by.ts'
+import type { GroupImpact, TopicImpact } from '../../model/records/incident.ts'
+import { diagnose } from './causes.ts'
+import { isDataAtRisk } from './draft.ts'
+import { isPlanned } from './episodes.ts'
+import type { NamedServer } from './loss-text.ts'
+import {
+  bounded,
+  byImpact,
+  keepEnds,
+  lengthOf,
+  longestRuns,
+  maxItems,
+  sumOfDataLoss,
+  type ImpactRecord,
+  type IncidentRecord,
+  type Loss,
+} from './record.ts'
+import { maxFailoverMs, togetherMs } from './story.ts'
+import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
+import { minOutageMs, serverKey } from '../../engine/tracking/failovers/server-loss.ts'
+
+type Record = Omit<IncidentRecord, 'lanes'>
+
+/** Tools pause between two servers, often until the preferred leaders are back, which takes up to five minutes. */
+const maxPauseMs = 600_000
+/** A server that was stopped without a turn, and stays down for longer than this, is not being restarted. */
+const maxRestartMs = 900_000
+/** A quorum server does not show whether it stopped cleanly. It counts as restarted if it is back within this time. */
+const maxQuorumRestartMs = 120_000
+const minQuorumServers = 3
+
+function isRestart(loss: Loss, all: readonly Loss[], now: number): boolean {
+  const downMs = (loss.backAt ?? loss.overAt ?? now) - loss.lostAt
+  if (isPlanned(loss)) return loss.isInTurn === true || downMs <= maxRestartMs
+  if (loss.kind === 'broker' || !loss.hasEnded || loss.cause !== 'unknown' || downMs > maxQuorumRestartMs) return false
+  // An operator waits for a server before stopping the next, and takes turns for all nodes or for none.
+  const isLeftDown = all.some(({ lostAt }) => lostAt > loss.lostAt + minOutageMs && lostAt < loss.lostAt + downMs)
+  const isOtherNodeDown = all.some(
+    ({ host, lostAt, backAt = now }) =>
+      host !== loss.host && lostAt < loss.lostAt - minOutageMs && backAt > loss.lostAt,
+  )
+  // Nothing links an exit to the stop of a broker on another node, however close the two are.
+  const stops = all.filter(
+    (other) =>
+      isPlanned(other) &&
+      Math.abs(other.lostAt - loss.lostAt) <= minOutageMs &&
+      other.lostAt < loss.lostAt + downMs &&
+      (other.backAt ?? now) > loss.lostAt,
+  )
+  if (stops.length > 0 && stops.every(({ host }) => host !== loss.host)) return false
+  const inTurns = all.filter(({ isInTurn }) => isInTurn === true)
+  const isOnStoppedNode = inTurns.some(
+    ({ host, lostAt, backAt = now }) =>
+      host === loss.host && lostAt <= loss.lostAt + minOutageMs && backAt > loss.lostAt,
+  )
+  return !isLeftDown && !isOtherNodeDown && (inTurns.length === 0 || isOnStoppedNode)
+}
+
+/** A restart may cost a quorum of one or two voters. No plan stops several voters at once so that it is lost. */
+function hasLostMajority({ losses, faults = [] }: Record, now: number): boolean {
+  const voters = losses.filter((loss) => loss.kind !== 'broker' && !isPlanned(loss))
+  const downAt = (at: number): number =>
+    voters.filter(({ lostAt, backAt = now }) => lostAt <= at + togetherMs && backAt > at).length
+  return faults.some(({ kind, from }) => kind === 'quorum_lost' && downAt(from) > 1)
+}
+
+/** Whether nothing happened but restarts, and the symptoms that they bring about. */
+export function hasOnlyRestarts(record: Record, now: number): boolean {
+  const { losses, dataLoss } = record
+  if (losses.length === 0 || !losses.every((loss) => isRestart(loss, losses, now)) || isDataAtRisk(dataLoss))
+    return false
+  if (hasLostMajority(record, now)) return false
+  const { roots, unexplainedFrom } = diagnose(record)
+  return unexplainedFrom === undefined && roots.length > 0 && roots.every(({ loss }) => loss !== undefined)
+}
+
+/** Whether nothing failed but the servers of a failover test, while it ran. */
+export function isCausedByTest(record: Record): boolean {
+  const { test } = record
+  if (test === undefined) return false
+  const { roots, unexplainedFrom } = diagnose(record)
+  const isTested = ({ kind, id, nodeId = id }: NamedServer): boolean =>
+    [id, nodeId].some((name) => test.servers.includes(serverKey({ kind, id: name })))
+  // A loss is dated to the start of the probe that failed, which can precede the test.
+  const isInTime = (at: number): boolean => at >= test.from - togetherMs && at <= test.until
+  return (
+    unexplainedFrom === undefined &&
+    roots.length > 0 &&
+    roots.every(({ servers, from }) => servers.some(isTested) && isInTime(from))
+  )
+}
+
+/** A test that costs more than a failover has found an outage, and a server that stays down has failed. */
+function isHarmlessTest(record: Record, now: number): boolean {
+  const { test, impact, dataLoss, until = now } = record
+  const hasFailedOver = (impact.periods ?? []).every((period) => lengthOf(period) <= maxFailoverMs)
+  return (
+    isCausedByTest(record) && hasFailedOver && !isDataAtRisk(dataLoss) && until - (test?.until ?? 0) <= maxRestartMs
+  )
+}
+
+/**
+ * Quorum servers that exit may have crashed. They are part of a plan only if their node's broker was stopped too, or if
+ * as many as a whole quorum has exit one after another.
+ */
+export function showsIntent(losses: readonly Loss[]): boolean {
+  const stoppedHosts = new Set(losses.filter(isPlanned).map(({ host }) => host))
+  const exits = losses.filter((loss) => !isPlanned(loss))
+  if (new Set(exits.map(serverKey)).size >= minQuorumServers) return true
+  return losses.length > 0 && exits.every(({ host }) => stoppedHosts.has(host))
+}
+
+/** Only a turn keeps a stop from alerting. Whether a longer stop without one was a restart shows once it is over. */
+function hasAlertingStop({ losses, until }: Record, now: number): boolean {
+  const waitMs = faultKinds.broker_down.waitSeconds * 1_000
+  return (
+    until === undefined &&
+    losses.some((loss) => isPlanned(loss) && loss.isInTurn !== true && (loss.backAt ?? now) - loss.lostAt >= waitMs)
+  )
+}
+
+export function isMaintenance(record: Record, now: number): boolean {
+  const { losses, aliases, isDisruptive } = record
+  if (isHarmlessTest(record, now)) return true
+  return (
+    hasOnlyRestarts(record, now) &&
+    !isDisruptive &&
+    !hasAlertingStop(record, now) &&
+    showsIntent(losses) &&
+    (losses.some(isPlanned) || aliases.length > 0)
+  )
+}
+
+/** Whether a restart that begins at `at` may still be joined to this record. */
+export function awaitsNextRestart(record: Record, at: number): boolean {
+  const { until, test } = record
+  return until !== undefined && at - until <= maxPauseMs && test === undefined && hasOnlyRestarts(record, until)
+}
+
+/** A server that restarts for the second time begins another rolling restart. */
+export function continuesRollingRestart(earlier: Record, later: Record, now: number): boolean {
+  if (!awaitsNextRestart(earlier, later.from) || later.test !== undefined) return false
+  const restarted = new Set(earlier.losses.map(serverKey))
+  const isNextServer = later.losses.every((loss) => !restarted.has(serverKey(loss)))
+  const all = [...earlier.losses, ...later.losses]
+  // An exit that may be a crash must not hide in planned work, nor turn that work into a failure.
+  if (all.some(isPlanned) && !showsIntent(all)) return false
+  return isNextServer && hasOnlyRestarts(later, now) && all.every((loss) => isRestart(loss, all, now))
+}
+
+export function joined(earlier: Record, later: Record): Record {
+  return {
+    id: earlier.id,
+    aliases: [...earlier.aliases, later.id, ...later.aliases].slice(-maxItems.servers),
+    from: earlier.from,
+    until: later.until,
+    losses: keepEnds([...earlier.losses, ...later.losses], maxItems.servers),
+    degraded: keepEnds([...earlier.degraded, ...later.degraded], maxItems.servers),
+    faults: keepEnds([...(earlier.faults ?? []), ...(later.faults ?? [])], maxItems.events),
+    demotions: keepEnds([...(earlier.demotions ?? []), ...(later.demotions ?? [])], maxItems.events),
+    wasUnderMinIsr: earlier.wasUnderMinIsr === true || later.wasUnderMinIsr,
+    underMinIsrAt: (earlier.wasUnderMinIsr === true ? earlier : later).underMinIsrAt,
+    uncleanAt: later.uncleanAt ?? earlier.uncleanAt,
+    seenUntil: later.seenUntil,
+    impact: sumOfImpacts(earlier.impact, later.impact),
+    dataLoss: sumOfDataLoss(
+      // The later check covers what the earlier one had left to do.
+      earlier.dataLoss.check === 'pending' ? { ...earlier.dataLoss, check: 'passed' } : earlier.dataLoss,
+      later.dataLoss,
+    ),
+    advice: keepEnds([...earlier.advice, ...later.advice], maxItems.advice),
+    alerts: keepEnds([...earlier.alerts, ...later.alerts], maxItems.alerts),
+    gaps: keepEnds([...earlier.gaps, ...later.gaps], maxItems.gaps),
+    unconfirmed: keepEnds([...earlier.unconfirmed, ...later.unconfirmed], maxItems.gaps),
+    isStartSeen: earlier.isStartSeen,
+    isDisruptive: earlier.isDisruptive || later.isDisruptive,
+    notes: [...new Set([...earlier.notes, ...later.notes])],
+  }
+}
+
+function sumOfImpacts(a: ImpactRecord, b: ImpactRecord): ImpactRecord {
+  const topics = [...groupBy([...a.topics, ...b.topics], ({ topic }) => topic).values()].map((parts) =>
+    parts.reduce((sum, part): TopicImpact => ({
+      ...sum,
+      unwritableMs: sum.unwritableMs + part.unwritableMs,
+      unreadableMs: sum.unreadableMs + part.unreadableMs,
+      partitions: Math.max(sum.partitions, part.partitions),
+    })),
+  )
+  const groups = [...groupBy([...(a.groups ?? []), ...(b.groups ?? [])], ({ group }) => group).values()].map((parts) =>
+    parts.reduce((sum, part): GroupImpact => ({ ...sum, stalledMs: sum.stalledMs + part.stalledMs })),
+  )
+  return {
+    span: a.span && b.span ? { from: a.span.from, until: b.span.until } : (a.span ?? b.span),
+    topics: topics.sort(byImpact).slice(0, maxItems.topics),
+    // The unlisted names of both records may be the same ones.
+    moreTopics: Math.max(a.moreTopics, b.moreTopics, topics.length - maxItems.topics),
+    groups:
+      groups.length > 0
+        ? groups.sort((x, y) => y.stalledMs - x.stalledMs).slice(0, maxItems.groups)
+        : a.groups && b.groups,
+    moreGroups: Math.max(a.moreGroups, b.moreGroups, groups.length - maxItems.groups),
+    ...bounded({
+      periods: [...(a.periods ?? []), ...(b.periods ?? [])],
+      unlistedMs: (a.unlistedMs ?? 0) + (b.unlistedMs ?? 0),
+      stretches: [...(a.stretches ?? []), ...(b.stretches ?? [])],
+    }),
+    runs: longestRuns([...a.runs, ...b.runs]),
+    events: keepEnds([...a.events, ...b.events], maxItems.events),
+  }
+}

@@ -1,0 +1,117 @@
+/**
+ * Reads from the state what matters to an incident at one moment: who is affected, whether something is wrong, and
+ * whether the recovery is proven. Takes no time per partition or topic, because it runs several times a second.
+ */
+import { memoize } from '../../model/helpers/memoize.ts'
+import type { SourceStatus } from '../../model/source-status.ts'
+import { decidesFailover, type Server } from '../../engine/subjects/quorum/metadata-mode.ts'
+import type { QuorumKind, QuorumVerdict } from '../../engine/subjects/quorum/quorum.ts'
+import { canaryTopicOf } from '../../engine/subjects/partitions/table.ts'
+import type { Situation } from '../../engine/situation.ts'
+import type { FailoverHistory } from '../../engine/tracking/failovers/failovers.ts'
+import { isHealthProven, isOutageOutOfSight, isQuorumStillLost } from '../../engine/tracking/failovers/recovery-proofs.ts'
+import { isCombinedController } from '../../engine/questions/servers/controllers.ts'
+import { allServers } from '../../engine/tracking/failovers/servers.ts'
+import { nothingAffected, type Account, type AffectedByName } from '../../engine/tracking/ledger/account.ts'
+import type { Ledger } from '../../engine/tracking/ledger/ledger.ts'
+import { opensIncident } from './origins.ts'
+import type { Loss, Severity } from './record.ts'
+
+export interface Observed extends Situation {
+  readonly failovers: FailoverHistory
+  readonly ledger: Ledger
+  readonly sources: ReadonlyMap<string, SourceStatus>
+}
+
+export interface Sample {
+  /** Unix ms. */
+  readonly at: number
+  /** Whether the availability of the partitions is known. If not, nothing counts as affected. */
+  readonly isKnown: boolean
+  readonly unwritable: AffectedByName
+  readonly unreadable: AffectedByName
+  /** undefined: unknown. */
+  readonly groups: AffectedByName | undefined
+  /** One for each process. */
+  readonly servers: readonly Server[]
+  /** The quorums that Kafka needs. */
+  readonly quorums: readonly (readonly [QuorumKind, QuorumVerdict])[]
+  /** For each severity, the number of partitions, groups or servers in that state. */
+  readonly counts: Readonly<Record<Severity, number>>
+  readonly hasSign: boolean
+  /** Fresh facts show that clients are served and that redundancy is back. */
+  readonly isRecovered: boolean
+}
+
+const withoutTopic = memoize((account: Account, topic: string): Pick<Account, 'open' | 'count'> => {
+  const open = new Map(account.open)
+  open.delete(topic)
+  return { open, count: account.count - (account.open.get(topic)?.partitions ?? 0) }
+})
+
+/**
+ * The canary stands in for idle clients where only a write shows a fault. What a lost broker costs them is known without
+ * it, and its own partitions recover at other times than theirs.
+ */
+function unwritableOf(
+  { ledger: { unwritable }, judgement }: Observed,
+  losses: readonly Loss[],
+): Pick<Account, 'open' | 'count'> {
+  const canary =
+    unwritable.count > 0 && losses.some(({ kind }) => kind === 'broker') ? canaryTopicOf(judgement) : undefined
+  return canary !== undefined && unwritable.open.has(canary) ? withoutTopic(unwritable, canary) : unwritable
+}
+
+/** `losses` are those of the current incident. */
+export function sampleOf(state: Observed, losses: readonly Loss[]): Sample {
+  const { at, judgement, ledger, failovers } = state
+  const isKnown = ledger.isKnown && (ledger.unwritable.count > 0 || !isOutageOutOfSight(state))
+  const [unwritable, unreadable] = isKnown ? [unwritableOf(state, losses), ledger.unavailable] : []
+  const groups = isKnown ? ledger.groups?.open : undefined
+  const servers = allServers(state).filter((server) => !isPartOfBroker(server, state))
+  const quorums = [...judgement.quorums].filter(([kind]) => decidesFailover(state, kind))
+  const brokers = [...judgement.brokers.values()]
+  const lost = failovers.records.flatMap(({ until, members }) => (until === undefined ? members : []))
+  const counts = {
+    all_brokers_down: brokers.every((broker) => broker.state === 'down') ? brokers.length : 0,
+    unreadable: unreadable?.count ?? 0,
+    unwritable: unwritable?.count ?? 0,
+    quorum_lost: quorums.filter(([kind]) => isQuorumStillLost(state, kind)).length,
+    stalled_groups: groups?.size ?? 0,
+    servers_down: lost.filter(
+      (member) => (member.backAt ?? member.overAt) === undefined && !isPartOfBroker(member, state),
+    ).length,
+    degraded: judgement.degradation?.brokers.size ?? 0,
+    under_replicated: judgement.underReplicated ?? 0,
+  }
+  const isVoterAbsent = quorums.some(([, { absent }]) => absent.length > 0)
+  // A cluster that the exporter has never seen has no incident: the configured address may be wrong.
+  const hasSign =
+    brokers.length > 0 &&
+    (lost.length > 0 ||
+      (isKnown && ledger.unwritable.count > 0) ||
+      isVoterAbsent ||
+      opensIncident(state) ||
+      Object.values(counts).some((n) => n > 0))
+  return {
+    at: at.wall,
+    isKnown,
+    unwritable: unwritable?.open ?? nothingAffected,
+    unreadable: unreadable?.open ?? nothingAffected,
+    groups,
+    servers,
+    quorums,
+    counts,
+    hasSign,
+    isRecovered: !hasSign && isKnown && isHealthProven(state),
+  }
+}
+
+export function affectsClients({ counts }: Sample): boolean {
+  return counts.unwritable > 0 || counts.stalled_groups > 0 || counts.all_brokers_down > 0
+}
+
+/** Whether this is the controller of a combined KRaft node. Such a node is recorded once, as a broker. */
+export function isPartOfBroker({ kind, id }: Pick<Server, 'kind' | 'id'>, state: Situation): boolean {
+  return kind === 'controller' && isCombinedController(state, id)
+}

@@ -1,0 +1,348 @@
+/**
+ * Tells an incident's story: its category, its title and its three opening sentences. The exporter and `analyze` each
+ * find the causes, the periods and the ending, and this file words them for both.
+ */
+import { elapsedText } from '../../model/text/elapsed.ts'
+import { offsetsTopic } from '../../model/facts/groups.ts'
+import type { Category, Ending, Incident, Span, Story, TopicImpact } from '../../model/records/incident.ts'
+import { brokers, capitalize, count, list, records, truncate } from '../../model/text/text.ts'
+import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
+import { causeKinds, type Cause } from './cause-kinds.ts'
+import type { ConsequenceKind } from './cause-traits.ts'
+import { extentOf, extentText, peakText } from './extent.ts'
+import { lengthOf, type Period, type Run } from './record.ts'
+
+/** A state of the whole cluster that a cause brought about. */
+export interface Consequence {
+  readonly kind: ConsequenceKind
+  /** When it began. undefined: not known. */
+  readonly at: number | undefined
+  /** Whether the failure of this server can have a part in it. */
+  readonly involves: (server: Cause['servers'][number]) => boolean
+}
+
+export interface StoryFacts extends Pick<
+  Incident,
+  | 'origin'
+  | 'kind'
+  | 'until'
+  | 'topics'
+  | 'moreTopics'
+  | 'groups'
+  | 'moreGroups'
+  | 'dataLoss'
+  | 'isLowerBound'
+  | 'ending'
+> {
+  readonly causes: readonly Cause[]
+  /** The time of the last observation. A period without an end counts until then. */
+  readonly now: number
+  /** The periods in which clients were affected, in any order. They may overlap. */
+  readonly periods: readonly Span[]
+  /** The periods in which the exporter observed nothing. */
+  readonly absences?: readonly Period[] | undefined
+  /** The sum of the periods, if not all of them are listed. */
+  readonly impactMs?: number | undefined
+  /** The title of planned work, such as "Rolling restart of brokers 1, 2 and 3". */
+  readonly plannedTitle?: string | undefined
+  /** What was seen, such as "Partitions were offline". It is in the title only if no cause is known. */
+  readonly symptom: string
+  /** All causes are faults of a failover test. */
+  readonly isTest?: boolean | undefined
+  readonly consequences?: readonly Consequence[] | undefined
+  /** How many partitions took no writes at each time. The topics have only their peaks. */
+  readonly stretches?: readonly Run[] | undefined
+  /** Why an interruption may have been missed, as a clause. */
+  readonly blindSpot?: string | undefined
+}
+
+type FactsWithImpact = StoryFacts & Pick<Story, 'impactPeriods' | 'impactMs'>
+
+export function tellStory(facts: StoryFacts): Story {
+  const { causes, ending, now } = facts
+  const impactPeriods = unionOf(facts.periods)
+  const impactMs =
+    facts.impactMs ?? impactPeriods.reduce((sum, { from, until = now }) => sum + Math.max(0, until - from), 0)
+  const withImpact = { ...facts, impactPeriods, impactMs }
+  const summary = { impact: impactSentence(withImpact), cause: causeSentence(withImpact), end: endSentence(withImpact) }
+  return {
+    category: categoryOf(withImpact),
+    title: titleOf(withImpact),
+    summary,
+    causes,
+    ending,
+    impactPeriods,
+    impactMs,
+  }
+}
+
+/** Ascending, and without overlap. */
+export function unionOf<T extends Span>(spans: readonly T[]): readonly Pick<T, 'from' | 'until'>[] {
+  const result: Pick<T, 'from' | 'until'>[] = []
+  for (const { from, until } of spans.toSorted((a, b) => a.from - b.from)) {
+    const last = result.at(-1)
+    const reach = last?.until ?? Infinity
+    if (last === undefined || from > reach) result.push({ from, until })
+    else if ((until ?? Infinity) > reach) result[result.length - 1] = { from: last.from, until }
+  }
+  return result
+}
+
+/** Kafka's slowest ordinary failover: the removal of a silent follower from the ISR. */
+export const maxFailoverMs = faultKinds.unreachable_isr.waitSeconds * 1_000
+
+function categoryOf({
+  kind,
+  isTest,
+  causes,
+  ending,
+  impactMs,
+  dataLoss,
+  consequences = [],
+}: FactsWithImpact): Category {
+  const [first] = causes
+  if (kind === 'maintenance' && isTest === true) return 'failover_test'
+  const isRoutine =
+    ending.kind === 'failover' &&
+    impactMs <= maxFailoverMs &&
+    dataLoss.state !== 'lost' &&
+    consequences.every((consequence) => consequence.kind === 'under_min_isr') &&
+    first !== undefined &&
+    first.isStartUnseen !== true &&
+    causes.every(
+      (cause) =>
+        causeKinds[cause.kind].about === 'lost_server' && cause.isRepeated !== true && isTogether(first, cause),
+    )
+  return kind === 'outage' && isRoutine ? 'failover' : kind
+}
+
+const maxCausesInTitle = 3
+
+function titleOf({ plannedTitle, causes, symptom, consequences = [] }: FactsWithImpact): string {
+  if (plannedTitle !== undefined) return plannedTitle
+  if (causes.length === 0) return `${symptom}: cause not known`
+  const clauses = causes
+    .slice(0, maxCausesInTitle)
+    .map((cause, index) => `${isTogether(causes[index - 1] ?? cause, cause) ? '' : 'then '}${cause.text}`)
+  const more = causes.length > clauses.length ? ['and more'] : []
+  // A reader cannot see that separate failures overlapped and left no broker.
+  const isTotal = causes.length > 1 && consequences.some(({ kind }) => kind === 'all_brokers_down')
+  return capitalize([...clauses, ...more, ...(isTotal ? [consequenceTexts.all_brokers_down] : [])].join('; '))
+}
+
+/** Polls cannot put faults in order that are closer than this. */
+export const togetherMs = 2_000
+
+const isTogether = (a: Cause, b: Cause): boolean => b.at - a.at < togetherMs
+
+// What clients suffered
+
+function impactSentence(facts: FactsWithImpact): string {
+  const { state, records: lost, topics } = facts.dataLoss
+  const loss = lost === undefined ? 'acknowledged records' : records(lost)
+  const where =
+    topics.length > 0
+      ? ` of ${namesText(
+          topics.map(({ topic }) => topic),
+          0,
+          'topic',
+        )}`
+      : ''
+  const clauses = [
+    ...withConnectionClause(facts, availabilityClause(facts)),
+    ...(state === 'lost' ? [`Kafka lost ${loss}${where}`] : []),
+    ...timeoutClause(facts),
+  ]
+  return `${clauses.join('; ')}.`
+}
+
+/** Partitions stay available over open connections, so their periods do not show that new ones fail. */
+function withConnectionClause({ causes, impactMs, until }: FactsWithImpact, availability: string): readonly string[] {
+  const [blocked] = causes.flatMap(({ kind }) => causeKinds[kind].blocks ?? [])
+  if (blocked === undefined) return [availability]
+  const clause = `${blocked} ${until === undefined ? 'have been failing' : 'failed'}`
+  return impactMs > 0 ? [availability, clause] : [capitalize(clause), 'no interruption of open connections was seen']
+}
+
+function availabilityClause(facts: FactsWithImpact): string {
+  const { kind, origin, impactMs, impactPeriods, isLowerBound, dataLoss } = facts
+  if (impactMs === 0) {
+    if (kind === 'unconfirmed') return 'Whether clients were affected is not known'
+    if (kind === 'outage' && dataLoss.state !== 'lost') return 'For how long clients were affected is not known'
+    const caveat = isLowerBound ? `, but ${facts.blindSpot ?? 'part of the incident was not observed'}` : ''
+    return `No interruption of writes or reads was seen${caveat}`
+  }
+  const isOpen = impactPeriods.at(-1)?.until === undefined && impactPeriods.length > 0
+  const isOngoing = isOpen && origin === 'exporter'
+  const verb = isOngoing ? 'have been affected' : kind === 'maintenance' ? 'paused' : 'were affected'
+  const duration = `${isLowerBound || (isOpen && !isOngoing) ? 'at least ' : ''}${elapsedText(impactMs)}`
+  const periods = impactPeriods.length > 1 ? ` in ${impactPeriods.length} periods` : ''
+  const effects = [...topicEffects(facts), ...groupEffects(facts)].join(', and ')
+  return `Clients ${verb} for ${duration}${periods}${isOngoing ? ' so far' : ''}${effects === '' ? '' : `: ${effects}`}`
+}
+
+const maxNameLength = 80
+
+/** The effects of one failure end a few polls apart. */
+const wholeShare = 0.9
+
+/** A share of the whole impact. A report's tables have the duration of each topic and group. */
+function shareText(ms: number, facts: FactsWithImpact): string {
+  const { impactMs } = facts
+  if (ms >= wholeShare * impactMs) return ''
+  const whole = doDurationsDiffer(namedTopics(facts)) ? 'the total time' : 'that time'
+  return ` for ${ms > impactMs / 2 ? 'most' : 'part'} of ${whole}`
+}
+
+function namesText(names: readonly string[], more: number, what: string): string {
+  const shown = names.slice(0, 2).map((name) => truncate(name, maxNameLength))
+  const total = names.length + more
+  return total === shown.length ? shown.join(' and ') : `${shown[0] ?? ''} and ${count(total - 1, `other ${what}`)}`
+}
+
+function doDurationsDiffer(topics: readonly TopicImpact[]): boolean {
+  const durations = topics.map(({ unwritableMs }) => unwritableMs)
+  return Math.min(...durations) < wholeShare * Math.max(...durations)
+}
+
+const maxTopicClauses = 3
+
+/** `lone (1 partition) took no writes with acks=all for 83 s, and partitions of orders for 19 s`. */
+function topicsWithDurations(topics: readonly TopicImpact[], { moreTopics, isLowerBound }: FactsWithImpact): string {
+  const total = topics.length + moreTopics
+  const clauses = topics
+    .toSorted((a, b) => b.unwritableMs - a.unwritableMs)
+    .slice(0, total > maxTopicClauses ? maxTopicClauses - 1 : total)
+    .map(({ topic, partitions, unwritableMs }, index) => {
+      // A greater number is a peak, which may not have lasted that long.
+      const name = truncate(topic, maxNameLength)
+      const subject = partitions === 1 ? `${name} (1 partition)` : `partitions of ${name}`
+      const verb = index === 0 ? ' took no writes with acks=all' : ''
+      return `${subject}${verb} for ${isLowerBound ? 'at least ' : ''}${elapsedText(unwritableMs)}`
+    })
+  if (total > clauses.length) clauses.push(`${count(total - clauses.length, 'other topic')} for as long or less`)
+  return `${clauses.slice(0, -1).join(', ')}, and ${clauses.at(-1) ?? ''}`
+}
+
+/** An internal topic is named only if it was affected for longer than all user topics. */
+function namedTopics({ topics }: FactsWithImpact): readonly TopicImpact[] {
+  const ofUsersMs = Math.max(0, ...topics.map(({ isInternal, unwritableMs }) => (isInternal ? 0 : unwritableMs)))
+  return topics.filter(({ isInternal, unwritableMs }) => !isInternal || wholeShare * unwritableMs >= ofUsersMs)
+}
+
+function topicEffects(facts: FactsWithImpact): readonly string[] {
+  const { moreTopics, stretches = [] } = facts
+  const topics = namedTopics(facts)
+  if (topics.length === 0) return []
+  const longest = (key: keyof TopicImpact & `${string}Ms`): number => Math.max(...topics.map((topic) => topic[key]))
+  const [writes, reads] = [longest('unwritableMs'), longest('unreadableMs')]
+  // The stretches count the partitions of all topics.
+  const extent = moreTopics === 0 && topics.length === facts.topics.length ? extentOf(stretches) : undefined
+  const partitions = extent === undefined ? 'partitions' : extentText(extent, (number) => count(number, 'partition'))
+  const peak = extent === undefined ? '' : peakText(extent, stretches)
+  const [ofWrites, ofReads] = [shareText(writes, facts), shareText(reads, facts)]
+  const noReads = reads > 0 ? `, with reads interrupted${(ofReads !== ofWrites && ofReads) || ' as well'}` : ''
+  if (doDurationsDiffer(topics)) return [`${topicsWithDurations(topics, facts)}${noReads}`]
+  const names = topics.map(({ topic }) => topic)
+  return [
+    `${partitions} of ${namesText(names, moreTopics, 'topic')} took no writes with acks=all${ofWrites}${peak}${noReads}`,
+  ]
+}
+
+function groupEffects(facts: FactsWithImpact): readonly string[] {
+  const { groups = [], moreGroups } = facts
+  const [longest] = groups
+  if (longest === undefined) {
+    const isUnseen =
+      facts.origin === 'exporter' &&
+      facts.groups === undefined &&
+      facts.topics.some(({ topic }) => topic === offsetsTopic)
+    return isUnseen ? ['consumer groups may have been unable to commit offsets'] : []
+  }
+  const total = groups.length + moreGroups
+  const subject =
+    total === 1 ? `consumer group ${truncate(longest.group, maxNameLength)}` : count(total, 'consumer group')
+  const areSomeBriefer = groups.some(({ stalledMs }) => stalledMs < wholeShare * longest.stalledMs)
+  return [`${subject} stalled${shareText(longest.stalledMs, facts)}${areSomeBriefer ? ' (some for less time)' : ''}`]
+}
+
+function timeoutClause({ causes }: FactsWithImpact): readonly string[] {
+  const servers = causes.flatMap((cause) => (causeKinds[cause.kind].isSilent === true ? cause.servers : []))
+  const ids = new Set(servers.flatMap(({ kind, id }) => (kind === 'broker' ? [Number(id)] : [])))
+  if (ids.size === 0) return []
+  return [
+    `a client with an open connection to ${brokers([...ids], 'or')} can wait up to its request.timeout.ms (30 s by default), even after a failover`,
+  ]
+}
+
+// What caused it, and what ended it
+
+const maxListedCauses = 4
+
+function hintText({ kind }: Cause): string {
+  const { typicalOf } = causeKinds[kind]
+  return typicalOf === undefined ? '' : ` (typical of ${typicalOf})`
+}
+
+/** The time of a cause whose start was not seen is only when it was found. */
+function whenText(cause: Cause, previous: Cause, absences: readonly Period[] = []): string {
+  const gap =
+    cause.isStartUnseen === true ? absences.findLast(({ from }) => from >= previous.at && from < cause.at) : undefined
+  if (gap !== undefined) return `after ${elapsedText(lengthOf(gap))} without observation`
+  if (!isTogether(previous, cause)) return `${elapsedText(cause.at - previous.at)} later`
+  return cause.isStartUnseen === true || previous.isStartUnseen === true ? 'in addition' : 'at the same time'
+}
+
+const consequenceTexts: Readonly<Record<ConsequenceKind, string>> = {
+  quorum_lost: 'the quorum was lost',
+  under_min_isr: 'partitions fell under min.insync.replicas',
+  all_brokers_down: 'all brokers were down',
+}
+
+/** The last cause before the consequence that can have brought it about. */
+function causeOf({ at, involves }: Consequence, causes: readonly Cause[]): Cause | undefined {
+  const candidates = causes.filter(({ servers }) => servers.some(involves))
+  if (at === undefined) return causes.length === 1 ? candidates[0] : undefined
+  return candidates.findLast((cause) => cause.at < at + togetherMs)
+}
+
+function consequencesText(lead: string, consequences: readonly Consequence[]): string {
+  const inOrder = consequences.toSorted((a, b) => (a.at ?? 0) - (b.at ?? 0))
+  return inOrder.length === 0 ? '' : `${lead} ${list(inOrder.map(({ kind }) => consequenceTexts[kind]))}`
+}
+
+function causeSentence({ causes, absences, kind, origin, isTest, consequences = [] }: FactsWithImpact): string {
+  if (causes.length === 0) {
+    return `The cause is not known: ${origin === 'logs' ? 'these logs show' : 'the exporter saw'} no failure that explains it.`
+  }
+  const listed = causes.slice(0, maxListedCauses)
+  const results = consequences.filter(
+    (result) => !listed.some((cause) => causeKinds[cause.kind].implies === result.kind),
+  )
+  const resultsOf = (cause: Cause) => results.filter((result) => causeOf(result, causes) === cause)
+  const clauses = listed.map((cause, index) => {
+    const previous = causes[index - 1]
+    const what = previous ? `${whenText(cause, previous, absences)} ${cause.text}` : `${cause.text}${hintText(cause)}`
+    return `${what}${consequencesText(', so', resultsOf(cause))}`
+  })
+  const more = causes.length > listed.length ? `; ${causes.length - listed.length} more followed` : ''
+  const others = results.filter((result) => !listed.flatMap(resultsOf).includes(result))
+  const text = `${clauses.join('; ')}${more}${consequencesText('; during the incident', others)}`
+  if (kind === 'maintenance' || isTest === true)
+    return `This was ${isTest === true ? 'a failover test' : 'maintenance'}: ${text}.`
+  if (kind === 'unconfirmed') return `The cause is not known: ${text}, but Kafka showed no sign of a failure.`
+  if (causes.every((cause) => cause.kind === 'unconfirmed'))
+    return `The cause is not known: the exporter saw only that ${text}.`
+  return causes[0]?.isStartUnseen === true ? `How it began is not known: ${text}.` : `It began when ${text}.`
+}
+
+function endSentence({ ending, impactMs, origin, until, kind, isTest }: FactsWithImpact): string {
+  const subject = impactMs > 0 && (kind !== 'maintenance' || isTest === true) ? 'the impact' : 'it'
+  if (ending.kind === 'ongoing' && ending.text !== '') return `Whether it has ended is not known: ${ending.text}.`
+  if (ending.kind === 'ongoing') return origin === 'logs' ? 'These logs do not show its end.' : 'It has not ended yet.'
+  const rest = until === undefined && origin === 'exporter' ? '; the cluster has not fully recovered yet' : ''
+  if (ending.kind === 'unknown') return `What ended ${subject} is not known${ending.text && `: ${ending.text}`}${rest}.`
+  return `${capitalize(subject)} ended when ${ending.text}${rest}.`
+}
+
+export const ongoing: Ending = { kind: 'ongoing', at: undefined, text: '' }

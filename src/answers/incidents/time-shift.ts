@@ -1,0 +1,70 @@
+/** Names the points in time of the incident that is being recorded. They move when the system clock is set. */
+import type { AlertEvent, Event } from '../../model/records/incident.ts'
+import { eachOf, fieldsOf, fixed, time } from '../../model/time/time-shift.ts'
+import { lostMemberShifts } from '../../engine/tracking/failovers/server-loss.ts'
+import type { SavedDurations, SavedImpact, Total } from './client-impact.ts'
+import type { DraftFacts, SavedDraft } from './draft.ts'
+import type { Advice, DegradedPeriod, FaultPeriod, Loss, Period, Run, TestPeriod } from './record.ts'
+import type { SavedProgress } from './recorder.ts'
+import type { StoredLane } from './timeline.ts'
+
+const period = { from: time, until: time }
+
+export const shiftPeriod = fieldsOf<Period>(period)
+
+const events = eachOf(fieldsOf<Event>({ at: time, evidence: fixed }))
+const runs = eachOf(fieldsOf<Run>({ ...period, min: fixed, max: fixed }))
+const durations = fieldsOf<SavedDurations>({
+  totals: eachOf(fieldsOf<Total>({ until: time, ms: fixed, partitions: fixed })),
+  count: fixed,
+})
+
+export const shiftImpact = fieldsOf<SavedImpact>({
+  span: shiftPeriod,
+  periods: eachOf(shiftPeriod),
+  unlistedMs: fixed,
+  stretches: runs,
+  unwritable: durations,
+  unreadable: durations,
+  groups: durations,
+  latestRuns: runs,
+  longestRuns: runs,
+  events,
+  lostQuorums: fixed,
+})
+
+const facts = fieldsOf<DraftFacts>({
+  ...period,
+  changedAt: time,
+  crashLoopFrom: time,
+  fingerprint: fixed,
+  losses: eachOf(fieldsOf<Loss>(lostMemberShifts)),
+  degraded: eachOf(fieldsOf<DegradedPeriod>(period)),
+  faults: eachOf(fieldsOf<FaultPeriod>({ ...period, brokers: fixed })),
+  test: fieldsOf<TestPeriod>({ ...period, servers: fixed }),
+  demotions: eachOf(time),
+  underMinIsrAt: time,
+  uncleanAt: time,
+  advice: eachOf(fieldsOf<Advice>({ at: time, until: time, evidence: fixed })),
+  alerts: eachOf(fieldsOf<AlertEvent>({ at: time })),
+  gaps: eachOf(shiftPeriod),
+  unconfirmed: eachOf(shiftPeriod),
+  dataLoss: fixed,
+  notes: fixed,
+})
+
+const doubt = fieldsOf<NonNullable<SavedDraft['doubt']>>({
+  from: time,
+  underReplicated: fixed,
+  impactBefore: shiftImpact,
+})
+
+const segments = eachOf(fieldsOf<StoredLane['segments'][number]>(period))
+
+export const shiftProgress = fieldsOf<SavedProgress>({
+  recordedSince: time,
+  sampledAt: time,
+  knownAt: time,
+  draft: fieldsOf<SavedDraft>({ facts, impact: shiftImpact, doubt }),
+  lanes: eachOf(fieldsOf<StoredLane>({ segments })),
+})

@@ -1,0 +1,79 @@
+/** Finds and words an incident's worst moment: what cost clients most or, if they lost nothing, the gravest state. */
+import { elapsedText } from '../../model/text/elapsed.ts'
+import { allOf, capitalize, count } from '../../model/text/text.ts'
+import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
+import { extentText, peakText, within } from './extent.ts'
+import {
+  costOf,
+  lengthOf,
+  minImpactMs,
+  ofClients,
+  type ImpactRecord,
+  type RecordFacts,
+  type Run,
+  type Severity,
+} from './record.ts'
+
+export function worstRun({ runs, stretches = [] }: ImpactRecord): Run | undefined {
+  const real = runs.filter((run) => lengthOf(run) >= minImpactMs)
+  const runOf = (severity: Severity): Run | undefined => real.find((run) => run.severity === severity)
+  const writes = costliest(stretches) ?? runOf('unwritable')
+  if (writes === undefined)
+    return real.find((run) => ofClients.has(run.severity) || lengthOf(run) >= minOutageMs) ?? real[0]
+  const shareOf = ({ from, until }: Run): number =>
+    (Math.min(until, writes.until) - Math.max(from, writes.from)) / lengthOf(writes)
+  // A graver state names the moment only if it makes up most of it.
+  const [allDown, offline] = [runOf('all_brokers_down'), runOf('unreadable')]
+  if (allDown !== undefined && shareOf(allDown) >= 0.5) return allDown
+  const isOffline =
+    offline !== undefined && shareOf(offline) >= 0.9 && offline.max >= writes.max && offline.min >= writes.min
+  return isOffline
+    ? {
+        ...writes,
+        severity: 'unreadable',
+        from: Math.max(writes.from, offline.from),
+        until: Math.min(writes.until, offline.until),
+      }
+    : writes
+}
+
+/** The adjacent stretches that cost most. Only the partitions that were affected in all of them count. */
+function costliest(stretches: readonly Run[]): Run | undefined {
+  let worst: { readonly run: Run; readonly cost: number } | undefined
+  for (const [index, first] of stretches.entries()) {
+    let run = { ...first, until: first.from }
+    let partitions = Infinity
+    for (const { from, until, min, max } of stretches.slice(index)) {
+      if (from > run.until) break
+      run = { ...run, until, min: Math.min(run.min, min), max: Math.max(run.max, max) }
+      partitions = Math.min(partitions, max)
+      const cost = costOf(run, partitions)
+      if (lengthOf(run) >= minImpactMs && cost > (worst?.cost ?? 0)) worst = { run, cost }
+    }
+  }
+  return worst?.run
+}
+
+const worstTexts: Readonly<Record<Severity, (number: number) => string>> = {
+  all_brokers_down: (number) => (number === 1 ? 'the only broker down' : `${allOf(number)} brokers down`),
+  unreadable: (number) => `${count(number, 'partition')} offline`,
+  unwritable: (number) => `${count(number, 'partition')} without writes`,
+  quorum_lost: () => 'no quorum',
+  stalled_groups: (number) => `${count(number, 'consumer group')} stalled`,
+  servers_down: (number) => `${count(number, 'server')} down`,
+  degraded: (number) => `${count(number, 'broker')} degraded`,
+  under_replicated: (number) => `${count(number, 'partition')} under-replicated`,
+}
+
+export function worstText(run: Run, { from, gaps, isStartSeen, impact }: RecordFacts): string {
+  const touchesGap = gaps.some((gap) => gap.from <= run.until && gap.until >= run.from)
+  const isLowerBound = touchesGap || (!isStartSeen && run.from - from < minOutageMs)
+  const duration = `${isLowerBound ? 'at least ' : ''}${elapsedText(lengthOf(run))}`
+  const { severity } = run
+  const textOf = worstTexts[severity]
+  if (severity === 'quorum_lost' || severity === 'all_brokers_down')
+    return capitalize(`${textOf(run.max)} for ${duration}`)
+  const peak =
+    severity === 'unwritable' || severity === 'unreadable' ? peakText(run, within(impact.stretches ?? [], run)) : ''
+  return `${extentText(run, textOf)} for ${duration}${peak}`
+}

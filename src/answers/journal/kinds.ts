@@ -1,0 +1,472 @@
+/**
+ * Every kind of journal entry, with its log message and its sentence for the status page. Log messages are a stable
+ * interface, because users search for them and `analyze` parses them, so never reword one. Page sentences may change.
+ */
+import { brokers, count, list, records, capitalize } from '../../model/text/text.ts'
+import { addressAdvice } from '../advice/setup-text.ts'
+import type { AddressProblemName } from '../../engine/subjects/brokers/addresses.ts'
+import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
+import type { CanaryCause } from '../../engine/subjects/canary/canary.ts'
+import type { LossCause, MemberKind } from '../../engine/tracking/failovers/server-loss.ts'
+import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
+import type { TruncationFields } from './data-loss.ts'
+
+type Fields = Readonly<Record<string, string | number>>
+
+interface Kind<Facts> {
+  readonly level: 'info' | 'warn'
+  /** The `msg` of the log line. The details of the event are logged as separate fields. */
+  readonly message: string | ((facts: Facts) => string)
+  /** The sentence for the status page; undefined hides the entry there. */
+  readonly page: (facts: Facts) => string | undefined
+  /** Marks the start or end of an outage. The page keeps such an entry even if many newer entries follow. */
+  readonly isMilestone: boolean
+}
+
+const ofLevel =
+  (level: 'info' | 'warn') =>
+  <Facts = object>(
+    message: Kind<Facts>['message'],
+    page: Kind<Facts>['page'] | string,
+    milestone?: 'milestone',
+  ): Kind<Facts> => ({
+    level,
+    message,
+    page: typeof page === 'string' ? () => page : page,
+    isMilestone: milestone !== undefined,
+  })
+const info = ofLevel('info')
+const warn = ofLevel('warn')
+/**
+ * Keeps an entry out of the status page's list of recent changes. Used for events that the page shows in another
+ * section, and for the exporter's internal problems.
+ */
+const hidden = (): undefined => undefined
+
+const degradedReasons: Readonly<Record<DegradedReason, string>> = {
+  not_replicating: 'responds, but fetches from no leader',
+  not_fetched_from: 'responds, but no follower fetches from it',
+  isolated: 'responds, but replicates in neither direction',
+  not_writing: 'does not complete writes',
+  slow: 'is much slower than the other brokers',
+  isr_flapping: 'keeps causing ISRs to shrink and expand',
+}
+
+const canaryCauses: Readonly<Record<CanaryCause, string>> = {
+  no_leader: 'the partition has no leader',
+  leader_unreachable: 'the leader is unreachable',
+  under_min_isr: 'the partition is under min ISR',
+  waiting_for_follower: 'the leader waits for a follower',
+  leader_not_writing: 'the leader does not write',
+  not_read_back: 'the record cannot be read back',
+}
+
+const kinds = {
+  cluster_answers: info('the cluster answers', 'the cluster answers', 'milestone'),
+  cluster_rebuilt: warn(
+    'the cluster started without its metadata',
+    'the cluster started without its metadata: its earlier topics are gone',
+    'milestone',
+  ),
+  no_broker_answers: warn('no broker answers', 'no broker answers', 'milestone'),
+  // `broker` may be undefined, because a bootstrap server responds before its broker id is known.
+  broker_answers: info('broker answers', ({ broker }: { broker?: number }) =>
+    broker === undefined ? undefined : `broker ${broker} answers`,
+  ),
+  broker_silent: warn('broker does not answer', (facts: { address: string; broker?: number; reason: string }) => {
+    return `broker ${facts.broker ?? facts.address} does not answer (${facts.reason})`
+  }),
+  broker_starting: info('broker is starting', ({ broker }: { broker: number }) => `broker ${broker} is starting`),
+  broker_joined: info('broker joined the cluster', ({ broker }: OfBroker) => `broker ${broker} joined the cluster`),
+  broker_left: info(
+    'broker left the cluster: it is not registered and has no replicas',
+    ({ broker }: OfBroker) => `broker ${broker} left the cluster: it is not registered and has no replicas`,
+  ),
+  topic_deleted: info('topic was deleted', ({ topic }: { topic: string }) => `topic ${topic} was deleted`),
+  topics_deleted: info(
+    'topics were deleted',
+    (facts: { deleted: number; topics: string }) => `${facts.deleted} topics were deleted (${facts.topics})`,
+  ),
+
+  turn_taken: info('turn taken', (facts: OfTurn) => `turn for ${facts.servers} taken by ${facts.holder}`),
+  turn_renewed: info('turn renewed', hidden),
+  turn_forced: warn(
+    'turn forced',
+    (facts: OfTurn & { cost: string }) => `turn for ${facts.servers} forced by ${facts.holder}`,
+  ),
+  turn_released: info(
+    'turn released',
+    (facts: OfTurn & { by: string }) => `turn for ${facts.servers} released by ${facts.by}`,
+  ),
+  turn_completed: info('turn completed', (facts: OfTurn) => `turn for ${facts.servers} completed`),
+  turn_expired: warn('turn expired', (facts: OfTurn) => `turn for ${facts.servers} expired (held by ${facts.holder})`),
+  maintenance_began: info(
+    'server stopped cleanly in its turn: maintenance',
+    (facts: OfTurn) => `${facts.servers} shut down cleanly during its turn (planned maintenance)`,
+  ),
+  maintenance_failed: warn(
+    'server failed in its turn: no maintenance',
+    (facts: OfTurn) => `${facts.servers} failed during its turn (not counted as maintenance)`,
+  ),
+
+  partitions_moving: info(
+    'replicas are being moved',
+    (facts: { partitions: number; to: string }) =>
+      `partition reassignment started: ${count(facts.partitions, 'partition')}${facts.to === '' ? '' : ` to broker ${facts.to}`}`,
+  ),
+  partitions_moved: info('all replicas are where they were to be moved', 'partition reassignment finished'),
+
+  // The page has separate sections for failovers and next steps. `analyze` parses these log lines.
+  server_lost: warn<Lost>('a server was lost', hidden),
+  server_back: info<Lost>('a server that was lost is back', hidden),
+  server_removed: info<Lost>('a server that was lost is no longer expected', hidden),
+  next_steps: warn('what to do now', hidden),
+  nothing_to_do: info('nothing is to be done any more', hidden),
+
+  partitions_available: info(
+    'every partition has a leader that answers',
+    withUnwritable('every partition has a leader again'),
+  ),
+  partitions_writable: info(
+    'every partition accepts writes again',
+    'writes with acks=all are accepted again',
+    'milestone',
+  ),
+  partitions_unavailable: warn('partitions are unavailable', (facts: Unavailable) => {
+    const parts = [
+      ...(facts.unreachable_leader > 0
+        ? [`${count(facts.unreachable_leader, 'partition')} with an unreachable leader`]
+        : []),
+      ...(facts.leaderless > 0 ? [`${count(facts.leaderless, 'partition')} without a leader`] : []),
+    ]
+    return `${list(parts)} (${topicsText(facts.topics)})`
+  }),
+  partitions_wait: warn('leaderless partitions wait for their last replica', (facts: { partitions: string }) => {
+    return `leaderless partitions are waiting for their last in-sync replica: ${waitingText(facts.partitions)}`
+  }),
+  writes_stalled: warn(
+    'writes with acks=all are stalled',
+    (facts: { partitions: number; topics: string }) =>
+      `writes with acks=all are stalled in ${count(facts.partitions, 'partition')} (${topicsText(facts.topics)})`,
+    'milestone',
+  ),
+  writes_resumed: info(
+    'no partition is stalled any more',
+    withUnwritable('no partition is stalled any more'),
+    'milestone',
+  ),
+  canary_fails: warn(
+    'canary writes fail',
+    (facts: OfBroker & { cause: CanaryCause; topic?: string }) =>
+      `canary writes through broker ${facts.broker} fail: ${canaryCauses[facts.cause]}`,
+  ),
+  canary_works: info(
+    'canary writes succeed again',
+    ({ broker }: OfBroker) => `canary writes through broker ${broker} succeed again`,
+  ),
+  broker_degraded: warn(
+    'broker is degraded',
+    (facts: OfBroker & { reason: DegradedReason }) => `broker ${facts.broker} ${degradedReasons[facts.reason]}`,
+    'milestone',
+  ),
+  broker_not_degraded: info(
+    'broker is no longer degraded',
+    ({ broker }: OfBroker) => `broker ${broker} is no longer degraded`,
+  ),
+  replicas_stuck: warn(
+    'replicas are stuck',
+    (facts: { replicas: number; links: string }) => `replication is stuck: ${facts.links}`,
+  ),
+  replicas_not_stuck: info('no replica is stuck any more', 'no replica is stuck any more'),
+  replication_throttled: info(
+    'a replication throttle slows down out-of-sync replicas',
+    (facts: { brokers: string }) => `a replication throttle slows down the out-of-sync replicas of ${facts.brokers}`,
+  ),
+  unclean_election: warn(
+    'unclean leader election: records may be lost',
+    withPartitions('unclean leader election: records may be lost'),
+    'milestone',
+  ),
+  records_truncated: warn(
+    'committed records were lost: the log was truncated',
+    (facts: TruncationFields) => `data loss: ${records(facts.records)} of ${facts.topic}`,
+    'milestone',
+  ),
+
+  controller: info('controller', ({ id }: { id: number }) => `broker ${id} is the controller`),
+  no_controller: warn('no controller is named', 'no active controller'),
+  controllers_differ: warn(
+    'ZooKeeper and the brokers name different controllers',
+    (facts: { brokers: number; zookeeper: number }) => {
+      const named = (id: number): string => (id < 0 ? 'none' : brokers([id]))
+      return `ZooKeeper and the brokers disagree on the controller (ZooKeeper: ${named(facts.zookeeper)}; the brokers: ${named(facts.brokers)})`
+    },
+  ),
+  controllers_agree: info(
+    'ZooKeeper and the brokers name the same controller',
+    'ZooKeeper and the brokers agree on the controller again',
+  ),
+  no_elections: warn(
+    'nobody elects, though elections are due: nothing fails over',
+    withPartitions('leader elections are overdue: no failover is happening'),
+  ),
+  brokers_cut_off: warn(
+    "no broker has a session with ZooKeeper, or KRaft's controllers, any more: nothing fails over",
+    withPartitions(
+      'all brokers have lost their sessions with ZooKeeper or the KRaft controllers: no failover is possible',
+    ),
+  ),
+  elections_again: info('elections come again', 'leader elections have resumed'),
+
+  quorum_lost: warn(
+    'quorum lost: nothing fails over',
+    withVoters('quorum lost: no failover is possible', 'does not serve'),
+    'milestone',
+  ),
+  quorum_lost_kafka_serves: warn(
+    'quorum lost: Kafka serves on, nothing fails over',
+    withVoters('quorum lost: Kafka is still serving, but no failover is possible'),
+    'milestone',
+  ),
+  quorum_lost_not_needed: warn(
+    'quorum lost: Kafka does without it',
+    withVoters('quorum lost, but Kafka does not depend on it'),
+    'milestone',
+  ),
+  quorum_back: info('quorum is back', withVoters('quorum is back', 'serves again'), 'milestone'),
+  quorum_without_margin: warn(
+    'quorum has no margin: with one more voter it is lost',
+    withVoters('no redundancy left: one more voter failure loses the quorum'),
+  ),
+  quorum_with_margin: info('quorum has a margin again', withVoters('the quorum tolerates a voter failure again')),
+  quorum_leader: info('quorum leader', (facts: OfVoters & { leader: string; epoch?: number }) => {
+    const { kind, leader, epoch } = facts
+    return `${quorums[kind]}: ${voterNoun(facts)} ${leader} leads the quorum${epoch === undefined ? '' : ` (epoch ${epoch})`}`
+  }),
+  quorum_restless: warn(
+    'the quorum elects again and again',
+    ({ kind, elections, minutes }: OfQuorum & { elections: number; minutes: number }) =>
+      `${quorums[kind]}: the quorum leader keeps changing (${count(elections, 'election')} in ${minutes} minutes)`,
+  ),
+  quorum_settled: info('the quorum keeps its leader', withVoters('the quorum leader is stable again')),
+  quorum_disputed: warn(
+    'who belongs to the quorum, or leads it, is told differently',
+    () => "controllers or ZooKeeper servers disagree on the quorum's leader or voters",
+  ),
+  quorum_agreed: info(
+    'who belongs to the quorum, and leads it, is agreed upon',
+    "the quorum's leader and voters are no longer disputed",
+  ),
+  voters_absent: warn('voters take no part in the quorum', (facts: OfVoters & { voters: string }) => {
+    const { kind, voters } = facts
+    const ids = voters.split(',')
+    const subject = ids.length === 1 ? `${voterNoun(facts)} ${voters} is` : `${voterNoun(facts)}s ${list(ids)} are`
+    return `${quorums[kind]}: ${subject} not participating in the quorum`
+  }),
+
+  zookeeper_answers: info('ZooKeeper server answers', ofServer('ZooKeeper server', 'answers')),
+  zookeeper_silent: warn('ZooKeeper server does not answer', ofServer('ZooKeeper server', 'does not answer')),
+  zookeeper_refuses: warn(
+    'ZooKeeper server tells nothing of its state',
+    ofServer('ZooKeeper server', 'does not report its state'),
+  ),
+  controller_answers: info('controller tells of the quorum', ofServer('controller', 'describes the quorum again')),
+  controller_refuses: warn(
+    'controller tells nothing of the quorum',
+    ofServer('controller', 'refuses to describe the quorum'),
+  ),
+
+  session_expired: warn(
+    'session of this broker expired',
+    ({ broker }: OfBroker) => `broker ${broker}'s session expired`,
+  ),
+  session_closed: info(
+    'session of this broker closed',
+    ({ broker }: OfBroker) => `broker ${broker}'s session was closed`,
+  ),
+  session_runs_out: warn('nobody keeps the session of this broker alive', hidden),
+
+  address_wrong: warn(
+    (facts: { problem: AddressProblemName; addresses: string }) => addressAdvice[facts.problem].logMessage,
+    (facts) => `${addressAdvice[facts.problem].description} (${facts.addresses})`,
+  ),
+  address_right: info(
+    'the addresses lead where they should',
+    (facts: { addresses: string }) => `address problem resolved: ${facts.addresses}`,
+  ),
+  limit_unmatched: warn('an entry of group.limits does not apply as written', hidden),
+  permission_missing: warn('Kafka refuses', (facts: { permission: string }) => `missing ACL (${facts.permission})`),
+  permission_given: info(
+    'Kafka refuses no more',
+    (facts: { permission: string }) => `ACL no longer missing (${facts.permission})`,
+  ),
+
+  source_fails: warn('source brings nothing', hidden),
+  source_works: info('source works again', hidden),
+  log_file_unread: warn('log file is not read', hidden),
+  log_file_read: info('log file is read', hidden),
+  log_file_truncated: info('log file was truncated: what was written just before may not have been read', hidden),
+  more_log_files: warn('the same, or the opposite, of more log files', hidden),
+  critical_event: warn('the logs tell', hidden),
+  major_event: info('the logs tell', hidden),
+  more_critical_events: warn('more such events in the logs', hidden),
+  more_major_events: info('more such events in the logs', hidden),
+}
+
+export type KindName = keyof typeof kinds
+
+type FactsOf<Name extends KindName> = (typeof kinds)[Name] extends Kind<infer Facts> ? Facts : never
+
+/** A journal entry: one change in the cluster. It produces both a log line and a sentence on the status page. */
+export interface Entry {
+  readonly kind: KindName
+  readonly level: 'info' | 'warn'
+  readonly message: string
+  readonly fields: Fields
+  /**
+   * Set if the entry describes what the exporter found when it started: a `normal` state, a fault of unknown age, or a
+   * fault whose beginning (Unix ms) the state file has.
+   */
+  readonly found?: 'normal' | 'undated' | { readonly since: number }
+  /** Facts for the page's sentence that are not logged. */
+  readonly pageFields?: Fields
+}
+
+export function entry<Name extends KindName>(kind: Name, facts: FactsOf<Name> & Fields): Entry {
+  const { level, message }: Kind<never> = kinds[kind]
+  return { kind, level, message: typeof message === 'string' ? message : message(facts as never), fields: facts }
+}
+
+const byMessage: ReadonlyMap<unknown, KindName> = new Map(
+  (Object.keys(kinds) as KindName[]).map((kind) => [kinds[kind].message, kind]),
+)
+
+/** The page's sentence for a journal line that `analyze` has parsed from the exporter's log. */
+export function pageTextOfLogLine(kind: KindName, facts: Readonly<Record<string, string>>): string {
+  const typed = Object.entries(facts).map(([name, value]) => [name, /^\d+$/.test(value) ? Number(value) : value])
+  return pageText(entry(kind, Object.fromEntries(typed) as never)) ?? ''
+}
+
+/**
+ * Looks up the kind of journal entry by a log line's `msg`. Returns undefined if the line is not a journal entry, or if
+ * its kind has no fixed `msg`.
+ */
+export const kindOf = (message: string): KindName | undefined => byMessage.get(message)
+
+/** Returns undefined if the page does not show this entry. */
+export function pageText({ kind, fields, pageFields }: Entry): string | undefined {
+  const { page }: Kind<never> = kinds[kind]
+  const text = page({ ...fields, ...pageFields } as never)
+  return text && capitalize(text)
+}
+
+export function isMilestone({ kind }: Entry): boolean {
+  return kinds[kind].isMilestone
+}
+
+interface Lost {
+  readonly kind: MemberKind
+  readonly member: string
+  readonly cause: LossCause
+  readonly losses: number
+  /** ISO 8601. */
+  readonly lost_at: string
+}
+
+interface OfBroker {
+  readonly broker: number
+}
+
+interface OfTurn {
+  readonly servers: string
+  readonly holder: string
+}
+
+interface Unavailable {
+  readonly leaderless: number
+  readonly unreachable_leader: number
+  readonly topics: string
+}
+
+/**
+ * Rewrites `orders (2), bills (1), 3 more` as `2 of orders, 1 of bills, 3 more topics`. A single topic becomes just its
+ * name.
+ */
+function topicsText(topics: string): string {
+  const parts = topics.split(', ')
+  if (parts.length === 1) return topics.replace(/ \(\d+\)$/, '')
+  const partText = (part: string): string => {
+    const more = /^(\d+) more$/.exec(part)?.[1]
+    return more === undefined ? part.replace(/^(\S+) \((\d+)\)$/, '$2 of $1') : count(Number(more), 'more topic')
+  }
+  return parts.map(partText).join(', ')
+}
+
+const maxAwaitedBrokers = 3
+
+/** Rewrites `broker 1 (2), broker 3 (5)` as `2 for broker 1, 5 for broker 3`. Of many brokers, names the most awaited. */
+function waitingText(partitions: string): string {
+  const all = [...partitions.matchAll(/(broker \d+) \((\d+)\)/g)].map(([, broker = '', number]) => ({
+    broker,
+    number: Number(number),
+  }))
+  const named =
+    all.length > maxAwaitedBrokers ? all.toSorted((a, b) => b.number - a.number).slice(0, maxAwaitedBrokers) : all
+  const others = all.length > named.length ? [`others for ${count(all.length - named.length, 'more broker')}`] : []
+  return [...named.map(({ broker, number }) => `${number} for ${broker}`), ...others].join(', ')
+}
+
+function withPartitions(text: string) {
+  return ({ partitions }: { readonly partitions: number }): string =>
+    partitions === 0 ? text : `${text} (${count(partitions, 'partition')})`
+}
+
+function withUnwritable(text: string) {
+  return ({ unwritable }: { readonly unwritable?: number }): string =>
+    unwritable === undefined
+      ? text
+      : `${text}, but writes with acks=all still fail in ${count(unwritable, 'partition')}`
+}
+
+interface OfQuorum {
+  readonly kind: QuorumKind
+}
+
+interface OfVoters extends OfQuorum {
+  /** `broker` if the voters are combined nodes, so that such a node has one name on the page. */
+  readonly noun?: string
+}
+
+const voterNoun = ({ kind, noun }: OfVoters): string => noun ?? (kind === 'zookeeper' ? 'server' : 'controller')
+
+const quorums = { zookeeper: 'ZooKeeper', kraft: 'KRaft' } as const satisfies Record<QuorumKind, string>
+
+interface Voters extends OfQuorum {
+  readonly serving?: number
+  readonly voters?: number
+  readonly majority?: number
+}
+
+/** Appends the voter counts, as in `ZooKeeper: quorum is back (2 of 3 voters serve, 2 needed)`. A single voter gets `ofOnlyVoter` instead. */
+function withVoters(text: string, ofOnlyVoter?: string) {
+  return ({ kind, serving, voters, majority }: Voters): string => {
+    if (voters === 1 && ofOnlyVoter !== undefined)
+      return `the only ${kind === 'kraft' ? 'controller' : 'ZooKeeper server'} ${ofOnlyVoter}`
+    const verb = serving === 1 ? 'serves' : 'serve'
+    const all = voters === undefined ? [] : [count(voters, 'voter')]
+    // No voter serves without a leader, even if some respond. `0 of 3` would read as if all were down.
+    const counted = serving === undefined || serving === 0 ? all : all.map((total) => `${serving} of ${total} ${verb}`)
+    const shown = [
+      ...(serving === 0 ? ['no leader'] : []),
+      ...counted,
+      ...(majority === undefined ? [] : [`${majority} needed`]),
+    ]
+    return `${quorums[kind]}: ${text}${shown.length === 0 ? '' : ` (${shown.join(', ')})`}`
+  }
+}
+
+/** Builds sentences such as `ZooKeeper server zk1:2181 does not answer (hung)`. */
+function ofServer(subject: string, predicate: string) {
+  return ({ address, reason }: { readonly address: string; readonly reason?: string }): string =>
+    `${subject} ${address} ${predicate}${reason === undefined ? '' : ` (${reason})`}`
+}

@@ -1,0 +1,112 @@
+/**
+ * Journal entries about the followed server logs: unreadable or truncated files, and severe events, with rate limits.
+ */
+import type { Instant } from '../../model/time/instant.ts'
+import type { LogEvent } from '../../model/facts/log-event.ts'
+import type { LogFile } from '../../model/facts/logs.ts'
+import type { State } from '../../engine/store.ts'
+import { logNews } from '../../engine/tracking/transitions.ts'
+import { entry, type Entry } from './kinds.ts'
+import { LoggedState } from './logged-state.ts'
+
+/**
+ * The maximum number of log files that are reported in one update. A glob may match thousands of files, and a disk
+ * failure makes all of them unreadable at once.
+ */
+const maxFiles = 5
+/** Only events of these severities are logged, the worst first. */
+const loggedSeverities = ['critical', 'major'] as const
+type LoggedSeverity = (typeof loggedSeverities)[number]
+/**
+ * The maximum number of events that are logged per minute for each severity. Further events are only counted, because
+ * the servers' own logs already have them.
+ *
+ * The first critical event of each type is logged even beyond this limit. Otherwise an event that repeats for a
+ * thousand partitions could hide a different event.
+ */
+const maxEventsPerMinute = 10
+const minuteMs = 60_000
+/** An event older than this is not logged, because it comes from a backlog of old lines. `analyze` still shows it. */
+const maxEventAgeMs = 60_000
+const maxTextLength = 300
+
+export class LogsJournal {
+  /** By path, the last logged failure of each unreadable file. */
+  readonly #logged = new LoggedState()
+  #minuteStart = -Infinity
+  readonly #inMinute: Record<LoggedSeverity, number> = { critical: 0, major: 0 }
+  readonly #suppressed: Record<LoggedSeverity, number> = { critical: 0, major: 0 }
+  /** Names of the critical events that were logged in this minute. */
+  readonly #criticalNames = new Set<string>()
+
+  entries(before: State, after: State): readonly Entry[] {
+    const news = logNews(before, after)
+    if (news === undefined) return []
+    return [
+      ...this.#fileEntries(news.files),
+      ...truncationEntries(news.truncated),
+      ...this.#eventEntries(news.events, after.at),
+    ]
+  }
+
+  #fileEntries(files: readonly LogFile[]): readonly Entry[] {
+    const entries = files.flatMap(({ path, up, failure = 'it cannot be read' }) => {
+      if (!this.#logged.hasChanged(path, up ? '' : failure)) return []
+      return [up ? entry('log_file_read', { file: path }) : entry('log_file_unread', { file: path, reason: failure })]
+    })
+    // Forget files that the glob no longer matches.
+    this.#logged.retainOnly(new Set(files.map(({ path }) => path)))
+    return capped(entries)
+  }
+
+  #eventEntries(events: readonly LogEvent[], at: Instant): readonly Entry[] {
+    const entries = at.mono - this.#minuteStart < minuteMs ? [] : this.#nextMinute(at.mono)
+    const isLogged = (event: LogEvent): boolean =>
+      event.at !== undefined && Math.abs(at.wall - event.at) <= maxEventAgeMs
+    for (const severity of loggedSeverities) {
+      for (const event of events) {
+        if (event.severity !== severity || !isLogged(event)) continue
+        if (this.#hasRoomFor(severity, event)) entries.push(eventEntry(severity, event))
+        else this.#suppressed[severity]++
+      }
+    }
+    return entries
+  }
+
+  #hasRoomFor(severity: LoggedSeverity, { event }: LogEvent): boolean {
+    const isFirst = severity === 'critical' && !this.#criticalNames.has(event)
+    if (isFirst) this.#criticalNames.add(event)
+    return this.#inMinute[severity]++ < maxEventsPerMinute || isFirst
+  }
+
+  #nextMinute(nowMs: number): Entry[] {
+    const entries: Entry[] = []
+    for (const severity of loggedSeverities) {
+      const events = this.#suppressed[severity]
+      this.#inMinute[severity] = this.#suppressed[severity] = 0
+      if (events === 0) continue
+      entries.push(entry(`more_${severity}_events`, { severity, events }))
+    }
+    this.#minuteStart = nowMs
+    this.#criticalNames.clear()
+    return entries
+  }
+}
+
+function truncationEntries(truncated: readonly LogFile[]): readonly Entry[] {
+  return capped(truncated.map(({ path, truncations }) => entry('log_file_truncated', { file: path, truncations })))
+}
+
+function capped(entries: readonly Entry[]): readonly Entry[] {
+  if (entries.length <= maxFiles) return entries
+  const files = entries.length - maxFiles
+  const rest = entry('more_log_files', { files })
+  return [...entries.slice(0, maxFiles), rest]
+}
+
+function eventEntry(severity: LoggedSeverity, { event, component, at, file, text }: LogEvent): Entry {
+  const time = at === undefined ? '' : new Date(at).toISOString()
+  const short = text.length > maxTextLength ? `${text.slice(0, maxTextLength)}...` : text
+  const fields = { event, severity, component, at: time, file, text: short }
+  return entry(`${severity}_event`, fields)
+}

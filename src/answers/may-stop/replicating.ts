@@ -1,0 +1,37 @@
+/**
+ * The premise of may-stop that the remaining replicas are replicating. The ISR does not prove that: Kafka keeps a
+ * follower that copies nothing in the ISR for up to 45 s, or indefinitely while its partitions are idle, and may elect
+ * it leader.
+ */
+import { sharedLeadership } from '../../engine/questions/what-if/shared-isrs.ts'
+import type { Effects } from '../../engine/questions/what-if/without.ts'
+import { degradedAdvice } from '../advice/replication-faults.ts'
+import { areLogEndsWithheld, isProgressKnown } from '../../engine/subjects/partitions/stalled-writes.ts'
+import { assumes, holds, type Evidence, type Objection, type Question } from '../../engine/questions/what-if/objections.ts'
+
+export function areOthersReplicating(question: Question, { faultyReplica }: Effects): Evidence {
+  const { situation, running } = question
+  const isKnown = isProgressKnown(situation, running)
+  const isUnreadable = !situation.sources.has('offsets') || areLogEndsWithheld(situation)
+  const doubt: Objection | undefined = isUnreadable || isKnown ? undefined : { cause: 'progress_unknown' }
+  // The caller can accept the first objection, so it must not hide the others.
+  const found = [aboutToBeOnlyCopy(question), faultyReplica ?? doubt]
+  const objections = found.filter((objection) => objection !== undefined)
+  if (objections.length > 0) return { objections }
+  return isKnown ? holds : assumes('offsets_unread')
+}
+
+/**
+ * Objects to stopping a leader that its followers cannot fetch from, while its ISRs are still full. The leader may
+ * shrink them to itself between the answer and the stop.
+ */
+function aboutToBeOnlyCopy({ situation, running }: Question): Objection | undefined {
+  const advice = degradedAdvice(situation).find(
+    ({ broker, obstacle }) => running.has(broker) && obstacle?.kind === 'soon_only_copy',
+  )
+  if (advice === undefined) return undefined
+  const { broker } = advice
+  const table = situation.judgement.partitions
+  const partitions = table && sharedLeadership(table, broker)
+  return partitions && { cause: 'soon_only_copy', brokers: [broker], partitions }
+}

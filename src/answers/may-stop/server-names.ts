@@ -1,0 +1,86 @@
+/**
+ * Resolves the names that callers of may-stop use (broker id, rack, host, ZooKeeper server, controller, Kubernetes pod)
+ * to the servers of the cluster.
+ */
+import { parseAddressText } from '../../model/helpers/address.ts'
+import { namespaceIn } from '../../model/facts/pod-hosts.ts'
+import { stopOf, type Stop } from '../../model/records/turns.ts'
+import type { State } from '../../engine/store.ts'
+import {
+  areAllHostsKnown,
+  areNamesFinal,
+  lacksQuorumAddresses,
+  serverHosts,
+  serverNames,
+  type NamedServer,
+} from '../../engine/questions/servers/names.ts'
+
+/** The query keys that are options, not server names. */
+export const optionKeys: ReadonlySet<string> = new Set(['accept', 'force', 'turn', 'reason', 'holder'])
+
+/** Whether a server of the cluster runs on this host. undefined if the hosts of some servers are not known. */
+export function runsServer(state: State, host: string): boolean | undefined {
+  if (serverNames(state).some((server) => isAt(server, host))) return true
+  return areAllHostsKnown(state) ? false : undefined
+}
+
+/** Whether a name that matches no server now may match one later. */
+export function mayLearnNames(state: State): boolean {
+  return !areNamesFinal(state)
+}
+
+/** Matches a host name: `kafka-2` also matches `kafka-2.kafka.svc`, and `[fd00::2]` matches `fd00::2`. */
+function isAt({ host }: NamedServer, value: string): boolean {
+  return host !== '' && (host === value || `[${host}]` === value || host.startsWith(`${value}.`))
+}
+
+/** Resolves the names in a query. `missing` has the names that match no server. */
+export function namedServers(
+  state: State,
+  query: URLSearchParams,
+): { readonly stop: Stop; readonly missing: readonly string[] } {
+  const servers = serverNames(state)
+  const isNamed = (server: NamedServer, kind: string, value: string): boolean => {
+    const { id, myid, rack, address } = server
+    const isHost = isAt(server, value)
+    if (kind === 'host') return isHost
+    if (kind === 'rack') return rack === value
+    if (server.kind !== kind) return false
+    return id === value || (kind !== 'broker' && (isHost || address === value || myid?.toString() === value))
+  }
+  // Report an unknown query key as missing. If it were ignored, a typo could silently leave a server out of the check.
+  const found = [...query]
+    .filter(([key]) => !optionKeys.has(key))
+    .map(([kind, value]) => ({
+      name: `${kind} ${value}`,
+      matches: servers.filter((server) => isNamed(server, kind, value)),
+    }))
+  return {
+    stop: stopOf(found.flatMap(({ matches }) => matches)),
+    missing: found.filter(({ matches }) => matches.length === 0).map(({ name }) => name),
+  }
+}
+
+/** The cluster's hosts that belong to a pod. A host name without a namespace matches the pod in any namespace. */
+export function hostsOfPod(state: State, pod: string, namespace: string): readonly string[] {
+  const isOfPod = (host: string): boolean => {
+    const labels = host.toLowerCase().split('.')
+    return labels[0] === pod && (namespaceIn(host) ?? namespace) === namespace
+  }
+  return serverHosts(state).filter(isOfPod)
+}
+
+/** Whether the host name says in which Kubernetes namespace the host is. */
+export function namesNamespace(host: string): boolean {
+  return namespaceIn(host) !== undefined
+}
+
+/**
+ * Whether a cluster whose servers are not all known may have pods in this namespace. It has none if all its addresses,
+ * including the bootstrap servers, name other namespaces.
+ */
+export function mayRunIn(state: State, namespace: string): boolean {
+  if (lacksQuorumAddresses(state)) return true
+  const hosts = [...state.bootstrapServers.map((address) => parseAddressText(address).host), ...serverHosts(state)]
+  return hosts.length === 0 || hosts.some((host) => (namespaceIn(host) ?? namespace) === namespace)
+}

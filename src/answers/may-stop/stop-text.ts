@@ -1,0 +1,587 @@
+/**
+ * The sentences of may-stop: for each premise, assumption and objection, and for the whole answer.
+ */
+import type { StopVerdict } from './may-stop.ts'
+import { degradedAdvice, stopsBroker } from '../advice/replication-faults.ts'
+import { minIsrAge } from '../../engine/subjects/partitions/min-isr-age.ts'
+import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
+import {
+  acceptableReasons,
+  ruleOf,
+  type Assumption,
+  type Cause,
+  type Objection,
+  type PremiseName,
+  type StopReason,
+} from '../../engine/questions/what-if/objections.ts'
+import { listHas } from '../../model/helpers/int-lists.ts'
+import { heldTurns, isSameServer, serversText, type Turn, type TurnServer } from '../../model/records/turns.ts'
+import { brokers, count, list, capitalize, truncate, durationText, withoutControlCharacters } from '../../model/text/text.ts'
+import type { State } from '../../engine/store.ts'
+import { presenceOf } from '../../engine/subjects/brokers/presence.ts'
+import { degradedClause, replicaLagSuffix } from '../advice/replication-clauses.ts'
+import { isImpaired, type Doubt } from '../../engine/subjects/brokers/standing.ts'
+import { grantAdvice } from '../../model/text/acl-advice.ts'
+import { mayBeHybrid } from '../../engine/subjects/quorum/controller-response.ts'
+import { isQuorumNeeded } from '../../engine/questions/migration/phase.ts'
+import { obstacleText, restartCautions } from './migration-text.ts'
+import { migrationOf } from '../../engine/questions/migration/phase.ts'
+import { isSingleNode } from '../../engine/questions/servers/controllers.ts'
+
+export const premiseTexts: Readonly<Record<PremiseName, string>> = {
+  servers: 'each broker answers, is known to be down, or may stop either way',
+  metadata: 'leaders and ISRs are current',
+  'min-isr': 'min.insync.replicas is known',
+  replicas: 'every partition that is served keeps a leader and enough in-sync replicas',
+  replicating: 'the remaining replicas are replicating',
+  copies: 'a running broker keeps a complete copy of every partition',
+  topics: 'no topic is hidden from this exporter',
+  failover: 'a quorum can elect other leaders',
+  majority: 'every quorum keeps its majority',
+  election: 'the remaining ZooKeeper servers can elect a leader',
+  connections: 'every broker can still connect to a server of its quorum',
+  coordinators: 'no group, transaction or share coordinator is loading',
+  reassignments: 'no replica on these brokers is being reassigned',
+  started: 'no broker is starting',
+  migration: 'the stop does no harm to the migration to KRaft',
+  faults: 'no other fault puts this stop in doubt',
+  turn: 'no other turn conflicts with this stop',
+}
+
+export interface Sentence {
+  readonly text: string
+  /** The flag, ACL or setting that would supply the missing fact or end the objection. */
+  readonly todo?: string | undefined
+}
+
+const describeCluster = grantAdvice('Describe on the cluster')
+const listControllers = 'List each controller in --kafka.controller.'
+const allowConf = "Add conf to ZooKeeper's 4lw.commands.whitelist, or let the exporter read /zookeeper/config."
+
+export const assumptionTexts: Readonly<Record<Assumption, Sentence>> = {
+  quorum_refused: { text: 'the exporter is not authorized to describe the KRaft quorum', todo: describeCluster },
+  controller_refused: { text: 'the controller denies the request that would show that it acts', todo: describeCluster },
+  quorum_not_watched: { text: 'the KRaft quorum is not watched', todo: 'Remove --no-source.quorum.' },
+  quorum_idle: {
+    text: 'before Kafka 3.3, DescribeQuorum does not distinguish a dead voter from an idle one',
+    todo: listControllers,
+  },
+  quorum_migrating: {
+    text: 'the KRaft controller responds, but brokers in ZooKeeper mode cannot describe its quorum',
+    todo: listControllers,
+  },
+  quorum_hidden: {
+    text: 'during the migration, nothing in this setup shows whether the KRaft controllers work',
+    todo: listControllers,
+  },
+  migration_finalized: {
+    text: 'the migration to KRaft is assumed to be finalized',
+    todo: 'If a controller still has zookeeper.metadata.migration.enable=true, keep a majority of ZooKeeper running.',
+  },
+  controller_settings_unread: {
+    text: "this restart can begin the migration, and it is not known whether every controller has the brokers' settings",
+    todo: "First run check --migration, and compare the properties that it prints with each controller's config file.",
+  },
+  no_topics: {
+    text: "there is no topic whose configs could prove ZooKeeper's quorum",
+    todo: 'Set --zookeeper.server.',
+  },
+  equal_weights: {
+    text: "ZooKeeper's groups and weights cannot be read, so a plain majority is assumed",
+    todo: allowConf,
+  },
+  election_ports: {
+    text: "this stop starts an election, and nothing shows whether the other servers reach each other's election ports",
+    todo: 'Restart the leader last: a follower that cannot rejoin reveals a blocked port while the quorum still works.',
+  },
+  broker_settings_unread: {
+    text: 'the broker configs are not known, so they are assumed to agree',
+    todo: grantAdvice('DescribeConfigs on the cluster'),
+  },
+  coordinators_unread: {
+    text: 'it is not known whether a coordinator is loading',
+    todo: 'Remove --no-source.coordinators.',
+  },
+  offsets_unread: {
+    text: 'offsets cannot be read, so the replicas in the ISR are assumed to be replicating',
+    todo: `If --no-source.offsets is set, remove it. Otherwise an ACL may be missing. ${grantAdvice('Describe on the topics')}`,
+  },
+  reassignments_unread: {
+    text: 'reassignments cannot be listed, so one that began before the exporter started would be missed',
+    todo: describeCluster,
+  },
+}
+
+/** The phrases from which the sentence for an objection is built. */
+interface Phrases {
+  readonly state: State
+  readonly objection: Objection
+  /** For example `orders-0 and 3 more`. */
+  readonly partitions: string
+  readonly brokers: string
+  readonly quorum: string
+  /** Chooses the singular or the plural form, by the number of partitions or of brokers. */
+  readonly ofPartitions: (singular: string, plural: string) => string
+  readonly ofBrokers: (singular: string, plural: string) => string
+  readonly groups: string
+}
+
+const keepDisk = 'A restart with the same disk is safe; an empty or a new disk loses these records.'
+
+const onlyCopy = (phrases: Phrases): Sentence => ({
+  text: `${phrases.brokers} ${phrases.ofBrokers('holds', 'hold')} a complete copy of ${phrases.partitions}, and no other running broker does`,
+  todo: keepDisk,
+})
+
+const cutOff = (phrases: Phrases): Sentence => {
+  const setting = phrases.objection.setting ?? 'configuration'
+  const lacks =
+    phrases.objection.quorum === 'kraft'
+      ? 'does not list every controller that could become leader'
+      : 'lists no other server that is serving'
+  return {
+    text: `${phrases.brokers} would be cut off from ${phrases.quorum}: ${phrases.ofBrokers('its', 'their')} ${setting} ${lacks}`,
+    todo: `List every server in ${setting}.`,
+  }
+}
+
+const ofMigration = ({ state, objection }: Phrases): Sentence => obstacleText(objection.migration ?? 'loading', state)
+
+const sentences: Readonly<Record<Cause, (phrases: Phrases) => Sentence>> = {
+  not_probed: (phrases) => ({
+    text: `the exporter cannot probe ${phrases.brokers}`,
+    todo: "Check the exporter's credentials, and that it can reach every advertised address. Until then, check the ISRs yourself before you use --force.",
+  }),
+  unreachable: (phrases) => ({
+    text: `the exporter cannot reach ${phrases.brokers}, and Kafka has not confirmed that ${phrases.ofBrokers('it is', 'they are')} down`,
+    todo: `${phrases.ofBrokers('It', 'They')} may still serve clients: check the process and the network path.`,
+  }),
+  no_metadata: () => ({ text: 'the exporter has no current leaders and ISRs' }),
+  no_isr: () => ({ text: 'this service does not report which replicas are in sync' }),
+  old_metadata: () => ({ text: 'leaders and ISRs could not be read again in time' }),
+  min_isr_unread: (phrases) => ({
+    text: `min.insync.replicas${phrases.objection.partitions ? ` of ${phrases.partitions}` : ''} has not been read`,
+  }),
+  min_isr_refused: (phrases) => ({
+    text: `min.insync.replicas of ${phrases.partitions} cannot be read`,
+    todo: grantAdvice('DescribeConfigs on the topics'),
+  }),
+  min_isr_not_watched: () => ({ text: 'min.insync.replicas is not read', todo: 'Remove --no-source.configs.' }),
+  old_settings: () => ({ text: 'min.insync.replicas could not be read again in time' }),
+  leaderless: (phrases) => ({ text: `${phrases.partitions} would have no leader${phrases.groups}` }),
+  unwritable: (phrases) => ({ text: `${phrases.partitions} would reject writes${phrases.groups}` }),
+  catching_up: (phrases) => ({
+    text: `${phrases.partitions} ${phrases.ofPartitions('rejects', 'reject')} writes until ${phrases.brokers} ${phrases.ofBrokers('has', 'have')} caught up`,
+  }),
+  single_replica: (phrases) => ({
+    text: `${phrases.partitions} ${phrases.ofPartitions('has', 'have')} no other replica${phrases.groups}`,
+  }),
+  strict_min_isr: (phrases) => ({
+    text: `${phrases.partitions} ${phrases.ofPartitions('accepts', 'accept')} writes with acks=all only while every replica is in sync, and from Kafka 3.7 on consumers get no new records either${phrases.groups}`,
+  }),
+  offline_replicas: (phrases) => ({
+    text: `${phrases.partitions} would reject writes during the restart, because other replicas are in offline log directories${phrases.groups}`,
+  }),
+  silent_replica: (phrases) => ({
+    text: `${phrases.brokers} ${phrases.ofBrokers('does', 'do')} not answer, and could be elected leader of ${phrases.partitions}`,
+  }),
+  faulty_replica: (phrases) => ({
+    text: `${phrases.brokers} is in the ISR of ${phrases.partitions} and could be elected leader, but replication does not work there`,
+    todo: 'Follow the next steps on the status page first.',
+  }),
+  stalled: (phrases) => ({
+    text: `writes to ${phrases.partitions} are stalled, so a remaining replica may not be replicating`,
+  }),
+  canary_failing: (phrases) => ({
+    text: `the canary fails on ${phrases.brokers}, so a remaining replica may not be working`,
+  }),
+  progress_unknown: () => ({ text: 'no current offsets show that the remaining replicas are replicating' }),
+  soon_only_copy: (phrases) => ({
+    text: `no follower fetches from ${phrases.brokers}, which is about to have the only complete copy of ${phrases.partitions}`,
+    todo: keepDisk,
+  }),
+  only_copy: onlyCopy,
+  only_replica: (phrases) => ({
+    text: `${phrases.brokers} ${phrases.ofBrokers('holds', 'hold')} the only replica of ${phrases.partitions}`,
+    todo: keepDisk,
+  }),
+  only_copy_serving: (phrases) => ({
+    text: `${phrases.partitions} ${phrases.ofPartitions('has', 'have')} no other complete copy, and would have no leader during the restart`,
+    todo: keepDisk,
+  }),
+  last_readable_copy: (phrases) => ({
+    text: `every complete copy of ${phrases.partitions} is in an offline log directory, so ${phrases.brokers} may have all that is left`,
+    todo: keepDisk,
+  }),
+  last_running_copy: (phrases) => ({
+    text: `${phrases.partitions} ${phrases.ofPartitions('is', 'are')} offline, and ${phrases.brokers} may have the only complete copy on a running broker`,
+    todo: keepDisk,
+  }),
+  copies_unknown: (phrases) => ({
+    text: `the ISRs are not current, so ${phrases.brokers} may hold the only complete copy of a partition`,
+    todo: keepDisk,
+  }),
+  hidden_topics: () => ({
+    text: 'Kafka hides topics from this exporter',
+    todo: grantAdvice('Describe on all topics'),
+  }),
+  no_failover: () => ({ text: 'failover is impossible until the controller and its quorum work again' }),
+  quorum_unanswered: (phrases) => ({
+    text: `${phrases.quorum} may have lost its majority: a broker does not respond to requests that need it`,
+    todo: watchQuorum(phrases),
+  }),
+  controller_silent: (phrases) => ({
+    text: 'the active controller does not respond to requests, so it may elect no leaders',
+    todo: mayBeHybrid(phrases.state)
+      ? ['The brokers are migrating to KRaft: check the KRaft controllers.', watchQuorum(phrases) ?? []]
+          .flat()
+          .join(' ')
+      : "Check the controller's log.",
+  }),
+  controller_unread: () => ({ text: 'the active controller has not responded in time' }),
+  quorum_electing: (phrases) => ({ text: `${phrases.quorum} has no leader with a caught-up majority at the moment` }),
+  quorum_refused: (phrases) => ({
+    text: `nothing proves that ${phrases.quorum} has its majority`,
+    todo: `Set --zookeeper.server, or add an ACL. ${grantAdvice('DescribeConfigs on the topics')}`,
+  }),
+  quorum_unread: (phrases) => ({
+    text: `nothing recent proves that ${phrases.quorum} has its majority`,
+    todo: watchQuorum(phrases),
+  }),
+  quorum_in_doubt: (phrases) => ({
+    text: `${phrases.brokers} ${phrases.ofBrokers('does', 'do')} not answer, Kafka has not removed ${phrases.ofBrokers('it', 'them')}, and nothing proves that ${phrases.quorum} has its majority`,
+    todo: watchQuorum(phrases),
+  }),
+  voters_unknown: (phrases) => ({
+    text: 'the voters of the KRaft quorum are not known, and too many possible voters would be down',
+    todo: assumptionTexts[phrases.state.sources.has('quorum') ? 'quorum_refused' : 'quorum_not_watched'].todo,
+  }),
+  margin_unknown: (phrases) => ({
+    text: `it is not known which servers of ${phrases.quorum} are voting`,
+    todo:
+      phrases.objection.quorum === 'kraft'
+        ? watchQuorum(phrases)
+        : 'List each server in --zookeeper.server, and allow mntr.',
+  }),
+  voter_silent: (phrases) => ({ text: `another server of ${phrases.quorum} has just stopped responding` }),
+  voters_unconfirmed: () => assumptionTexts.quorum_idle,
+  weights_unknown: () => ({
+    text: "a ZooKeeper server is already down, and the ensemble's groups and weights cannot be read",
+    todo: allowConf,
+  }),
+  quorum_loss: (phrases) => ({ text: `${phrases.quorum} would lose its majority${lagging(phrases)}` }),
+  quorum_needs_it: (phrases) => ({
+    text: `${phrases.quorum} has no majority, and needs every running server to regain it`,
+    todo: 'Start the servers that are down first.',
+  }),
+  small_quorum: ({ quorum, state, objection }) => ({
+    text: `${quorum} has no server to spare${objection.quorum !== 'zookeeper' || migrationOf(state) === undefined ? '' : ', and the migration to KRaft still needs it'}`,
+  }),
+  cut_off: cutOff,
+  always_cut_off: cutOff,
+  loading: (phrases) => ({
+    text: `${coordinators(phrases)} is still loading the state of groups or transactions`,
+  }),
+  load_unconfirmed: (phrases) => ({
+    text: `${coordinators(phrases)} has not confirmed yet that it has loaded its partitions`,
+  }),
+  moving: (phrases) => ({ text: `Kafka is reassigning ${phrases.partitions}` }),
+  starting: (phrases) => ({ text: `${phrases.brokers} ${phrases.ofBrokers('is', 'are')} still starting` }),
+  open_fault: ({ objection: { clause = '', brokers: ids }, brokers: names }) => ({
+    text: ids === undefined ? clause : `this stop relies on ${names} (${clause})`,
+  }),
+  migration: ofMigration,
+  migration_unchecked: ofMigration,
+  migration_repair: () => ({
+    text: 'partitions can be unavailable until the last broker in ZooKeeper mode is back in KRaft mode',
+  }),
+  turn: (phrases) => ({
+    text: `a turn (restart lock) is held for ${phrases.objection.brokers?.length ? phrases.brokers : 'another server'}, and the two stops must not overlap`,
+    todo: holders(phrases.state),
+  }),
+  terminating: ({ objection: { pods = [] } }) => ({
+    text: `${pods.length === 1 ? `pod ${list(pods)} is` : `pods ${list(pods)} are`} terminating, and the stops must not overlap`,
+  }),
+  certificate_rejected: () => ({
+    text: "another server's TLS certificate is not valid, and a failover needs new connections to that server",
+    todo: 'Renew the certificate, and reload the key store.',
+  }),
+  pods_unread: () => ({
+    text: "the servers' pods cannot be read from Kubernetes, so one of them may be terminating",
+    todo: 'Check that the exporter reaches the API server, and may get, list and watch pods.',
+  }),
+}
+
+function coordinators({ objection, brokers: names }: Phrases): string {
+  return objection.brokers === undefined ? 'a coordinator' : `the coordinator on ${names}`
+}
+
+/** Suggests the flag that lets the exporter watch the quorum's servers, unless that flag is already set. */
+function watchQuorum({ state, objection }: Phrases): string | undefined {
+  if (objection.quorum === 'zookeeper') {
+    return state.sources.has('zookeeper')
+      ? undefined
+      : 'Set --zookeeper.server, so that the exporter watches ZooKeeper.'
+  }
+  return quorumServers(state, 'kraft').length > 0 || isSingleNode(state) ? undefined : listControllers
+}
+
+function lagging({ state, objection }: Phrases): string {
+  const voters = objection.quorum === 'kraft' ? (state.judgement.quorums.get('kraft')?.lagging ?? []) : []
+  if (voters.length === 0) return ''
+  return voters.length === 1
+    ? `, as voter ${list(voters)} has not caught up`
+    : `, as voters ${list(voters)} have not caught up`
+}
+
+function holders({ turns }: State): string {
+  const held = heldTurns(turns)
+  const remedy = held.every(({ eviction }) => eviction !== undefined)
+    ? 'If the pod is not evicted, its turn ends within seconds.'
+    : 'If a turn was abandoned, release it with may-stop --release SERVER.'
+  return `Held: ${list(held.map(turnText))}. ${remedy}`
+}
+
+function turnText({ servers, holder, reason, until }: Turn): string {
+  const why = reason === undefined ? '' : ` (${withoutControlCharacters(truncate(reason, 100))})`
+  return `${serversText(servers)} by ${withoutControlCharacters(truncate(holder, 60))}${why} until ${instantText(until.wall)}`
+}
+
+/**
+ * Warns the caller if another caller also has a turn for the same server. The server's next restart ends both turns, so
+ * whichever caller stops the server second would do so without a turn.
+ */
+export function sharedTurns(turns: readonly Turn[], taken: Turn): readonly string[] {
+  const isShared = (server: TurnServer): boolean =>
+    ['running', 'down'].includes(server.phase) && taken.servers.some((mine) => isSameServer(mine, server))
+  const others = turns.filter(({ holder, servers }) => holder !== taken.holder && servers.some(isShared))
+  if (others.length === 0) return []
+  const ended = others.length === 1 ? 'both turns' : 'all these turns'
+  return [
+    `Another turn covers the same server: ${list(others.map(turnText))}. The next restart ends ${ended}, so ask again before a second stop.`,
+  ]
+}
+
+/**
+ * If the objections are about servers that were stopped during a turn, names those turns. Returns nothing if there is
+ * also a `turn` objection, because that objection's sentence already names the callers that hold the turns.
+ */
+function turnsOfAbsent({ turns }: State, objections: readonly Objection[]): readonly string[] {
+  if (objections.some(({ cause }) => cause === 'turn')) return []
+  const isMissed = ({ kind, id }: TurnServer): boolean =>
+    objections.some(({ missing = [], brokers: ids = [], quorum }) => {
+      if (kind === 'broker') return [...missing, ...ids].includes(Number(id))
+      return quorum === (kind === 'controller' ? 'kraft' : 'zookeeper')
+    })
+  const isAbsent = ({ phase }: TurnServer): boolean => phase === 'down' || phase === 'catching_up'
+  const found = turns.filter(({ servers }) => servers.some((server) => isAbsent(server) && isMissed(server)))
+  return found.length === 0 ? [] : [`Stopped in a turn: ${list(found.map(turnText))}.`]
+}
+
+/** Includes the date, because a turn can last for days. */
+function instantText(wallMs: number): string {
+  return `${new Date(wallMs).toISOString().slice(0, 19)}Z`
+}
+
+const quorumNames = { zookeeper: 'ZooKeeper', kraft: 'the controller quorum' } as const
+
+/** Their remedies need access to the quorum's servers. */
+const quorumReasons: readonly StopReason[] = ['quorum', 'unproven-quorum', 'cut-off']
+
+/** Leaves out a remedy that the service does not offer, and an ACL that Kafka has not asked for. */
+export function assumptionText({ judgement: { service, access } }: State, assumption: Assumption): Sentence {
+  const sentence = assumptionTexts[assumption]
+  const isUnreadWithoutDenial =
+    (assumption === 'broker_settings_unread' && (access.brokerConfigs ?? 0) === 0) ||
+    (assumption === 'reassignments_unread' && access.reassignments !== 1)
+  if (isUnreadWithoutDenial) return { text: sentence.text }
+  const isOutOfReach = ['quorum_idle', 'quorum_migrating', 'quorum_hidden', 'no_topics', 'equal_weights'].includes(
+    assumption,
+  )
+    ? service.isManaged || !service.hasQuorum
+    : service.hidesInternals &&
+      ['quorum_refused', 'broker_settings_unread', 'reassignments_unread'].includes(assumption)
+  return isOutOfReach ? { text: sentence.text } : sentence
+}
+
+export function objectionText(state: State, objection: Objection): Sentence {
+  const { brokers: ids = [], quorum = 'kraft', groups = 0 } = objection
+  const { first = 0, count: number = 0 } = objection.partitions ?? {}
+  const layout = state.judgement.partitions?.layout
+  const topic = truncate(layout?.topics[layout.topicOf[first] ?? -1]?.name ?? '', 100)
+  const sentence = sentences[objection.cause]({
+    state,
+    objection,
+    partitions: `${topic}-${layout?.partition[first] ?? 0}${number > 1 ? ` and ${number - 1} more` : ''}`,
+    brokers: brokers(ids),
+    quorum: quorumNames[quorum],
+    ofPartitions: (singular, plural) => (number === 1 ? singular : plural),
+    ofBrokers: (singular, plural) => (ids.length === 1 ? singular : plural),
+    groups: groups === 0 ? '' : `, and ${count(groups, 'consumer group')} could not commit`,
+  })
+  const { reason } = ruleOf(objection)
+  const { isManaged, hasQuorum } = state.judgement.service
+  const isOutOfReach = isManaged ? quorumReasons.includes(reason) : !hasQuorum && reason === 'unproven-quorum'
+  return isOutOfReach ? { text: sentence.text } : sentence
+}
+
+function listed(state: State, objections: readonly Objection[]): string {
+  return `${objections.map((objection) => objectionText(state, objection).text).join('; ')}.`
+}
+
+function todos(state: State, objections: readonly Objection[]): readonly string[] {
+  return [...new Set(objections.flatMap((objection) => objectionText(state, objection).todo ?? []))]
+}
+
+/** The `--accept` values that cover these objections. undefined if any objection cannot be accepted. */
+export function reasonsToAccept(objections: readonly Objection[]): readonly StopReason[] | undefined {
+  const reasons = [...new Set(objections.map((objection) => ruleOf(objection).reason))]
+  return reasons.every((reason) => acceptableReasons.includes(reason)) ? reasons : undefined
+}
+
+export function acceptFlags(reasons: readonly StopReason[]): string {
+  return reasons.map((reason) => `--accept=${reason}`).join(' ')
+}
+
+export function canWait({ against }: StopVerdict): boolean {
+  return !against.some((objection) => ruleOf(objection).isLasting === true)
+}
+
+/** A single node that does not respond has no other voters to ask about. */
+function worthSaying(state: State, objections: readonly Objection[]): readonly Objection[] {
+  if (state.judgement.reachable !== false || !isSingleNode(state)) return objections
+  const others = objections.filter(({ cause }) => cause !== 'margin_unknown')
+  return others.length > 0 ? others : objections
+}
+
+export function answerText(state: State, verdict: StopVerdict): string {
+  if (verdict.answer === 'yes') return [yesText(state, verdict), ...restartCautions(state, verdict.stop)].join(' ')
+  const { answer } = verdict
+  const against = worthSaying(state, verdict.against)
+  const refusal = canWait(verdict) ? 'Not yet' : 'No'
+  const opening = `${answer === 'unknown' ? 'Not known' : refusal}: ${listed(state, against)}`
+  return [
+    opening,
+    ...missingReplicas(state, against),
+    ...turnsOfAbsent(state, against),
+    ...todos(state, against),
+    ...overrideText(verdict),
+  ].join(' ')
+}
+
+export function forcedText(state: State, { against, accepted, advised }: StopVerdict): string {
+  const all = [...against, ...accepted, ...advised]
+  return [`Forced, although ${listed(state, all)}`, ...diskWarning(all)].join(' ')
+}
+
+function yesText(state: State, { stop, accepted, advised }: StopVerdict): string {
+  const costs = [
+    ...(advised.length > 0
+      ? [
+          `The next steps recommend this ${shutdownWarning(state, [...stop.brokers]).length > 0 ? 'stop' : 'restart'}, although ${listed(state, advised)}`,
+        ]
+      : []),
+    ...(accepted.length > 0 ? [`You accept: ${listed(state, accepted)}`, ...diskWarning(accepted)] : []),
+  ]
+  const ids = [...stop.brokers]
+  const shutdown = shutdownWarning(state, ids)
+  if (costs.length + shutdown.length > 0) return ['Yes.', ...costs, ...shutdown].join(' ')
+  const { health, replication, quorums } = state.judgement
+  const nothingWorse = 'Yes. This stop makes nothing worse.'
+  if (ids.length === 0) {
+    const kind = stop.zookeepers.size > 0 ? 'zookeeper' : 'kraft'
+    if (!isQuorumNeeded(state, kind)) return 'Yes. No failover needs these servers now.'
+    return quorums.get(kind)?.available === false ? nothingWorse : 'Yes. The other servers keep their majority.'
+  }
+  const isDegraded = (id: number): boolean => degradedAdvice(state).some(({ broker }) => broker === id)
+  if (ids.every((id) => presenceOf(state, id) === 'down' && !isDegraded(id))) {
+    return `Yes. ${capitalize(brokers(ids))} ${ids.length === 1 ? 'is' : 'are'} already down.`
+  }
+  const isStalled = (state.judgement.stalls?.rows.length ?? 0) > 0 || degradedAdvice(state).length > 0
+  const isHealthy =
+    !isStalled && health?.leaderless === 0 && health.unreachableLeader === 0 && replication?.underMinIsr === 0
+  if (!isHealthy) return nothingWorse
+  return state.judgement.service.replication === 'shared'
+    ? 'Yes. Other brokers can take over every partition from the shared storage.'
+    : 'Yes. Every partition keeps a leader and accepts writes.'
+}
+
+/** A clean shutdown flushes every log, so it never finishes on a disk that hangs. */
+function shutdownWarning(state: State, ids: readonly number[]): readonly string[] {
+  if (state.judgement.service.isManaged) return []
+  return degradedAdvice(state).flatMap((advice) => {
+    const stop = ids.includes(advice.broker) ? advice.steps.find(stopsBroker) : undefined
+    if (stop === undefined) return []
+    const how =
+      stop.action === 'kill'
+        ? 'Use kill -9: a clean shutdown would hang.'
+        : 'If its disk hangs, so does a clean shutdown: then use kill -9.'
+    return [`${capitalize(degradedClause(advice))}. ${how}`]
+  })
+}
+
+function diskWarning(objections: readonly Objection[]): readonly string[] {
+  return objections.some((objection) => ruleOf(objection).reason === 'only-copy') ? [keepDisk] : []
+}
+
+/**
+ * Says how to override a refusal. Names the applicable `--accept` values, even if other objections would still block
+ * the stop.
+ */
+function overrideText({ against }: StopVerdict): readonly string[] {
+  // Every stop gets this objection, so advising --force would make it a habit that also overrides a lost majority.
+  if (against.some(({ cause }) => cause === 'no_isr'))
+    return ["may-stop cannot confirm any stop on this service: use the service's own health check."]
+  const rules = against.map(ruleOf)
+  if (rules.some(({ reason, isLasting }) => isLasting === true && !acceptableReasons.includes(reason))) {
+    return ['Waiting does not change this, and only --force overrides it.']
+  }
+  const reasons = acceptableReasons.filter((reason) => rules.some((rule) => rule.reason === reason))
+  if (reasons.length === 0) return []
+  const isAll = reasonsToAccept(against) !== undefined
+  return [
+    isAll
+      ? `To proceed anyway: ${acceptFlags(reasons)}.`
+      : `With ${acceptFlags(reasons)}, other reasons would still block the stop.`,
+  ]
+}
+
+type Absence = Doubt | 'offline' | 'behind'
+
+const absences: Readonly<Record<Absence, readonly [singular: string, plural: string]>> = {
+  silent: ['does not answer', 'do not answer'],
+  unregistered: ['is not registered with the cluster', 'are not registered with the cluster'],
+  restarted: ['has only just come back', 'have only just come back'],
+  impaired: ['is degraded', 'are degraded'],
+  offline: ['has an offline log directory', 'have offline log directories'],
+  behind: ['is not in sync yet', 'are not in sync yet'],
+}
+
+/** Explains why the partitions in these objections are already short of in-sync replicas. */
+function missingReplicas(state: State, objections: readonly Objection[]): readonly string[] {
+  const offline = state.judgement.partitions?.offline
+  const absenceOf = new Map<number, Absence>()
+  for (const { missing = [], partitions } of objections) {
+    for (const id of missing) {
+      const isOffline = offline !== undefined && listHas(offline, partitions?.first ?? -1, id)
+      const broker = state.judgement.brokers.get(id)
+      const doubt = isImpaired(broker?.degraded) ? 'impaired' : broker === undefined ? 'silent' : broker.doubt
+      absenceOf.set(id, doubt ?? (isOffline ? 'offline' : 'behind'))
+    }
+  }
+  return Object.entries(absences).flatMap(([absence, [singular, plural]]) => {
+    const ids = [...absenceOf].filter(([, found]) => found === absence).map(([id]) => id)
+    if (ids.length === 0) return []
+    const lags = absence === 'behind' ? replicaLagSuffix(state).trim() : ''
+    return [lags === '' ? `${capitalize(brokers(ids))} ${ids.length === 1 ? singular : plural}.` : lags]
+  })
+}
+
+/** Says how old the topic configs are. It is added to a yes that takes no turn, because that uses cached configs. */
+export function settingsAge(state: State): readonly string[] {
+  const age = minIsrAge(state)
+  if (age?.isOld !== true) return []
+  return [
+    `Topic configs were read up to ${durationText(Math.round(age.ms / 1_000))} ago; taking the turn reads them again.`,
+  ]
+}

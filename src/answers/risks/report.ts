@@ -1,0 +1,126 @@
+/**
+ * Lists what would make the next failure worse, worst first, each with its effect and its fix. Also says what could not
+ * be checked, so that an empty list is not mistaken for a safe cluster.
+ */
+import { brokers, count, fullList } from '../../model/text/text.ts'
+import type { State } from '../../engine/store.ts'
+import type { Loss } from '../../engine/questions/what-if/margins.ts'
+import type { Affected, RiskName, RiskSeverity } from '../../engine/questions/risks/kinds.ts'
+import { riskGaps, risksOf, type Risk } from '../../engine/questions/risks/risks.ts'
+import { marginDoubts } from '../../engine/questions/what-if/tolerance.ts'
+import {
+  fixesOf,
+  fixOnService,
+  noPlan,
+  type FixStep,
+  type LinkedStep,
+  type Reassignment,
+  type ReviewOptions,
+} from './fix-steps.ts'
+import { riskText, type RiskText } from './risk-text.ts'
+
+export type { FixStep, Reassignment, ReviewOptions }
+
+export interface RiskStatus extends RiskName, Affected, RiskText {
+  readonly severity: RiskSeverity
+}
+
+export interface BrokerLoss extends Loss {
+  readonly broker: number
+}
+
+export interface RiskReport {
+  /** The fixes of all risks, in a safe order. Each risk's `fix` refers to them by number, from 1. */
+  readonly steps: readonly FixStep[]
+  readonly reassignment: Reassignment
+  /** undefined without current metadata. */
+  readonly risks: readonly RiskStatus[] | undefined
+  /** What could not be checked, as sentences. */
+  readonly unchecked: readonly string[]
+  /** The brokers whose failure would affect clients now, worst first. undefined: unknown. */
+  readonly losses: readonly BrokerLoss[] | undefined
+  /** Why a failure may cost more than `losses` says, as sentences. */
+  readonly lossDoubts: readonly string[]
+}
+
+export function riskReportOf(state: State, options: ReviewOptions = {}): RiskReport {
+  const risks = risksOf(state)
+  if (risks === undefined) {
+    return {
+      risks: undefined,
+      steps: [],
+      reassignment: noPlan('the exporter has no current metadata of the cluster'),
+      unchecked: ['The exporter has no current metadata of the cluster.'],
+      losses: undefined,
+      lossDoubts: [],
+    }
+  }
+  const { steps, reassignment } = fixesOf(
+    state,
+    new Map(risks.map(({ kind, detail }) => [kind, detail.names])),
+    options,
+  )
+  return {
+    risks: risks.map((risk) => statusOf(risk, steps, state)),
+    steps: steps.map(({ step }) => step),
+    reassignment,
+    unchecked: uncheckedOf(state),
+    losses: lossesOf(state),
+    lossDoubts: lossDoubtsOf(state),
+  }
+}
+
+function statusOf(found: Risk, steps: readonly LinkedStep[], { judgement }: State): RiskStatus {
+  const { kind, scope, risk, severity, detail } = found
+  const text = riskText(found, judgement.brokers.size)
+  const numbers = steps.flatMap(({ fixes }, index) => (fixes.includes(kind) ? [index + 1] : []))
+  const see = numbers.length === 0 ? '' : ` See step${numbers.length === 1 ? '' : 's'} ${fullList(numbers)}.`
+  return {
+    ...text,
+    kind,
+    scope,
+    risk,
+    severity,
+    names: detail.names,
+    fix: fixOnService(judgement.service, kind, detail.names, text.fix) + see,
+  }
+}
+
+function uncheckedOf(state: State): readonly string[] {
+  const { unreadTopics, unreadBrokers, isQuorumSizeUnknown, areRacksUnknown } = riskGaps(state)
+  const { access, coordinator, service } = state.judgement
+  const unread = (number: number, what: string, denied = 0): string | false =>
+    number > 0 &&
+    `The configs of ${count(number, what)} are not known${denied > 0 ? ': the exporter lacks the ACL DescribeConfigs' : ''}.`
+  const quorumHint = coordinator === 'kraft' || service.isManaged ? '' : ' Set --zookeeper.server.'
+  return [
+    unread(unreadTopics, 'topic', access.topicConfigs),
+    unread(unreadBrokers, 'broker', access.brokerConfigs),
+    (access.hiddenTopics ?? 0) > 0 && 'ACLs may hide topics from the exporter.',
+    isQuorumSizeUnknown && `The size of the quorum is not known.${quorumHint}`,
+    areRacksUnknown && 'No broker sets broker.rack, so it is not known which brokers can fail together.',
+  ].filter((text) => text !== false)
+}
+
+function lossesOf({ judgement: { margins } }: State): readonly BrokerLoss[] | undefined {
+  if (margins === undefined) return undefined
+  const losses = [...margins.losses]
+    .map(([broker, loss]) => ({ broker, ...loss }))
+    .filter(({ leaderless, unwritable = 0 }) => leaderless + unwritable > 0)
+  if (losses.length === 0 && !margins.complete) return undefined
+  return losses.sort(
+    (a, b) => b.leaderless - a.leaderless || (b.unwritable ?? 0) - (a.unwritable ?? 0) || a.broker - b.broker,
+  )
+}
+
+/** Why a broker failure may cost more than the margins say, as sentences. */
+export function lossDoubtsOf(state: State): readonly string[] {
+  if (state.judgement.brokers.size === 1) return []
+  const { impaired, isQuorumUnknown, losesQuorum } = marginDoubts(state)
+  return [
+    impaired.length > 0 && `The replicas on degraded ${brokers(impaired)} may be unable to take over.`,
+    isQuorumUnknown && 'A failover needs the quorum, and it is not known whether the quorum works.',
+    losesQuorum &&
+      'The failure of a broker that is also a controller would lose the quorum, so nothing would fail over.',
+  ].filter((doubt) => doubt !== false)
+}

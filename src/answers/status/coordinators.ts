@@ -1,0 +1,76 @@
+/** The wording for consumer groups and transactions that are stalled, and for coordinators that are loading. */
+import { code } from '../advice/sentences.ts'
+import type { KafkaTools } from '../advice/commands.ts'
+import { groupBy } from '../../model/helpers/group-by.ts'
+import { offsetsTopic } from '../../model/facts/groups.ts'
+import { shellWord } from '../../model/text/shell.ts'
+import { brokers, count, nameText, truncate } from '../../model/text/text.ts'
+import type { BlockedPartition } from '../../model/facts/transactions.ts'
+import type { ShownFault } from '../../engine/tracking/faults/faults.ts'
+import type { StalledGroup } from '../../engine/subjects/groups/stalled-groups.ts'
+import type { Wording } from './finding.ts'
+
+export function stalledGroupTexts(all: readonly StalledGroup[]): readonly Wording[] {
+  return [...groupBy(all, ({ cause }) => cause)].map(([cause, groups]) => stalledGroups(cause, groups))
+}
+
+const keepRunning = 'Wait, and do not restart a broker that is loading: the next coordinator would have to start over.'
+
+function stalledGroups(cause: StalledGroup['cause'], groups: readonly StalledGroup[]): Wording {
+  const names = groups.slice(0, 3).map(({ id }) => nameText(id))
+  const more = groups.length > names.length ? ', ...' : ''
+  const [are, their] = groups.length === 1 ? ['is', 'its'] : ['are', 'their']
+  const stalled = `${count(groups.length, 'consumer group')} ${are} stalled (${names.join(', ')}${more})`
+  const partitions = `${their} partition${groups.length === 1 ? '' : 's'} of __consumer_offsets`
+  switch (cause) {
+    case 'unwritable':
+      return { text: `${stalled}: ${partitions} cannot be written.` }
+    case 'loading': {
+      const loading = [...new Set(groups.flatMap(({ loadingBroker }) => loadingBroker ?? []))]
+      const where = loading.length === 0 ? '' : ` on ${brokers(loading)}`
+      return { text: `${stalled}: ${their} coordinator${where} is still loading offsets.`, advice: keepRunning }
+    }
+    case 'not_loaded': {
+      const advice =
+        "If the stall lasts, search the coordinator's log for a failed load, then move the leadership of that partition."
+      return { text: `${stalled}: the leader of ${partitions} does not act as coordinator.`, advice }
+    }
+  }
+}
+
+export function stalledTransactionsText({ stalled, all }: ShownFault<'transactions_stalled'>['detail']): Wording {
+  const share = stalled === all ? 'Transactions' : `About ${Math.ceil((stalled / all) * 100)} % of all transactions`
+  return { text: `${share} are stalled: ${stalled} of ${all} partitions of __transaction_state cannot be written.` }
+}
+
+export function slowLoadTexts(faults: readonly ShownFault<'coordinator_loading'>[]): readonly Wording[] {
+  return [...groupBy(faults, ({ detail }) => detail)].map(([kind, loads]) => {
+    const where = brokers(loads.flatMap((load) => load.brokers))
+    if (kind === 'share') {
+      const text = `The share coordinator on ${where} does not respond, and is probably still loading: its share groups wait.`
+      return { text, advice: keepRunning }
+    }
+    const clients = kind === 'group' ? 'consumer groups' : 'transactional producers'
+    return { text: `The ${kind} coordinator on ${where} is still loading: its ${clients} wait.`, advice: keepRunning }
+  })
+}
+
+export function hangingTransactionText(
+  [worst, ...others]: readonly BlockedPartition[],
+  tools: KafkaTools,
+): readonly Wording[] {
+  if (worst === undefined) return []
+  const { topic, partition, start, transactionalId, isCompleted } = worst
+  const where = `${topic}-${partition}${others.length === 0 ? '' : ` and ${count(others.length, 'other partition')}`}`
+  const which = transactionalId === undefined ? 'a transaction' : `transaction ${truncate(transactionalId, 60)}`
+  const text =
+    topic === offsetsTopic
+      ? `Consumer groups with offsets in ${where} cannot start: ${which} is hanging.`
+      : `Consumers with isolation.level=read_committed are blocked on ${where}: ${which} is hanging.`
+  const command = `${tools.command('kafka-transactions.sh')} abort --topic ${shellWord(topic)} --partition ${partition} --start-offset ${start}`
+  // Age alone proves nothing: a prepared transaction of a two-phase commit never times out.
+  const look = isCompleted
+    ? 'Its coordinator has finished it, so it may be committed in other partitions.'
+    : 'First confirm it with kafka-transactions.sh find-hanging, and rule out a prepared two-phase commit.'
+  return [{ text, advice: `${look} To abort the transaction and discard its records, run: ${code(command)}.` }]
+}

@@ -1,0 +1,190 @@
+/**
+ * Failover records in their public form, for the status page and `/api/v1/failovers`: a title, a timeline and the
+ * impact on clients.
+ */
+import { groupBy } from '../../model/helpers/group-by.ts'
+import { count, list, records, capitalize, truncate, durationText } from '../../model/text/text.ts'
+import type { Failover } from '../../engine/tracking/failovers/failovers.ts'
+import { exitClauseOf, lossVerbOf, memberEvents, serverName, type TimelineEvent } from '../incidents/loss-text.ts'
+import type { LossCause, LostMember } from '../../engine/tracking/failovers/server-loss.ts'
+import type { ExitCause } from '../../engine/subjects/brokers/exit-causes.ts'
+import { controllerIdAt } from '../../engine/questions/servers/controllers.ts'
+import type { Situation } from '../../engine/situation.ts'
+import { stableAfterMs, type FailureRun } from '../../engine/tracking/failovers/failure-runs.ts'
+import type { Wording } from './finding.ts'
+
+/**
+ * One failover in the public JSON. Times are ISO 8601. A time is absent if the event has not happened or was not seen.
+ */
+export interface FailoverStatus {
+  readonly from: string
+  readonly until?: string | undefined
+  readonly text: string
+  readonly steps: readonly FailoverStep[]
+  /** The impact on clients as a sentence. Empty if the impact was negligible. */
+  readonly costText: string
+  readonly cost: {
+    readonly unwritable: number
+    readonly unwritableMs: number
+    /** Experimental: a rough estimate of the records that clients did not write. It is not data loss. */
+    readonly unwrittenRecords: number
+    readonly groups: readonly string[]
+  }
+  readonly dataLoss?: FailoverDataLossStatus | undefined
+  readonly members: readonly FailoverMemberStatus[]
+}
+
+export interface FailoverStep {
+  readonly at: string
+  /** Seconds since the failover began. */
+  readonly afterSeconds: number
+  readonly text: string
+}
+
+export interface FailoverDataLossStatus {
+  readonly at: string
+  readonly records: number
+  readonly topics: readonly { readonly topic: string; readonly records: number }[]
+}
+
+export interface FailoverMemberStatus {
+  readonly kind: 'broker' | 'zookeeper' | 'controller'
+  readonly id: string
+  readonly cause: LossCause
+  readonly reason?: ExitCause | undefined
+  readonly losses: number
+  readonly lostAt: string
+  readonly givenUpAt?: string | undefined
+  readonly electedAt?: string | undefined
+  readonly backAt?: string | undefined
+  readonly overAt?: string | undefined
+  /** The server did not return: the cluster no longer expects it. */
+  readonly isRemoved?: boolean | undefined
+}
+
+const iso = (wallMs: number): string => new Date(wallMs).toISOString()
+const isoOf = (wallMs: number | undefined): string | undefined => (wallMs === undefined ? undefined : iso(wallMs))
+
+/** Converts failover records to their public form, newest first. `situation` gives controllers their node ids. */
+export function failoversOf(failovers: readonly Failover[], situation?: Situation): readonly FailoverStatus[] {
+  const withNodeIds = (record: Failover): Failover => ({
+    ...record,
+    members: record.members.map((member) => {
+      const nodeId = situation && member.kind === 'controller' ? controllerIdAt(situation, member.id) : undefined
+      return { ...member, nodeId: nodeId?.toString() }
+    }),
+  })
+  return failovers
+    .toReversed()
+    .map(withNodeIds)
+    .map((record) => ({
+      from: iso(record.from),
+      until: isoOf(record.until),
+      text: titleOf(record),
+      steps: stepsOf(record),
+      costText: costText(record),
+      cost: record.cost,
+      dataLoss: record.dataLoss && { ...record.dataLoss, at: iso(record.dataLoss.at) },
+      members: record.members.map(
+        ({ kind, id, cause, reason, losses, lostAt, givenUpAt, electedAt, backAt, overAt, isRemoved }) => ({
+          kind,
+          id,
+          cause,
+          reason,
+          losses,
+          lostAt: iso(lostAt),
+          givenUpAt: isoOf(givenUpAt),
+          electedAt: isoOf(electedAt),
+          backAt: isoOf(backAt),
+          overAt: isoOf(overAt),
+          ...(isRemoved === true && { isRemoved }),
+        }),
+      ),
+    }))
+}
+
+/** The title of a failover, such as `Broker 1 and broker 2 crashed`. Servers with the same cause share a clause. */
+function titleOf({ members }: Failover): string {
+  // A clean stop is claimed for each server and each time, so those servers share a clause only if their counts agree.
+  const keyOf = (member: LostMember): string =>
+    member.cause === 'clean_stop' ? `${member.losses}${exitClauseOf(member)}` : member.cause
+  return capitalize([...groupBy(members, keyOf).values()].map(clauseOf).join('; '))
+}
+
+function clauseOf(members: readonly LostMember[]): string {
+  const cause = members[0]?.cause ?? 'unknown'
+  const brokersFirst = [
+    ...members.filter(({ kind }) => kind === 'broker'),
+    ...members.filter(({ kind }) => kind !== 'broker'),
+  ]
+  const maxLosses = Math.max(...members.map(({ losses }) => losses))
+  // A server at its connection limit closes connections too.
+  const mayRun = cause === 'unknown' && members.every(({ lastReason }) => lastReason === 'closed')
+  const isUnregistered = members.every((member) => member.isUnregistered === true)
+  const isMixed = members.some(({ earlierCauses = [] }) =>
+    earlierCauses.some((earlier) => (earlier === 'clean_stop') !== (cause === 'clean_stop')),
+  )
+  const verb = mayRun ? 'stopped responding' : lossVerbOf({ cause: isMixed ? 'unknown' : cause, isUnregistered })
+  const why = members.map(exitClauseOf).find((clause) => clause !== '') ?? ''
+  return `${list(brokersFirst.map(serverName))} ${verb}${maxLosses > 1 ? ` ${maxLosses} times` : ''}${why}`
+}
+
+function stepsOf(failover: Failover): readonly FailoverStep[] {
+  const { from, members, quorumElectedAt, controllerElectedAt, quorumLostMs, until, dataLoss } = failover
+  const withoutQuorum = count(Math.round(quorumLostMs / 1_000), 'second')
+  const steps: readonly TimelineEvent[] = [
+    ...members.flatMap(memberEvents),
+    [dataLoss?.at, 'data loss: committed records are gone'],
+    [quorumElectedAt, 'the quorum has a new leader'],
+    [controllerElectedAt, 'another broker is the controller'],
+    [quorumLostMs > 0 ? until : undefined, `recovered; there was no quorum for ${withoutQuorum}`],
+  ]
+  return steps
+    .flatMap(([at, text]) => (at === undefined ? [] : [{ at, text }]))
+    .sort((a, b) => a.at - b.at)
+    .filter((step, i, all) => !all.slice(0, i).some(({ at, text }) => text === step.text && step.at - at < 1_000))
+    .map(({ at, text }) => ({ at: iso(at), afterSeconds: Math.max(0, Math.round((at - from) / 100) / 10), text }))
+}
+
+function lossText({ records: lost, topics }: NonNullable<Failover['dataLoss']>): string {
+  return `${records(lost)} of ${list(topics.map(({ topic }) => truncate(topic, 60)))} ${lost === 1 ? 'was' : 'were'} lost`
+}
+
+function costText({ cost, dataLoss, coordinatorLoadMs = 0 }: Failover): string {
+  const { unwritable, unwritableMs, groups } = cost
+  const texts = [
+    ...(dataLoss ? [lossText(dataLoss)] : []),
+    ...(unwritableMs >= 500
+      ? [
+          `writes were affected for ${durationText(Math.round(unwritableMs / 1_000))} (${count(unwritable, 'partition')}${unwritable > 1 ? ' at the peak' : ''})`,
+        ]
+      : []),
+    ...(groups.length > 0 ? [`${count(groups.length, 'consumer group')} stalled`] : []),
+    ...(coordinatorLoadMs >= 1_000
+      ? [`coordinators were loading for ${durationText(Math.round(coordinatorLoadMs / 1_000))}`]
+      : []),
+  ]
+  return capitalize(list(texts))
+}
+
+/** A failover in one line: `Broker 1 crashed. Writes were affected for 18 s (1 partition). Recovered after 35 s.` */
+export function failoverLine({ from, until, text, costText: cost, members, dataLoss }: FailoverStatus): string {
+  const back = dataLoss === undefined ? 'Recovered' : 'Serving again'
+  const ending = members.some(({ isRemoved }) => isRemoved) ? 'Ended with a removal from the cluster' : back
+  const over = until && `${ending} after ${durationText(Math.round((Date.parse(until) - Date.parse(from)) / 1_000))}`
+  return [text, cost, over].flatMap((part) => (part ? [`${part}.`] : [])).join(' ')
+}
+
+export function crashLoopText({ broker, failures, firstAt, lastAt, failedStartAt }: FailureRun): Wording {
+  const span = durationText(Math.round((lastAt - firstAt) / 1_000))
+  const clause = `broker ${broker} has failed ${failures} times in ${span}, and may fail again.`
+  const hint =
+    failedStartAt === undefined
+      ? 'memory limits, long GC pauses, a liveness probe or the network'
+      : 'its last start failed'
+  return {
+    text: capitalize(clause),
+    whileServing: `Serving, but ${clause}`,
+    advice: `Look for the cause in the logs of broker ${broker} and its host: ${hint}. Until it has been up for ${stableAfterMs / 60_000} minutes, run may-stop before you restart another broker.`,
+  }
+}

@@ -1,0 +1,107 @@
+/** Turns the faults into the findings of the status page, sorts them by severity and chooses the headline. */
+import { asFlag, type OptionName } from '../../model/text/option-names.ts'
+import { problemsOf, type ProblemKind } from '../advice/next-steps.ts'
+import { idsOf, type Step } from '../advice/recovery.ts'
+import { adviceOf } from '../advice/step-text.ts'
+import type { State } from '../../engine/store.ts'
+import { faultsOf, shownFaults } from '../../engine/tracking/faults/faults.ts'
+import { runbookOf } from '../../engine/tracking/faults/kinds.ts'
+import { worstFirst, type Finding, type TypedFinding } from './finding.ts'
+import { largestOutageFirst } from './headline-order.ts'
+import { marginSuffix } from './margin-text.ts'
+import { leadingKinds, noticesOf, trailingKinds } from './notice-text.ts'
+import { findingOf } from './problem-text.ts'
+import { remarksOf } from './remarks.ts'
+import { servingText } from '../advice/replication-clauses.ts'
+
+const maxFindings = 20
+
+/** The findings, worst first. Within one severity, causes come before their effects. */
+export function findingsOf(state: State, option = asFlag): readonly TypedFinding[] {
+  const found = [...ofFaults(state, option), ...remarksOf(state)]
+  const isCalm = found.every(({ severity }) => severity === 'note')
+  return worstFirst([...found, ...(isCalm ? lostMargin(state) : [])]).slice(0, maxFindings)
+}
+
+/** Another fault usually says why the margin is used up. None does while a broker that has just returned is unproven. */
+function lostMargin(state: State): readonly TypedFinding[] {
+  return faultsOf(state, ['no_broker_margin'])
+    .filter(({ holds }) => holds === true)
+    .map(({ kind, severity }) => ({
+      kind,
+      severity,
+      text: `${servingText(state)}.${marginSuffix(state)}`,
+      advice: 'Do not restart brokers until the redundancy is back.',
+      runbook: runbookOf(kind),
+    }))
+}
+
+function ofFaults(state: State, option: OptionName): readonly TypedFinding[] {
+  const leading = noticesOf(state, leadingKinds, option)
+  const trailing = withoutRepeatedAddress(noticesOf(state, trailingKinds, option))
+  const problems = problemsOf(state)
+  if (leading.some(({ kind }) => kind === 'no_access')) {
+    return [...leading.map((finding) => withStartSteps(state, finding, option)), ...trailing]
+  }
+  const plain = problems.map((problem) => findingOf(state, problem, false, option))
+  const isDoubt = ({ kind, severity }: TypedFinding): boolean =>
+    severity === 'critical' || severity === 'unknown' || kind === 'min_isr_unread' || kind === 'cannot_connect'
+  const serves = ![...plain, ...trailing].some(isDoubt)
+  const worded = serves ? problems.map((problem) => findingOf(state, problem, true, option)) : plain
+  const ordered = largestOutageFirst(state, withoutRepeatedSteps(worded))
+  const notices = serves ? trailing.map((each) => ({ ...each, text: each.whileServing ?? each.text })) : trailing
+  // Maintenance comes last, so that it never hides another warning.
+  const isPlanned = ({ kind }: TypedFinding): boolean => kind === 'maintenance'
+  return [...leading, ...ordered.filter((finding) => !isPlanned(finding)), ...notices, ...ordered.filter(isPlanned)]
+}
+
+/** The finding about unprobed leaders has the first address problem as its cause, with the same advice. */
+function withoutRepeatedAddress(notices: readonly TypedFinding[]): readonly TypedFinding[] {
+  if (!notices.some(({ kind }) => kind === 'leaders_unprobed')) return notices
+  const first = notices.find(({ kind }) => kind === 'address_wrong')
+  return notices.filter((notice) => notice !== first)
+}
+
+/** If the exporter has no access because of a total outage, the advice is to start the brokers. */
+function withStartSteps(state: State, finding: TypedFinding, option = asFlag): TypedFinding {
+  if (finding.kind !== 'no_access') return finding
+  if (!shownFaults(state, ['no_access']).some(({ detail }) => detail.isTotalOutage)) return finding
+  const steps = problemsOf(state).find(({ kind }) => kind === 'cluster_unreachable')?.steps ?? []
+  return { ...finding, advice: adviceOf(steps, state, option), steps }
+}
+
+/** The problems that are the cause of an outage. The outage's finding comes first, and already has their steps. */
+const causes: ReadonlySet<string> = new Set<ProblemKind>([
+  'broker_degraded',
+  'link_broken',
+  'replicas_stuck',
+  'isr_not_expanding',
+  'throttled',
+])
+
+function withoutRepeatedSteps(findings: readonly TypedFinding[]): readonly TypedFinding[] {
+  return findings.map((finding, i) => {
+    const { kind, steps = [] } = finding
+    const hasSteps = ({ severity, steps: said = [] }: TypedFinding): boolean =>
+      severity === 'critical' && steps.every((step) => said.some((other) => isSameStep(step, other)))
+    return causes.has(kind) && findings.slice(0, i).some(hasSteps) ? { ...finding, advice: '', steps: [] } : finding
+  })
+}
+
+function isSameStep(a: Step, b: Step): boolean {
+  return a.action === b.action && a.reason === b.reason && idsOf(a).join() === idsOf(b).join()
+}
+
+export interface Headline {
+  readonly level: Exclude<Finding['severity'], 'note'> | 'ok'
+  readonly summary: string
+  /** Empty if there is nothing to do. */
+  readonly advice: string
+}
+
+export function headlineOf(state: State, findings: readonly Finding[] = findingsOf(state)): Headline {
+  for (const { severity, text, advice } of findings) {
+    if (severity !== 'note') return { level: severity, summary: text, advice }
+  }
+  return { level: 'ok', summary: `${servingText(state)}.${marginSuffix(state)}`, advice: '' }
+}

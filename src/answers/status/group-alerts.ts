@@ -1,0 +1,38 @@
+/** Lists the consumer groups that have an alert. They are shown first, but do not change the level of the cluster. */
+import type { Decisions } from '../../engine/tracking/alert-lifecycle/decisions.ts'
+import { alertKeyOf, isFiring } from '../../engine/tracking/alert-lifecycle/alerts.ts'
+import { groupBy } from '../../model/helpers/group-by.ts'
+import { truncate } from '../../model/text/text.ts'
+import type { State } from '../../engine/store.ts'
+import { severityOf } from '../../engine/tracking/faults/alerts.ts'
+import { verdictOnGroup } from '../../engine/subjects/groups/states.ts'
+import { diagnosisLabels } from './group-diagnosis.ts'
+import type { GroupAlertsStatus } from './status-json.ts'
+
+const maxGroups = 5
+
+export function groupAlertsOf(state: State, { alerts, known }: Decisions): GroupAlertsStatus | undefined {
+  const decided = new Map(known.map((decision) => [alertKeyOf(decision), decision.state]))
+  const open = [...alerts.any, ...alerts.all].flatMap((alert) => {
+    const id = alert.labels['consumergroup']
+    // An alert keeps firing while its group cannot be read, although it then has no decision.
+    const is = decided.get(alertKeyOf(alert)) ?? (isFiring(alert) ? 'firing' : 'inactive')
+    return id === undefined || is === 'inactive'
+      ? []
+      : { id, alert: alert.name, state: is, severity: severityOf(alert), isResolving: alert.holds === false }
+  })
+  if (open.length === 0) return undefined
+  const rank = (each: (typeof open)[number]): number =>
+    4 * Number(each.isResolving) + 2 * Number(each.state === 'pending') + Number(each.severity !== 'critical')
+  open.sort((a, b) => rank(a) - rank(b) || (a.id < b.id ? -1 : 1))
+  const groups = [...groupBy(open, ({ id }) => id).values()].flatMap(([worst]) => worst ?? [])
+  const firing = groups.filter((group) => group.state === 'firing').length
+  const worst = groups.slice(0, maxGroups).map(({ isResolving, ...group }) => ({
+    ...group,
+    id: truncate(group.id),
+    label: isResolving
+      ? 'about to resolve'
+      : diagnosisLabels[verdictOnGroup(state, group.id)?.diagnosis.kind ?? 'unknown'],
+  }))
+  return { firing, pending: groups.length - firing, worst }
+}

@@ -1,0 +1,350 @@
+/** Words the diagnosis of a consumer group: its evidence, and the step that can help. */
+import { isPrintable, tool } from '../advice/commands.ts'
+import type { GroupLimit } from '../../model/settings/group-limits.ts'
+import { membersOf, readsTopics, type Member } from '../../model/facts/groups.ts'
+import { shellWord } from '../../model/text/shell.ts'
+import { count, durationText, nameText, ranges, records, thousands, timeOfDay, truncate } from '../../model/text/text.ts'
+import type { Blockage } from '../../engine/subjects/groups/blockages.ts'
+import type { Breach } from '../../engine/subjects/groups/breaches.ts'
+import {
+  activityOf,
+  type Diagnosis,
+  type DiagnosisKind,
+  type OfPartition,
+  type UnknownReason,
+} from '../../engine/subjects/groups/diagnosis.ts'
+import type { StalledGroup } from '../../engine/subjects/groups/stalled-groups.ts'
+import { pausedMs } from '../../engine/subjects/groups/times.ts'
+import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
+import type { Situation } from '../../engine/situation.ts'
+
+export const diagnosisLabels: Readonly<Record<DiagnosisKind, string>> = {
+  stalled: 'stalled',
+  waiting_for_kafka: 'waiting for Kafka',
+  records_skipped: 'records skipped',
+  offsets_expired: 'offsets expired',
+  not_ready: 'not ready',
+  missing: 'missing',
+  beyond_log_end: 'beyond the log end',
+  consumers_gone: 'consumers gone',
+  rebalancing: 'rebalancing',
+  stuck: 'stuck',
+  open_transaction: 'open transaction',
+  not_committing: 'not committing',
+  too_slow: 'too slow',
+  unread_partitions: 'partitions not read',
+  behind: 'behind',
+  catching_up: 'catching up',
+  unknown: 'unknown',
+  periodic: 'commits periodically',
+  no_consumers: 'no consumers',
+  keeping_up: 'keeping up',
+}
+
+/** Sentences. Either can be empty. */
+export interface DiagnosisText {
+  readonly evidence: string
+  readonly step: string
+}
+
+const said = (evidence: string, step = ''): DiagnosisText => ({ evidence, step })
+const timeText = (ms = 0): string => durationText(Math.round(ms / 1_000))
+const topicText = (topic: string): string => truncate(topic, 60)
+const mayBeWorking = 'A job that commits at checkpoints or in large batches may be working.'
+const forCluster = 'Follow the steps for the cluster first. Until then, restarting the consumers does not help.'
+
+export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): DiagnosisText {
+  if ('offset' in diagnosis) return partitionText(diagnosis, verdict)
+  switch (diagnosis.kind) {
+    case 'stalled':
+      return said(stallText(diagnosis.stall), forCluster)
+    case 'records_skipped':
+      return said(
+        `Kafka deleted unread records of ${topicText(diagnosis.topic)}, so the group ${diagnosis.isInferred ? 'probably ' : ''}misses ${records(diagnosis.records)} or more.`,
+        "If the disks have room, raise the topic's retention until the group has caught up. The consumers log each reset of their position.",
+      )
+    case 'offsets_expired':
+      return said(
+        `Kafka has expired the group's offsets in ${topicText(diagnosis.topic)}, with ${records(diagnosis.records)} unread.`,
+        'Check auto.offset.reset before you start the consumers: latest skips these records, and earliest reads the whole topic again. If the group is retired, ignore it in group.limits.',
+      )
+    case 'not_ready':
+      return said(
+        'Kafka assigns no tasks to this streams group. Usually a source topic or an internal topic is missing or has the wrong number of partitions.',
+        "The application's log names the topic. Check that it exists, and that the application may create its internal topics.",
+      )
+    case 'missing':
+      return said(
+        `Entry ${verdict.expectedBy?.entry ?? 0} of group.limits expects this group, but Kafka shows neither offsets nor working consumers of it.`,
+        'Check that the application runs with this group.id, and that no ACL hides the group from the exporter. If the group is retired, remove it from the entry.',
+      )
+    case 'unread_partitions':
+      return unreadText(diagnosis, verdict)
+    case 'unknown':
+      return said(unknownTexts[diagnosis.reason](diagnosis.partitions, verdict))
+    case 'no_consumers':
+      return noConsumersText(verdict)
+    case 'keeping_up':
+      return said('')
+  }
+}
+
+function partitionText(diagnosis: OfPartition, verdict: GroupVerdict): DiagnosisText {
+  const { kind, topic, partition, partitions, offset, unmovedMs } = diagnosis
+  const { idleMs, rebalancingMs, trend } = activityOf(verdict.use)
+  const name = `${topicText(topic)}-${partition}`
+  const names = partitions === 1 ? name : `${name} and ${count(partitions - 1, 'more partition')}`
+  const failover = diagnosis.beganAtFailover
+    ? " The pause began when the partition's leader or the group's coordinator changed, so the client may not have recovered from that."
+    : ''
+  const unmoved = `${name} has been at offset ${offset} for at least ${timeText(unmovedMs)}.${failover}`
+  const isUnmoved = unmovedMs >= pausedMs
+  const oldest = isUnmoved ? unmoved : `The oldest unread record is in ${name}.`
+  const rates = trend && `The group reads ${rateText(trend.consumed)}, and producers write ${rateText(trend.produced)}.`
+  const offByOne =
+    verdict.totals.readable <= partitions
+      ? ' A lag of one record can also mean that it commits the last offset instead of the next.'
+      : ''
+  const check = (): string =>
+    `Check whether ${consumerText(memberOf(diagnosis, verdict))} hangs, or fails on a record at or after that offset.${offByOne}${connectorHint(verdict)}`
+  switch (kind) {
+    case 'waiting_for_kafka':
+      return said(
+        `${names} ${partitions === 1 ? 'is offline or accepts' : 'are offline or accept'} no writes with acks=all.${alsoStuckText(diagnosis)}`,
+        forCluster,
+      )
+    case 'beyond_log_end':
+      return said(
+        `The log ends before the committed offset in ${names}, so the group can skip new records.`,
+        'Check whether the topic was recreated or has lost records. The runbook for KafkaCommitsBeyondEnd says how to reset the offsets.',
+      )
+    case 'consumers_gone':
+      return said(
+        `The group has no members, and records are waiting in ${names}.`,
+        `Check why its consumers have stopped, or when they run next.${connectorHint(verdict)} If the group is retired, delete it.`,
+      )
+    case 'rebalancing':
+      return said(
+        `The group has been rebalancing for at least ${timeText(rebalancingMs)}, and has committed nothing meanwhile.`,
+        'Look for a consumer that restarts, hangs or exceeds max.poll.interval.ms.',
+      )
+    case 'stuck':
+      return said(
+        partitions === 1 ? unmoved : `${unmoved} In all, ${partitions} of the topic's partitions are stuck.`,
+        check(),
+      )
+    case 'open_transaction':
+      return said(
+        `A transaction is open at the group's offset ${offset} in ${name}, which blocks consumers with read_committed.`,
+        'Check the producer of that transaction.',
+      )
+    case 'not_committing':
+      return said(
+        `No offset has advanced for at least ${timeText(idleMs)}. The oldest unread record is at offset ${offset} of ${name}.${failover}`,
+        `${check()} ${mayBeWorking}`,
+      )
+    case 'too_slow':
+      return said(`${rates ?? ''} ${oldest}`, isUnmoved ? `${check()} ${speedText(verdict)}` : speedText(verdict))
+    case 'catching_up': {
+      const ms = trend && (1_000 * verdict.totals.records) / (trend.consumed - trend.produced)
+      return said(
+        `${rates ?? ''} At this pace it catches up in about ${timeText(ms)}.${isUnmoved ? ` ${unmoved}` : ''}`,
+      )
+    }
+    case 'behind':
+      if (isUnmoved) return said(unmoved, `${check()} ${mayBeWorking}`)
+      if (diagnosis.isInBacklog && trend === undefined)
+        return said(`${oldest} The group is committing there. The next minute shows whether it catches up.`)
+      return trend?.direction === 'steady'
+        ? said(`${oldest} The lag is not falling.`, speedText(verdict))
+        : said(oldest, 'Check whether the consumers are running, or are stuck on a record.')
+    case 'periodic':
+      return said('The group has come back from such a pause before, like a batch job or a job with checkpoints.')
+  }
+}
+
+function alsoStuckText({ topic, alsoStuck }: OfPartition): string {
+  return alsoStuck === undefined
+    ? ''
+    : ` The group is also stuck in ${topicText(topic)}-${alsoStuck}, which is available, so that can have a cause of its own.`
+}
+
+function rateText(perSecond: number): string {
+  return `${records(Math.round(60 * perSecond))} a minute`
+}
+
+/** A partition has only one consumer, except in a share group. */
+function speedText({ group, totals }: GroupVerdict): string {
+  if (group === undefined || group.type === 'share') return 'Speed up the consumers, or add more.'
+  const members = membersOf(group)
+  const idle = members.filter(({ assignment = [] }) => [...assignment].every(([, numbers]) => numbers.length === 0))
+  const hasOneEach = (group.members ?? 0) >= totals.known
+  if (hasOneEach)
+    return 'Speed up the consumers. More of them would stay idle, because the group has one for each partition.'
+  return idle.length > 0 && idle.length < members.length
+    ? `Speed up the consumers, or check the assignor: it leaves ${count(idle.length, 'member')} without a partition, so more consumers would not help.`
+    : 'Speed up the consumers, or add more.'
+}
+
+/** Kafka Connect names a sink's group after its connector. A connector stays RUNNING when its tasks have failed. */
+function connectorHint({ id }: GroupVerdict): string {
+  return id.startsWith('connect-')
+    ? ' If this is a sink of Kafka Connect, check the status of its tasks: a failed task does not restart by itself.'
+    : ''
+}
+
+function noConsumersText({ group, use, totals, topics, isRetired }: GroupVerdict): DiagnosisText {
+  if (use.successor !== undefined)
+    return said(`The id looks generated, and ${nameText(use.successor)} has taken over, so this group raises no alert.`)
+  if (group !== undefined && topics.length === 0 && !readsTopics(group))
+    return said('The group coordinates processes, such as the workers of Kafka Connect. It reads no topics.')
+  return said(
+    totals.deleted > 0 ? `Kafka has deleted ${records(totals.deleted)} beyond the group's last commit.` : '',
+    !isRetired && topics.some(({ isOverLimit }) => isOverLimit)
+      ? 'The exporter has not seen this group in regular use, so it starts no alert. If the group should run, name it exactly in group.limits.'
+      : '',
+  )
+}
+
+function unreadText(
+  { topic, reason, numbers }: Extract<Diagnosis, { kind: 'unread_partitions' }>,
+  verdict: GroupVerdict,
+): DiagnosisText {
+  const which = numbers.length === 0 ? '' : `partition${numbers.length === 1 ? '' : 's'} ${ranges(numbers)} of `
+  const name = `${which}${topicText(topic)}`
+  const ifDropped = which === '' ? ' If the group no longer needs the topic, delete its offsets there.' : ''
+  switch (reason) {
+    case 'unassigned':
+      return said(
+        `No member is assigned ${name}, where records are waiting.`,
+        `Check whether the consumers of that topic are running.${connectorHint(verdict)}${ifDropped}`,
+      )
+    case 'unmoved':
+      return said(
+        `The group commits in other topics, but not in ${name}.`,
+        `Check whether the consumers of that topic are running.${ifDropped}`,
+      )
+    case 'uncommitted':
+      return said(
+        `Records arrive in ${name}, but the group has no committed offset there.`,
+        'Check whether a consumer misses these partitions, as with assign(), or fails on their first record. With auto.offset.reset=latest, a restart skips the waiting records.',
+      )
+  }
+}
+
+const unknownTexts: Readonly<Record<UnknownReason, (partitions: number, verdict: GroupVerdict) => string>> = {
+  unreported: () => 'Its coordinator has not reported its offsets.',
+  lag: (partitions) => `The lag of ${count(partitions, 'partition')} is not known.`,
+  age: () => 'The age of the unread records is not known yet.',
+  no_offsets: () => 'Without committed offsets, a group has no lag.',
+  uncommitted: (partitions) => `No offset is committed in ${count(partitions, 'assigned partition')} with records.`,
+  rebalance: () => 'A rebalance is in progress.',
+  deleted: () =>
+    "Kafka has deleted records beyond the group's last commit. The consumers may have read them first, or may have missed them. The next commit shows which.",
+  trailing: (partitions, { group }) =>
+    group?.type === 'share'
+      ? `Records are waiting in ${count(partitions, 'partition')}, or the group has acknowledged them and its start offset trails. Kafka 4.2 and newer report which.`
+      : `The lag stays at one record in ${count(partitions, 'partition')}. Either the consumer commits the last offset instead of the next, or it is stuck on that record. The next record shows which.`,
+  timestamps: () =>
+    'The unread records have old timestamps. Either the group is behind, or the producer sets old timestamps. The next commits show which.',
+  gap: () => 'Its coordinator has just come back, and the consumers have not committed since.',
+}
+
+function stallText({ offsetsPartition, since, cause }: StalledGroup): string {
+  const why = {
+    unwritable: `__consumer_offsets-${offsetsPartition} accepts no writes`,
+    loading: 'its coordinator is loading the offsets',
+    not_loaded: 'its coordinator has failed to load the offsets',
+  }[cause]
+  return `Cannot commit or rebalance since ${timeOfDay(new Date(since).toISOString())}: ${why}.`
+}
+
+export function memberOf({ topic, partition }: OfPartition, { group }: GroupVerdict): Member | undefined {
+  return group && membersOf(group).find(({ assignment }) => assignment?.get(topic)?.includes(partition) === true)
+}
+
+/** Kafka reports a host as `/10.0.0.7`. */
+export const memberText = ({ clientId, host }: Member): string =>
+  `${nameText(clientId)} at ${nameText(host.slice(host.lastIndexOf('/') + 1))}`
+
+const consumerText = (member: Member | undefined): string =>
+  member === undefined ? 'its consumer' : `the consumer ${memberText(member)}`
+
+export function limitText({ isIgnored, maxLagMs, maxRecords }: GroupLimit): string {
+  if (isIgnored) return 'ignored'
+  // Not rounded, because the user has written it.
+  const time =
+    maxLagMs % 3_600_000 === 0
+      ? `${maxLagMs / 3_600_000} h`
+      : maxLagMs % 60_000 === 0
+        ? `${maxLagMs / 60_000} min`
+        : `${maxLagMs / 1_000} s`
+  return maxRecords === undefined ? time : `${time} or ${records(maxRecords)}`
+}
+
+function blockageText(blockage: Blockage): DiagnosisText {
+  if (blockage.kind === 'stalled') return said(stallText(blockage.stall), forCluster)
+  const { topic, partitions } = blockage
+  const [noun, verb] = partitions.length === 1 ? ['partition', 'is'] : ['partitions', 'are']
+  return said(`Its ${noun} ${ranges(partitions)} of ${topicText(topic)} ${verb} offline.`, forCluster)
+}
+
+export function breachText({ id, limit, verdict, diagnosis, topics, blockage }: Breach): {
+  readonly text: string
+  readonly advice: string
+} {
+  const { evidence, step } = blockage ? blockageText(blockage) : diagnosisText(diagnosis, verdict)
+  const name = `Consumer group ${nameText(id)}`
+  const label = diagnosis.kind === 'stalled' ? 'stalled by Kafka' : diagnosisLabels[diagnosis.kind]
+  const [worst] = topics
+  // A chat message lists the steps of several groups together.
+  const advice = step === '' ? '' : `For ${nameText(id)}: ${step}`
+  if (blockage !== undefined) {
+    const duration = `${timeText(blockage.durationMs)} (limit: ${limitText(limit)})`
+    return { text: `${name} has been blocked by Kafka for ${duration}. ${evidence}`, advice }
+  }
+  if (worst === undefined) return { text: `${name}: ${label}. ${evidence}`, advice }
+  const unread = verdict.topics.reduce(
+    (sum, each) => sum + (each.limit === limit && !each.isAbandoned ? each.records : 0),
+    0,
+  )
+  const lag =
+    worst.ageMs > limit.maxLagMs
+      ? `${timeText(worst.ageMs)} behind in ${topicText(worst.topic)}`
+      : `${thousands(unread)} records behind`
+  const why = diagnosis.kind === 'behind' ? '' : `: ${label}`
+  return { text: `${name} is ${lag} (limit: ${limitText(limit)})${why}. ${evidence}`, advice }
+}
+
+export interface GroupCommand {
+  /** When to run the command, and what it loses. */
+  readonly text: string
+  readonly command: string
+}
+
+/** Only the group's page has these, because their conditions must not be shortened. */
+export function commandsFor(
+  diagnosis: Diagnosis,
+  { id, group }: GroupVerdict,
+  situation: Situation,
+): readonly GroupCommand[] {
+  // Share groups and streams groups have tools of their own.
+  const hasTool = group?.type === 'classic' || group?.type === 'consumer'
+  if (!hasTool || !('topic' in diagnosis) || !isPrintable(id) || !isPrintable(diagnosis.topic)) return []
+  const start = `${tool('kafka-consumer-groups.sh', situation)} --group=${shellWord(id)}`
+  // A job without members, such as Flink's, takes its position from its own checkpoints.
+  if (diagnosis.kind === 'stuck' && diagnosis.isBlocked && group.members !== 0) {
+    const { topic, partition, offset } = diagnosis
+    const text = `If the consumer's log shows that it fails on offset ${offset}, you can skip that record. The group then never processes it. Stop all consumers of the group, and run this with --execute in place of --dry-run:`
+    return [
+      {
+        text,
+        command: `${start} --reset-offsets --topic=${shellWord(`${topic}:${partition}`)} --to-offset ${offset + 1} --dry-run`,
+      },
+    ]
+  }
+  if (diagnosis.kind !== 'unread_partitions' || diagnosis.numbers.length > 0) return []
+  const text =
+    'If the group has dropped the topic on purpose, delete its offsets. The group loses its position there, so a later consumer skips the waiting records or reads all records again:'
+  return [{ text, command: `${start} --delete-offsets --topic=${shellWord(diagnosis.topic)}` }]
+}

@@ -1,0 +1,93 @@
+/** Describes the consumer groups for people, worst first: whether each keeps up, its lag, and the trend of that lag. */
+import { count, list, truncate } from '../../model/text/text.ts'
+import type { State } from '../../engine/store.ts'
+import { groupGaps, judgeGroups } from '../../engine/subjects/groups/states.ts'
+import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
+import { diagnosisLabels, diagnosisText } from './group-diagnosis.ts'
+import { sampleOf, trendOf, type LagSamples, type LagUnit, type Trend } from './lag-history.ts'
+
+// The web views must not import from the engine.
+export { exceeds } from '../../engine/subjects/groups/breaches.ts'
+export { groupDetailOf, type GroupDetail, type PartitionLag, type TopicLag } from '../../engine/subjects/groups/detail.ts'
+export { diagnosisTraits, groupLevels, type GroupLevel } from '../../engine/subjects/groups/diagnosis.ts'
+export type { Lag } from '../../engine/subjects/groups/lag-totals.ts'
+export { labelsOf } from '../../engine/subjects/groups/limits.ts'
+export { entriesInUse } from '../../engine/subjects/groups/states.ts'
+export type { GroupVerdict }
+
+export interface GroupList {
+  /** undefined if the exporter has no current data on groups. */
+  readonly groups: readonly GroupVerdict[] | undefined
+  /** Why groups or their offsets may be missing from the list, as sentences. */
+  readonly gaps: readonly string[]
+}
+
+export function groupListOf(state: State): GroupList {
+  return { groups: judgeGroups(state), gaps: gapsOf(state) }
+}
+
+/** `label` is `NAME=VALUE`, or null for all groups. */
+export function withLabel(groups: readonly GroupVerdict[], label: string | null): readonly GroupVerdict[] {
+  if (label === null) return groups
+  const [name = ''] = label.split('=', 1)
+  return groups.filter(({ limits }) => limits.some(({ labels }) => labels[name] === label.slice(name.length + 1)))
+}
+
+export interface Wording {
+  /** A word or two: `stalled`, `keeping up`. */
+  readonly label: string
+  /** The evidence and the steps, as sentences. Either can be empty. */
+  readonly text: string
+  readonly advice: string
+}
+
+export function wordingOf(verdict: GroupVerdict): Wording {
+  const { diagnosis, also, topics } = verdict
+  // Until Kafka works again, a step for the consumers would contradict the first one.
+  const isKafka = diagnosis.kind === 'stalled' || diagnosis.kind === 'waiting_for_kafka'
+  const texts = [diagnosis, ...(also === undefined ? [] : [also])].map((each) => diagnosisText(each, verdict))
+  const dropped = topics
+    .filter((topic) => topic.isAbandoned && topic.diagnosis === undefined && topic.records > 0)
+    .map(({ topic }) => truncate(topic, 60))
+  const remark = dropped.length === 0 ? '' : `No member reads ${list(dropped)} any more.`
+  const joined = (sentences: readonly string[]): string => [...new Set(sentences)].filter(Boolean).join(' ')
+  return {
+    label: diagnosisLabels[diagnosis.kind],
+    text: joined([...texts.map(({ evidence }) => evidence), remark]),
+    advice: joined(texts.slice(0, isKafka ? 1 : 2).map(({ step }) => step)),
+  }
+}
+
+function gapsOf(state: State): readonly string[] {
+  const source = state.sources.get('groups')
+  if (source === undefined) return ['Consumer groups are not read: the source "groups" is turned off.']
+  const gaps = groupGaps(state)
+  if (gaps === undefined) {
+    if (source.refusal !== undefined) return [`Kafka refuses to show the groups (${source.refusal}).`]
+    return [source.up === undefined ? 'The groups have not been read yet.' : 'The groups cannot be read at the moment.']
+  }
+  const { denied, mayBeHidden, unlistedPartitions: unlisted, omittedOffsets: omitted } = gaps
+  return [
+    denied > 0 && `The exporter lacks the ACL Describe on ${count(denied, 'group')}.`,
+    mayBeHidden && 'Without the ACL Describe on the cluster, Kafka may hide groups.',
+    unlisted > 0 && `The groups in ${count(unlisted, 'partition')} of __consumer_offsets are not known.`,
+    omitted > 0 && `The lag leaves out ${count(omitted, 'committed offset')} beyond the exporter's limit.`,
+  ].filter((gap) => gap !== false)
+}
+
+export interface LagOverTime {
+  /** See `LagSamples.of`. */
+  readonly samples: readonly number[]
+  readonly trend: Trend | undefined
+}
+
+/** The newest sample is the current lag, so that the chart and the trend agree with the figure beside them. */
+export function lagOverTime(
+  { id, lag }: GroupVerdict,
+  history: LagSamples,
+  { at }: State,
+  unit: LagUnit = 'records',
+): LagOverTime {
+  const samples = [...history.of(id, at.mono, unit).slice(0, -1), sampleOf(lag, unit)]
+  return { samples, trend: trendOf(samples) }
+}

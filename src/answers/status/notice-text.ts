@@ -1,0 +1,170 @@
+/** The wording of each kind of fault that has no steps. The longer sentences are in the files beside this one. */
+import { reportedProblems } from '../advice/setup-text.ts'
+import { certificateProblemText, renewalSentences } from '../advice/certificate-text.ts'
+import { groupBy } from '../../model/helpers/group-by.ts'
+import { asFlag, type OptionName } from '../../model/text/option-names.ts'
+import { capitalize } from '../../model/text/text.ts'
+import { unusableAdvice, unusableReason, unusableTitle } from '../risks/internal-topic-text.ts'
+import { toolsDuringFault, toolsFor } from '../advice/commands.ts'
+import type { State } from '../../engine/store.ts'
+import { shownFaults, type ShownFault } from '../../engine/tracking/faults/faults.ts'
+import { runbookOf, type KindWith } from '../../engine/tracking/faults/kinds.ts'
+import { health as states } from '../../engine/subjects/partitions/health.ts'
+import { noAccessText, quorumAddressText } from './addresses.ts'
+import { canaryLossText, canarySetupText, canaryWaitingText, uncoveredTexts } from './canary.ts'
+import { hangingTransactionText, slowLoadTexts, stalledGroupTexts, stalledTransactionsText } from './coordinators.ts'
+import { truncationText, uncheckedText, uncleanElectionText } from './data-loss.ts'
+import type { TypedFinding, Wording } from './finding.ts'
+import { managedAdvice } from './managed-notices.ts'
+import { partitionsIn, quorumHas } from './problem-text.ts'
+import { tooLargeText } from './size-limit.ts'
+import * as unknowns from './unknowns.ts'
+import { crashLoopText } from './failovers.ts'
+import { deleteLeftover, migrationSentence } from '../advice/migration-steps.ts'
+
+export type NoticeKind = KindWith<{ readonly shows: 'text' }>
+
+/** Gets all faults of one kind and severity. */
+type NoticeText<Kind extends NoticeKind> = (
+  faults: readonly ShownFault<Kind>[],
+  state: State,
+  option: OptionName,
+) => readonly Wording[]
+
+type Detailed<Detail> = readonly { readonly detail: Detail }[]
+
+/** One finding for each fault. */
+function each<Detail>(textOf: (detail: Detail, option: OptionName) => Wording) {
+  return (faults: Detailed<Detail>, _: State, option: OptionName): readonly Wording[] =>
+    faults.map(({ detail }) => textOf(detail, option))
+}
+
+const detailsOf = <Detail>(faults: Detailed<Detail>): readonly Detail[] => faults.map(({ detail }) => detail)
+
+/** In the order of the findings, within one severity. */
+const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
+  no_access: (faults, state, option) => detailsOf(faults).map((detail) => noAccessText(detail, option, state)),
+  records_truncated: (faults, { judgement }) => [truncationText(detailsOf(faults), judgement.brokers.size === 1)],
+  unclean_election: (faults) => [uncleanElectionText(detailsOf(faults))],
+  loss_unchecked: each(uncheckedText),
+  stalled_groups: (_, state) => {
+    // No fault with steps explains an offsets topic that has never been writable.
+    const causes = detailsOf(shownFaults(state, ['internal_topic_unusable'])).filter(({ use }) => use === 'groups')
+    const texts = stalledGroupTexts(state.judgement.stalledGroups ?? [])
+    return causes.length === 0
+      ? texts
+      : texts.map(({ text }) => ({ text, advice: unusableAdvice(causes, toolsFor(state), state.judgement.service) }))
+  },
+  transactions_stalled: each(stalledTransactionsText),
+  internal_topic_unusable: (faults, state) => {
+    const topics = detailsOf(faults)
+    return [
+      {
+        text: `${unusableTitle(topics)}: ${unusableReason(topics)}`,
+        advice: unusableAdvice(topics, toolsFor(state), state.judgement.service),
+      },
+    ]
+  },
+  coordinator_loading: slowLoadTexts,
+  transaction_hanging: (faults, state) =>
+    detailsOf(faults).flatMap((blocked) => hangingTransactionText(blocked, toolsDuringFault(state))),
+  outage_unresolved: each(unknowns.unresolvedOutageText),
+  starting: each(unknowns.startingText),
+  access_revoked: each(() => ({
+    text: 'The exporter has lost an ACL on the cluster, so may-stop can no longer make all its checks.',
+    advice:
+      'Check that the change has not locked out brokers or clients, too. If it was intended, restart the exporter.',
+  })),
+  over_limit: each(unknowns.overLimitText),
+  leaders_unprobed: (_, state, option) => unknowns.leadersUnprobedTexts(state, option),
+  partitions_unknown: (_, state) => [unknowns.partitionsUnknownText(state)],
+  stalls_unwatched: each(unknowns.stallsUnwatchedText),
+  writes_unproven: (faults, state) => faults.map((fault) => unknowns.writesUnprovenText(fault, state)),
+  too_large: each(tooLargeText),
+  unneeded_quorum_lost: each((kind) => ({
+    text: `${quorumHas[kind]} no quorum. Kafka does not need it for failover.`,
+  })),
+  migration_left_over: (_, state) => [
+    { text: migrationSentence('leftover_znode', state), advice: deleteLeftover(state) },
+  ],
+  broker_crash_loop: (faults) => detailsOf(faults).flatMap((run) => (run === undefined ? [] : [crashLoopText(run)])),
+  controller_silent: each(unknowns.controllerSilentText),
+  metadata_disputed: (faults) => faults.map(unknowns.metadataDisputedText),
+  quorum_unstable: (faults, { judgement }) =>
+    detailsOf(faults).map((kind) => ({
+      text: `${quorumHas[kind]} had ${judgement.quorums.get(kind)?.recentElections ?? 0} elections in five minutes: the quorum keeps losing its leader.`,
+      advice: "Check the disks, the load and the network of the quorum's servers.",
+    })),
+  voters_unconfirmed: each((_, option) => ({
+    text: 'Before Kafka 3.3, brokers do not report a failed controller until the metadata changes.',
+    advice: `List each controller in ${option('kafka.controller')}.`,
+  })),
+  zookeeper_silent: each(unknowns.zookeeperSilentText),
+  quorum_suspect: each(unknowns.unprovenQuorumText),
+  quorum_unwatched: each(unknowns.unprovenQuorumText),
+  address_wrong: (faults, _, option) =>
+    reportedProblems(detailsOf(faults), option).map(({ description, addresses, todo }) => ({
+      text: `${addresses}: ${description}.`,
+      advice: `${capitalize(todo)}.`,
+    })),
+  quorum_address_wrong: each(quorumAddressText),
+  canary_records_lost: each(canaryLossText),
+  canary_not_working: (faults, state) =>
+    detailsOf(faults).map((setup) => canarySetupText(setup, toolsDuringFault(state), state.judgement.service)),
+  canary_waiting: each(canaryWaitingText),
+  canary_uncovered: (faults, state) => uncoveredTexts(detailsOf(faults), toolsDuringFault(state)),
+  never_writable: (_, state) => {
+    const { text, count } = partitionsIn(state, states.underMinIsr)
+    const never = `${capitalize(text)} never accept${count === 1 ? 's' : ''} writes with acks=all`
+    const advice = 'Lower min.insync.replicas, or add replicas.'
+    return [{ text: `${never}: min.insync.replicas is above the replication factor.`, advice }]
+  },
+  probably_under_min_isr: each(unknowns.probablyUnderMinIsrText),
+  min_isr_unread: each(unknowns.minIsrUnreadText),
+  certificate_expiring: (faults, { judgement }) => [
+    {
+      text: certificateProblemText(detailsOf(faults)),
+      advice: renewalSentences(detailsOf(faults), judgement.service.isManaged).join(' '),
+    },
+  ],
+  min_isr_restored: each(unknowns.minIsrRestoredText),
+}
+
+/** Within one severity, these come before the faults that have steps. */
+export const leadingKinds: readonly NoticeKind[] = [
+  'no_access',
+  'records_truncated',
+  'unclean_election',
+  'loss_unchecked',
+]
+
+export const trailingKinds = (Object.keys(noticeTexts) as NoticeKind[]).filter((kind) => !leadingKinds.includes(kind))
+
+export function noticesOf(state: State, kinds: readonly NoticeKind[], option = asFlag): readonly TypedFinding[] {
+  return findingsOfFaults(state, shownFaults(state, kinds), option)
+}
+
+export function findingsOfFaults(
+  state: State,
+  faults: readonly ShownFault<NoticeKind>[],
+  option = asFlag,
+): readonly TypedFinding[] {
+  return [...groupBy(faults, ({ kind }) => kind)].flatMap(([kind, ofKind]) =>
+    [...groupBy(ofKind, ({ severity }) => severity)].flatMap(([severity, group]) =>
+      wordingsOf(kind, group, state, option).map(({ advice = '', ...texts }) => {
+        return { kind, severity, ...texts, advice, runbook: runbookOf(kind) }
+      }),
+    ),
+  )
+}
+
+function wordingsOf<Kind extends NoticeKind>(
+  kind: Kind,
+  faults: readonly ShownFault<Kind>[],
+  state: State,
+  option: OptionName,
+): readonly Wording[] {
+  const wordings = noticeTexts[kind](faults, state, option)
+  const advice = state.judgement.service.isManaged ? managedAdvice[kind] : undefined
+  return advice === undefined ? wordings : wordings.map((wording) => ({ ...wording, advice }))
+}

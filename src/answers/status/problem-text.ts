@@ -1,0 +1,358 @@
+/** The wording of each kind of fault that has steps. advice/next-steps.ts decides on the steps. */
+import { runningLeaders, soonUnderMinIsr } from '../../engine/questions/what-if/pending-failover.ts'
+import { isSingleNode } from '../../engine/questions/servers/controllers.ts'
+import { obstaclesOf } from '../advice/cautions.ts'
+import { certificateProblemText } from '../advice/certificate-text.ts'
+import { rejectedCertificates } from '../../engine/questions/servers/certificates.ts'
+import { offlinePartitions } from '../../engine/subjects/data-loss/offline-partitions.ts'
+import { cautionsOfProblem, type Problem, type ProblemKind } from '../advice/next-steps.ts'
+import { downBrokers, idsOf, type Step } from '../advice/recovery.ts'
+import { awaitingCatchUp } from '../../engine/tracking/faults/min-isr-recovery.ts'
+import { degradedAdvice, maxNamedFaults } from '../advice/replication-faults.ts'
+import { canaryFailures, unexplainedStalls } from '../../engine/subjects/partitions/stalled-writes.ts'
+import { sessionAliveClause } from '../advice/failover-text.ts'
+import { textOf } from '../advice/sentences.ts'
+import { adviceOf, runningText } from '../advice/step-text.ts'
+import { asFlag, type OptionName } from '../../model/text/option-names.ts'
+import { serversIn, serversText } from '../../model/records/turns.ts'
+import { brokers, bytesText, count, list, records, capitalize, truncate, durationText } from '../../model/text/text.ts'
+import { usageSentences } from '../advice/room-text.ts'
+import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
+import { faultsOf, severityAbout, shownFaults } from '../../engine/tracking/faults/faults.ts'
+import { runbookOf } from '../../engine/tracking/faults/kinds.ts'
+import { restartingPodsOf } from './restarting-pods.ts'
+import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
+import { health as states } from '../../engine/subjects/partitions/health.ts'
+import type { Situation } from '../../engine/situation.ts'
+import { sessionStateOf } from '../../engine/subjects/brokers/session-state.ts'
+import { adviceSentences, type Finding, type TypedFinding } from './finding.ts'
+import { marginSuffix } from './margin-text.ts'
+import { subjectIn, subjectOf } from './partitions.ts'
+import {
+  canarySentences,
+  causeSentences,
+  replicaLagSentences,
+  degradedClause,
+  linkClause,
+  notAdmittedClause,
+  offlineDirClause,
+  replicaLagSuffix,
+  stuckClause,
+  throttleClause,
+} from '../advice/replication-clauses.ts'
+import { cannotConnectText, noNewConnectionsText } from './connections.ts'
+import { providerAdvice } from '../advice/managed-steps.ts'
+import { migrationSentence } from '../advice/migration-steps.ts'
+import { withEachCautionOnce } from '../advice/shared-cautions.ts'
+import { allBrokersText } from '../advice/step-words.ts'
+
+/** `serves` is true if no finding is critical or unknown. Only then may the text say "Serving". */
+export function findingOf(situation: Situation, problem: Problem, serves: boolean, option = asFlag): TypedFinding {
+  const { kind, steps } = problem
+  const { advice, text, ...wording } = problemTexts[kind](situation, { ...problem, serves, option })
+  const finding = {
+    kind,
+    problem,
+    severity: severityAbout(situation, kind, problem.brokers),
+    runbook: runbookOf(kind),
+    text: [text].flat().join(' '),
+    ...wording,
+  }
+  if (advice !== undefined) return { ...finding, advice }
+  const sentences = withEachCautionOnce([
+    ...runningText(steps, situation, option),
+    ...obstaclesOf(situation, steps),
+    ...cautionsOfProblem(situation, problem),
+  ])
+  return { ...finding, advice: textOf(sentences), [adviceSentences]: sentences, steps }
+}
+
+/** By default the advice is the steps, and the table of faults has the runbook. */
+interface ProblemWording extends Partial<Pick<Finding, 'advice' | 'runbook'>> {
+  /** A list of sentences is joined. */
+  readonly text: string | readonly string[]
+}
+
+type ProblemText = (
+  situation: Situation,
+  problem: Problem & { readonly serves: boolean; readonly option: OptionName },
+) => ProblemWording
+
+export const quorumHas = { zookeeper: 'ZooKeeper has', kraft: "Kafka's controllers have" } as const
+
+const offlineLogDir: ProblemText = (_, { disk }) => ({
+  text: disk === undefined ? '' : `${capitalize(offlineDirClause(disk))}.`,
+})
+
+const ofMigration: ProblemText = (situation, { migration }) => ({
+  text: migration === undefined ? '' : migrationSentence(migration, situation),
+})
+
+const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
+  certificate_expired: (situation) => ({ text: certificateProblemText(rejectedCertificates(situation)) }),
+  cluster_unreachable: (situation, { brokers: ids, steps, option }) => {
+    const alive = ids.filter((id) => sessionStateOf(situation, id).sessionAlive)
+    if (alive.length > 0) {
+      const subject = alive.length === ids.length && ids.length > 1 ? 'them' : brokers(alive)
+      const text = `No broker answers this exporter, but ${sessionAliveClause(situation, subject)}: clients may still be served.`
+      const others = adviceOf(
+        steps.filter(({ reason }) => reason !== 'lives'),
+        situation,
+        option,
+      )
+      return {
+        text,
+        advice: `Fix the network between the exporter and ${allBrokersText(situation)}. ${others}`.trim(),
+      }
+    }
+    const hosts = ids.length === 1 ? `the host of ${brokers(ids)} is` : 'their hosts are'
+    const areSilent = steps.some(({ reason }) => reason === 'host_silent')
+    return { text: areSilent ? `No broker answers: ${hosts} unreachable.` : 'No broker answers.' }
+  },
+  leaderless: (situation) => {
+    const { text, count: number } = partitionsIn(situation, states.leaderless)
+    const has = number === 1 ? 'has' : 'have'
+    const { withoutCandidate } = offlinePartitions(situation)
+    const which = withoutCandidate < number ? `${withoutCandidate} of them` : number === 1 ? 'it' : 'them'
+    const stuck =
+      withoutCandidate === 0 ? '' : ` No replica is eligible to lead ${which}, so an unclean election is needed.`
+    return { text: `${capitalize(text)} ${has} no leader.${stuck}` }
+  },
+  unreachable_leader: (situation, { brokers: leaders }) => {
+    const { text, count: number } = partitionsIn(situation, states.unreachableLeader)
+    const { misrouted, refusing } = runningLeaders(situation)
+    const silent = leaders.filter((id) => !misrouted.includes(id) && !refusing.includes(id))
+    const clauses = [
+      { ids: silent, fault: `which ${doOrDoes(silent)} not answer` },
+      { ids: misrouted, fault: 'whose advertised address leads to another server' },
+      { ids: refusing, fault: `which ${doOrDoes(refusing)} not serve ${number === 1 ? 'it' : 'them'}` },
+    ].flatMap(({ ids, fault }) => (ids.length === 0 ? [] : [`by ${brokers(ids)}, ${fault}`]))
+    const led = `${number === 1 ? 'is' : 'are'} led ${clauses.join(', or ')}`
+    return { text: [`${capitalize(text)} ${led}.`, ...causeSentences(situation)] }
+  },
+  quorum_lost: (situation, { quorum = 'zookeeper' }) => {
+    const isOnlyVoter = situation.judgement.quorums.get(quorum)?.configuredVoters === 1
+    const voter = quorum === 'kraft' ? 'controller' : 'ZooKeeper server'
+    const loss = isOnlyVoter ? `the only ${voter} does not serve` : `${quorumHas[quorum]} no quorum`
+    // In a total outage, give no advice here, because the finding about the brokers already has the steps for the
+    // quorum.
+    if (!situation.judgement.reachable && isSingleNode(situation))
+      return { text: 'The quorum is lost: the broker is also the only controller.', advice: '' }
+    if (!situation.judgement.reachable) return { text: `${capitalize(loss)}.`, advice: '' }
+    const text = `${noFailoverText(situation)}: ${loss}.`
+    return { text }
+  },
+  migration_unsafe: ofMigration,
+  migration_stuck: ofMigration,
+  no_elections: (situation) => {
+    const quorumName = situation.judgement.coordinator === 'kraft' ? 'the controllers' : 'ZooKeeper'
+    const why = shownFaults(situation, ['no_elections']).some(({ detail }) => detail.isCutOff)
+      ? `no broker has a session with ${quorumName}`
+      : 'the controller is not electing leaders'
+    return { text: `${noFailoverText(situation)}: ${why}.` }
+  },
+  min_isr_raised: ({ judgement }) => {
+    const raised = [...judgement.minIsrRaised]
+    const changes = raised.map(([, { from, to, replicas }]) =>
+      from === to ? `it has only ${count(replicas, 'replica')}` : `min.insync.replicas went from ${from} to ${to}`,
+    )
+    const isSame = new Set(changes).size === 1
+    const since = isSame ? (changes[0] ?? '') : 'min.insync.replicas is above the replication factor'
+    const topics = list(raised.map(([topic]) => truncate(topic, 60)))
+    const text = `Writes with acks=all to ${topics} are rejected because ${since}.`
+    return { text }
+  },
+  under_min_isr: (situation, { steps }) => {
+    const { text } = partitionsIn(situation, states.underMinIsr)
+    const refused = `Writes with acks=all are rejected by ${text}: too few replicas are in sync (under min ISR).`
+    const causes = causeSentences(situation)
+    const why = causes.length > 0 ? causes : catchUpSentences(situation, steps)
+    return { text: [refused, ...why, ...replicaLagSentences(situation), ...unreadable(situation)] }
+  },
+  unreachable_isr: (situation, { brokers: ids }) => {
+    const refusing = soonUnderMinIsr(situation)
+    const partitions = situation.judgement.health
+    const soon =
+      partitions && refusing.size > 0
+        ? ` Once ${ids.length === 1 ? 'it leaves' : 'they leave'} the ISR, ${subjectOf(partitions, (row) => refusing.has(row)).text} will be under min ISR.`
+        : ''
+    const text = `Writes with acks=all wait for ${brokers(ids)}, which ${doOrDoes(ids)} not answer.${soon}`
+    return { text: [text, ...unreadable(situation)] }
+  },
+  writes_stalled: (situation) => {
+    const rows = unexplainedStalls(situation)
+    const { stalls } = situation.judgement
+    const partitions = stalls === undefined ? 'partitions' : subjectOf(stalls, (row) => rows.has(row)).text
+    const text = `Writes with acks=all to ${partitions} are stalled.`
+    return { text: [text, ...causeSentences(situation), ...unreadable(situation)] }
+  },
+  canary_failing: (situation, { brokers: leaders }) => {
+    const failures = canaryFailures(situation, false).filter(([leader]) => leaders.includes(leader))
+    return { text: [...canarySentences(failures), ...causeSentences(situation)] }
+  },
+  broker_degraded: (situation, { brokers: [id], serves }) => {
+    const found = degradedAdvice(situation).find(({ broker }) => broker === id)
+    if (found === undefined) return { text: `Broker ${id ?? -1} is degraded.` }
+    const text = `${degradedClause(found)}.`
+    if (found.leads === 0 || found.leaderWrites === 'succeed') {
+      return { text: serves ? `Serving, but ${text}` : capitalize(text) }
+    }
+    const led = `the ${found.leads === 1 ? 'partition' : count(found.leads, 'partition')} that it leads`
+    return found.leaderWrites === 'fail'
+      ? { text: [capitalize(text), `Writes with acks=all fail on partitions that it leads.`] }
+      : { text: [capitalize(text), `Not known whether writes to ${led} succeed.`] }
+  },
+  link_broken: (situation, { brokers: followers, serves }) => {
+    const links = situation.judgement.degradation?.links.filter(({ follower }) => followers.includes(follower)) ?? []
+    const [first = '', ...others] = links.slice(0, maxNamedFaults).map(linkClause)
+    return {
+      text: degraded(
+        situation,
+        serves,
+        `${first}.`,
+        others.map((other) => `Also, ${other}.`),
+      ),
+    }
+  },
+  isr_not_expanding: (situation, { brokers: followers, serves }) => {
+    const all = situation.judgement.degradation?.notAdmitted ?? []
+    const named = all.filter(({ follower }) => followers.includes(follower)).slice(0, maxNamedFaults)
+    const text = `${named.map(notAdmittedClause).join('. Also, ')}.`
+    return { text: degraded(situation, serves, text) }
+  },
+  replicas_stuck: (situation, { brokers: followers, serves }) => {
+    const all = situation.judgement.degradation?.replicas ?? []
+    const named = all.filter(({ follower }) => followers.includes(follower))
+    const total = named.length === all.length ? situation.judgement.degradation?.stuckReplicas : undefined
+    const text = `${stuckClause(named, total)}.`
+    return { text: degraded(situation, serves, text) }
+  },
+  throttled: (situation, { serves }) => {
+    const throttle = situation.judgement.degradation?.throttle
+    const cause = throttle === undefined ? '' : `: ${throttleClause(throttle)}`
+    const text = `${underReplicatedClause(situation)}${cause}.`
+    return { text: degraded(situation, serves, text, replicaLagSentences(situation)) }
+  },
+  no_new_connections: (situation, { brokers: ids }) => ({ text: noNewConnectionsText(situation, ids) }),
+  cannot_connect: (situation, { brokers: ids }) => ({ text: cannotConnectText(situation, ids) }),
+  broker_unregistered: (_, { brokers: ids }) => {
+    const [runs, it] = ids.length === 1 ? ['is', 'it'] : ['are', 'them']
+    const text = `${capitalize(brokers(ids))} ${runs} running but no longer registered in the cluster: clients cannot use ${it}.`
+    return { text }
+  },
+  broker_down: (situation, { brokers: ids, serves }) => ({
+    text: degraded(situation, serves, `${brokers(ids)} ${doOrDoes(ids)} not answer.`),
+  }),
+  log_dir_offline: offlineLogDir,
+  replicas_offline: offlineLogDir,
+  disk_filling: (situation, { disk }) => ({
+    text: disk === undefined ? '' : [fillingText(situation, disk), ...usageSentences(situation, disk)],
+  }),
+  catching_up: (situation, { steps, serves }) => {
+    if (steps.length === 0) {
+      const text = degraded(situation, serves, `${underReplicatedClause(situation)}.`)
+      return { text, runbook: undefined, advice: 'The missing replicas return when the log directory is back online.' }
+    }
+    const text = `${underReplicatedClause(situation)}.`
+    return { text: degraded(situation, serves, text, replicaLagSentences(situation)) }
+  },
+  voters_missing: ({ judgement }, { quorum = 'zookeeper', steps }) => {
+    const { servingVoters, configuredVoters, failureMargin: spare, weighted } = judgement.quorums.get(quorum) ?? {}
+    const noMargin =
+      weighted === undefined
+        ? 'One more failure loses the quorum and stops failover.'
+        : 'One more failure can lose the quorum.'
+    const name = quorum === 'zookeeper' ? 'ZooKeeper' : 'The controller quorum'
+    const more =
+      spare === undefined ? '' : ` ${spare <= 0 ? noMargin : `It tolerates ${count(spare, 'more failure')}.`}`
+    const text = `${name} runs with ${servingVoters ?? 0} of ${configuredVoters ?? 0} servers.${more}`
+    if (steps.length > 0) return { text }
+    return {
+      text,
+      advice: judgement.service.isManaged
+        ? providerAdvice
+        : 'If this lasts for a minute, check the log of the missing server, and its network to the others.',
+    }
+  },
+  controller_disputed: (_, { brokers: [byBrokers = -1, inZookeeper = -1] }) => {
+    const name = (id: number): string => (id < 0 ? 'none' : `broker ${id}`)
+    const text = `The brokers and ZooKeeper disagree on the controller (brokers: ${name(byBrokers)}; ZooKeeper: ${name(inZookeeper)}).`
+    return { text }
+  },
+  maintenance: (situation, { steps, serves }) => {
+    const servers = serversText(serversIn(serversInMaintenance(situation)))
+    const are = steps.flatMap(({ targets }) => targets).length === 1 ? 'is' : 'are'
+    if (!serves) return { text: `${capitalize(servers)} ${are} in maintenance.`, advice: '' }
+    const text = `Serving, with ${servers} in maintenance.${replicaLagSuffix(situation)}${marginSuffix(situation)}`
+    const pods = restartingPodsOf(situation)?.map(({ pod }) => `pod ${pod}`)
+    const why = pods === undefined ? 'this stop was planned with may-stop' : `Kubernetes is restarting ${list(pods)}`
+    return { text, advice: `Nothing to do: ${why}.` }
+  },
+}
+
+/** Builds the text of a warning, such as `Serving, but broker 1 does not answer. Tolerates 1 broker failure.` */
+function degraded(
+  situation: Situation,
+  serves: boolean,
+  text: string,
+  more: readonly string[] = [],
+): ProblemWording['text'] {
+  return serves ? `Serving, but ${textOf([text, ...more])}${marginSuffix(situation)}` : [capitalize(text), ...more]
+}
+
+function underReplicatedClause({ judgement: { underReplicated = 0 } }: Situation): string {
+  return `${count(underReplicated, 'partition')} ${underReplicated === 1 ? 'is' : 'are'} under-replicated`
+}
+
+/** Names the partitions in the given health state, as the subject of a sentence. */
+export function partitionsIn(
+  { judgement: { health } }: Situation,
+  state: number,
+): { readonly text: string; readonly count: number } {
+  if (health === undefined) return { text: 'partitions', count: 0 }
+  return subjectIn(health, state)
+}
+
+/** The first step is to start the brokers that are down, which alone would suggest that every partition waits for them. */
+function catchUpSentences(situation: Situation, steps: readonly Step[]): readonly string[] {
+  if (downBrokers(situation).length === 0) return []
+  const { partitions, followers } = awaitingCatchUp(situation)
+  const awaited = steps.filter(({ action, kind }) => action === 'wait' && kind === 'broker').flatMap(idsOf)
+  if (partitions === 0 || !followers.every((id) => awaited.includes(id))) return []
+  return [
+    `For ${count(partitions, 'partition')}, it is enough if running ${brokers(followers)} ${followers.length === 1 ? 'catches' : 'catch'} up.`,
+  ]
+}
+
+/** Reports records above the high watermark. Consumers cannot read them, and producers with acks=1 see no error. */
+function unreadable({ judgement: { unreadable: waiting = 0 } }: Situation): readonly string[] {
+  return waiting === 0 ? [] : [`Consumers are blocked: ${records(waiting)} cannot be read yet.`]
+}
+
+function doOrDoes(ids: readonly number[]): string {
+  return ids.length === 1 ? 'does' : 'do'
+}
+
+/** Says "Kafka is serving" only if every partition is known to accept both reads and writes. */
+function noFailoverText(situation: Situation): string {
+  const { judgement } = situation
+  const { health, stalls, canary } = judgement
+  const areLeadersUp = health !== undefined && health.leaderless + health.unreachableLeader + health.unjudged === 0
+  const areWritesStalled = faultsOf(situation, ['under_min_isr', 'unreachable_isr']).some(({ holds }) => holds === true)
+  const doWritesProgress =
+    stalls?.rows.length === 0 &&
+    (canary?.failing.size ?? 0) === 0 &&
+    degradedAdvice(situation).every(({ leads, leaderWrites }) => leads === 0 || leaderWrites === 'succeed')
+  const effect = judgement.brokers.size === 1 ? 'topics and leaders cannot change' : 'failover is impossible'
+  return areLeadersUp && !areWritesStalled && doWritesProgress ? `Kafka is serving, but ${effect}` : capitalize(effect)
+}
+
+function fillingText({ judgement }: Situation, disk: DiskProblem): string {
+  const { broker, path, usableBytes, totalBytes, fullInMs } = disk
+  const name = `The disk of ${path} on broker ${broker}`
+  if (judgement.brokers.get(broker)?.state === 'down') return `${name} was nearly full when the broker last answered.`
+  const ofTotal = totalBytes === undefined ? '' : ` of ${bytesText(totalBytes)}`
+  const free = usableBytes === undefined ? '' : ` ${bytesText(usableBytes)}${ofTotal} are free.`
+  if (fullInMs === undefined) return `${name} is nearly full.${free}`
+  return `At the current rate, the disk of ${path} on broker ${broker} will be full in about ${durationText(Math.round(fullInMs / 1_000))}.${free}`
+}

@@ -1,0 +1,113 @@
+/** Notes on things that are no fault, but good to know: reassignments, strict settings, the worst failure, missing ACLs. */
+import { code } from '../advice/sentences.ts'
+import { missingAclTexts } from '../advice/setup-text.ts'
+import { brokers, capitalize, count, fullList, list, truncate } from '../../model/text/text.ts'
+import type { State } from '../../engine/store.ts'
+import { canaryOmissions, differingMinIsr, shortServerLists, strictTopics } from '../../engine/questions/risks/details.ts'
+import { worstFailures } from '../../engine/questions/what-if/worst-failures.ts'
+import type { TypedFinding } from './finding.ts'
+import { leaderImbalance } from '../risks/leader-imbalance.ts'
+import { toolsFor } from '../advice/commands.ts'
+import { leftoversOf } from '../risks/leftovers.ts'
+import { areRegistrationsHidden } from '../../engine/questions/risks/leftovers.ts'
+import { grantAdvice } from '../../model/text/acl-advice.ts'
+
+export function remarksOf(state: State): readonly TypedFinding[] {
+  const all = [
+    reassignments,
+    unbalancedLeaders,
+    decommissioned,
+    leftovers,
+    canaryDefaults,
+    strictTopicNotes,
+    differingMinIsrNotes,
+    shortServerListNotes,
+    worstFailureNotes,
+    missingAcls,
+  ]
+  return all.flatMap((remarks) => remarks(state))
+}
+
+function note(text: string, advice = ''): TypedFinding {
+  return { kind: 'remark', severity: 'note', text, advice }
+}
+
+function reassignments({ judgement: { moves } }: State): readonly TypedFinding[] {
+  if (moves === undefined || moves.partitions === 0) return []
+  const { partitions, to } = moves
+  const where = to.length === 0 ? '' : ` to ${brokers(to)}`
+  return [note(`Kafka is reassigning ${count(partitions, 'partition')}${where}.`)]
+}
+
+function unbalancedLeaders(state: State): readonly TypedFinding[] {
+  const found = leaderImbalance(state)
+  if (found === undefined) return []
+  return [note(found.text, found.command === undefined ? found.advice : `${found.advice} ${code(found.command)}.`)]
+}
+
+function decommissioned(state: State): readonly TypedFinding[] {
+  const ids = state.judgement.registrations.retired
+  if (ids.length === 0) return []
+  const advice = areRegistrationsHidden(state)
+    ? `KRaft keeps a broker registered. If it was removed for good, run once: ${code(toolsFor(state).unregisterBrokers(ids.map(String)))}.`
+    : ''
+  return [note(`${capitalize(brokers(ids))} ${ids.length === 1 ? 'is' : 'are'} gone, with no partitions left.`, advice)]
+}
+
+function leftovers(state: State): readonly TypedFinding[] {
+  return leftoversOf(state, toolsFor(state)).map(({ effect, fix, commands }) =>
+    note(effect, `${fix} Command: ${code(commands.join('; '))}.`),
+  )
+}
+
+function canaryDefaults(state: State): readonly TypedFinding[] {
+  const found = canaryOmissions(state)
+  if (found === undefined) return []
+  const text = `The canary's topic has the cluster's default ${fullList(found.omitted)}, because the cluster refused the canary's settings (${truncate(found.refusal, 100)}).`
+  return [note(text)]
+}
+
+function strictTopicNotes(state: State): readonly TypedFinding[] {
+  const topics = strictTopics(state)
+  if (topics.length === 0) return []
+  const text = `Writes with acks=all to ${list(topics)} stop as soon as one broker is down: min.insync.replicas equals the replication factor.`
+  return [note(text)]
+}
+
+function differingMinIsrNotes(state: State): readonly TypedFinding[] {
+  const values = differingMinIsr(state).map(({ minIsr, brokers: ids }) => `${minIsr} on ${brokers(ids)}`)
+  if (values.length === 0) return []
+  const text = `Brokers differ in min.insync.replicas (${values.join('; ')}): a partition's min ISR changes with its leader.`
+  return [note(text, 'Set the same value on all brokers.')]
+}
+
+function shortServerListNotes(state: State): readonly TypedFinding[] {
+  return shortServerLists(state).map(({ kind, setting, servers, brokers: ids }) => {
+    const names = list(servers.map((server) => (kind === 'kraft' ? `controller ${server}` : truncate(server, 60))))
+    const text = `${setting} of ${brokers(ids)} lists only ${names}: a failure that the quorum tolerates can cut ${ids.length === 1 ? 'it' : 'them'} off.`
+    return note(text, 'List all servers of the quorum in that setting.')
+  })
+}
+
+/** Names the rack, and the set of brokers, whose failure would stop writes to the most partitions. */
+function worstFailureNotes(state: State): readonly TypedFinding[] {
+  const { together, rack } = worstFailures(state) ?? {}
+  // Name a set of brokers only if it has at least two members and leaves at least two brokers running. The headline
+  // already covers the failure of a single broker.
+  const isWorthNaming = (ids: readonly number[]): boolean =>
+    ids.length > 1 && state.judgement.brokers.size > ids.length + 1
+  const worst = [
+    ...(rack ? [{ failed: `rack ${truncate(rack.name, 60)}`, ...rack }] : []),
+    ...(together && isWorthNaming(together.brokers)
+      ? [{ failed: `${brokers(together.brokers)} together`, ...together }]
+      : []),
+  ]
+  return worst.map(({ failed, partitions }) =>
+    note(`Losing ${failed} would stop writes to ${count(partitions, 'partition')}.`),
+  )
+}
+
+function missingAcls({ judgement: { access } }: State): readonly TypedFinding[] {
+  const refused = Object.entries(missingAclTexts).filter(([name]) => (access[name as keyof typeof access] ?? 0) > 0)
+  return refused.map(([, permission]) => note(`The exporter lacks the ACL ${permission}.`, grantAdvice('this ACL')))
+}

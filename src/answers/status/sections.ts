@@ -1,0 +1,219 @@
+/**
+ * The sections below the verdict, in a neutral form that both the status page and the terminal render.
+ */
+import { timeOfDay, count, capitalize, durationText } from '../../model/text/text.ts'
+import { failoverLine, type FailoverStatus } from './failovers.ts'
+import type { Finding } from './finding.ts'
+import type { NodeStatus, ServerStatus } from './servers.ts'
+import type { GroupAlertsStatus, Status } from './status-json.ts'
+
+/** A piece of text, optionally with its style on the page. The terminal ignores the style. */
+export type Piece =
+  string | { readonly text: string; readonly look: Finding['severity'] | 'ok' | 'strong' | 'quiet' | 'group' }
+
+export interface Line {
+  readonly pieces: readonly Piece[]
+  /** The heading of the runbook section for this line. */
+  readonly runbook?: string | undefined
+  /** The timeline of a failover. Only the page shows it. */
+  readonly steps?: readonly (readonly Piece[])[]
+}
+
+export interface Section {
+  readonly id:
+    | 'also'
+    | 'group-alerts'
+    | 'migration'
+    | 'turns'
+    | 'nodes'
+    | 'partitions'
+    | 'stalled'
+    | 'groups'
+    | 'lag'
+    | 'failovers'
+    | 'changes'
+    | 'notes'
+    | 'logs'
+  readonly title: string
+  readonly lines: readonly Line[]
+  /** Says how many lines were left out, such as `3 more`. Empty if the section is complete. */
+  readonly more: string
+}
+
+const strong = (text: string): Piece => ({ text, look: 'strong' })
+/** The page links it. */
+const groupId = (text: string): Piece => ({ text, look: 'group' })
+const quiet = (text: string): Piece => ({ text, look: 'quiet' })
+
+/** The sections that explain the verdict. Empty sections are left out. */
+export function sectionsOf(
+  status: Status,
+  maxTopics = Infinity,
+  nodeLines = status.nodes.map((node) => nodeLine(node, status)),
+  maxChanges = Infinity,
+): readonly Section[] {
+  // Default to empty lists, because the `status` command may query an older exporter whose JSON has no failovers or
+  // turns.
+  const { time, findings, broken, stalledGroups, groupsBehind, changes, failovers = [], turns = [] } = status
+  const [, ...others] = findings.filter(({ severity }) => severity !== 'note')
+  const notes = findings.filter(({ severity }) => severity === 'note')
+  const moreTopics = status.moreBrokenTopics + Math.max(0, broken.length - maxTopics)
+  const stalled = stalledGroups?.longest ?? []
+  const troubled = status.groupsInTrouble?.worst ?? []
+  const lagging = groupsBehind?.furthest ?? []
+  const brokers = status.nodes.flatMap(({ servers }) => servers.filter(({ kind }) => kind === 'broker'))
+  // A critical line of a server's log names the cause, so newer changes do not push it out.
+  const shownChanges = changes.filter(({ severity }, i) => i < maxChanges || severity === 'critical')
+  const moreChanges = changes.length - shownChanges.length
+  const all = [
+    section('also', 'Also', others.map(findingLine)),
+    ...(status.groupAlerts === undefined ? [] : [groupAlertsSection(status.groupAlerts)]),
+    section(
+      'migration',
+      'Migration to KRaft',
+      migrationSentences(status).map((text) => ({ pieces: [text] })),
+    ),
+    section(
+      'turns',
+      'Turns',
+      turns.map(({ text }) => ({ pieces: [text] })),
+    ),
+    section('nodes', 'Nodes', nodeLines, status.moreNodes),
+    section(
+      'partitions',
+      'Partitions',
+      broken.slice(0, maxTopics).map((partitions) => partitionsLine(partitions, time)),
+      moreTopics,
+      count(moreTopics, 'more topic'),
+    ),
+    section(
+      'stalled',
+      'Stalled consumer groups',
+      stalled.map((group) => ({ pieces: [groupId(group.id), ' ', sincePiece(group.since, time)] })),
+      (stalledGroups?.count ?? 0) - stalled.length,
+    ),
+    section(
+      'groups',
+      'Consumer groups in trouble',
+      troubled.map(({ id, label, text, advice }) => ({
+        pieces: [groupId(id), ` ${label}: ${text} ${advice}`.trimEnd()],
+      })),
+      (status.groupsInTrouble?.count ?? 0) - troubled.length,
+    ),
+    section(
+      'lag',
+      'Highest consumer lag',
+      lagging.map(({ id, seconds, topic, text }) => ({
+        pieces: [groupId(id), ` ${durationText(seconds)} in ${topic}, ${text}`],
+      })),
+      (groupsBehind?.count ?? 0) - lagging.length,
+    ),
+    section(
+      'failovers',
+      brokers.length === 1 ? 'Stops and failures (UTC)' : 'Failovers (UTC)',
+      failovers.map((failover, i) => failoverEntry(failover, i === 0, time)),
+    ),
+    section(
+      'changes',
+      'Last changes (UTC)',
+      shownChanges.map((change) => changeLine(change, time)),
+      moreChanges,
+      `${moreChanges} more on the status page`,
+    ),
+    section('notes', 'Good to know', notes.map(findingLine)),
+  ]
+  return all.filter(({ lines }) => lines.length > 0)
+}
+
+function section(
+  id: Section['id'],
+  title: string,
+  lines: readonly Line[],
+  omitted = 0,
+  more = `${omitted} more`,
+): Section {
+  return { id, title, lines, more: omitted > 0 ? more : '' }
+}
+
+function groupAlertsSection(alerts: GroupAlertsStatus): Section {
+  const lines = alerts.worst.map(({ id, label, alert, severity, state }) => ({
+    pieces: [groupId(id), ` ${label}: ${alert} is ${state} (${severity})`],
+  }))
+  return section('group-alerts', groupAlertsTitle(alerts), lines, alerts.firing + alerts.pending - lines.length)
+}
+
+const sincePiece = (at: string, now: string, mayBeOlder = false): Piece =>
+  quiet(`since ${timeOfDay(at)}${mayBeOlder ? ' or earlier' : ''} (${ageText(at, now)})`)
+const agoText = (at: string, now: string): string => `${timeOfDay(at)}, ${ageText(at, now)} ago`
+
+function partitionsLine(broken: Status['broken'][number], now: string): Line {
+  const which = broken.count === broken.of && broken.of > 1 ? `all ${broken.of}` : broken.partitions
+  const loss = broken.electionLoss === undefined ? '' : `. ${broken.electionLoss}`
+  const what: Piece = { text: broken.text, look: 'critical' }
+  return {
+    pieces: [strong(broken.topic), ` ${which}: `, what, ' ', sincePiece(broken.since, now, broken.mayBeOlder), loss],
+  }
+}
+
+/** Only the newest failover and ongoing failovers show their timeline. */
+function failoverEntry(failover: FailoverStatus, isNewest: boolean, now: string): Line {
+  const timeline = isNewest || failover.until === undefined ? failover.steps : []
+  return {
+    pieces: [quiet(`${agoText(failover.from, now)}:`), ` ${failoverLine(failover)}`],
+    steps: timeline.map(({ afterSeconds, text }) => [
+      quiet(`${afterSeconds < 0 ? '' : '+'}${afterSeconds.toFixed(1)} s`),
+      ` ${text}`,
+    ]),
+  }
+}
+
+function changeLine({ at, text, count: times, firstAt, severity }: Status['changes'][number], now: string): Line {
+  const when = at === undefined ? '' : `${agoText(at, now)}: `
+  const first = firstAt === undefined ? '' : `; first ${agoText(firstAt, now)}`
+  const what: Piece = severity === undefined ? text : { text, look: severity === 'major' ? 'warning' : severity }
+  return { pieces: [quiet(when), what, quiet(times === 1 ? '' : ` (${times} times${first})`)] }
+}
+
+function findingLine({ severity, text, advice, runbook }: Finding): Line {
+  return { pieces: [{ text, look: severity }, advice === '' ? '' : ` ${advice}`], runbook }
+}
+
+const stateStyles = { up: 'ok', down: 'critical', unknown: 'quiet' } as const
+
+/** Short server names for a line that already begins with the name of the node. */
+const namesOnNode = { broker: 'broker', zookeeper: 'ZooKeeper', controller: 'controller' } as const
+
+/** One line for a node: `Broker 1 answers`, or for a shared host `kafka1: broker 1 answers; ZooKeeper follows`. */
+function nodeLine({ name, servers }: NodeStatus, { turns = [], restartingPods = [] }: Status): Line {
+  const inTurns = turns.flatMap((turn) => turn.servers.filter(({ isInMaintenance }) => isInMaintenance))
+  const planned = [...inTurns, ...restartingPods.flatMap((pod) => pod.servers)]
+  const isPlanned = (server: ServerStatus): boolean =>
+    planned.some(({ kind, id }) => kind === server.kind && (id === server.address || `broker ${id}` === server.name))
+  const isAlone = servers.length === 1
+  const pieces = servers.flatMap((server, i): readonly Piece[] => {
+    const { kind, state, text, address } = server
+    const isWarning = state === 'down' ? isPlanned(server) : server.degraded !== undefined
+    const what: Piece = { text, look: isWarning ? 'warning' : stateStyles[state] }
+    const role = kind === 'broker' && server.name !== name ? server.name : namesOnNode[kind]
+    if (!isAlone) return [`${i === 0 ? ': ' : '; '}${role} `, what]
+    // A broker's address is shown only when the broker is not up.
+    const at = kind === 'broker' && state !== 'up' && address !== undefined ? `(${address}) ` : ''
+    return [strong(capitalize(server.name)), ' ', quiet(at), what]
+  })
+  const title = servers.some((server) => server.name === name) ? capitalize(name) : name
+  return { pieces: isAlone ? pieces : [strong(title), ...pieces] }
+}
+
+/** The time between two ISO timestamps. Never negative, even if the system clock was set back in between. */
+export function ageText(at: string, now: string): string {
+  return durationText(Math.max(0, Math.round((Date.parse(now) - Date.parse(at)) / 1_000)))
+}
+
+export function migrationSentences({ migration }: Pick<Status, 'migration'>): readonly string[] {
+  return migration === undefined ? [] : [migration.text, `Next: ${migration.next}`, ...migration.notKnown]
+}
+
+export function groupAlertsTitle({ firing, pending }: GroupAlertsStatus): string {
+  if (firing === 0) return `${count(pending, 'consumer group')} with a pending alert`
+  return `${count(firing, 'consumer group')} alerting${pending > 0 ? `, ${pending} more pending` : ''}`
+}

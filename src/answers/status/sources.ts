@@ -1,0 +1,95 @@
+/** Describes the exporter's own sources for people: whether the data of each is current, and if not, why. */
+import { missingAclTexts } from '../advice/setup-text.ts'
+import type { LeaseStatus } from '../../model/records/lease.ts'
+import type { SourceStatus } from '../../model/source-status.ts'
+import { factNames, sources, type FactName } from '../../model/sources.ts'
+import type { StateFileProblem } from '../../model/records/state-file.ts'
+import { capitalize, count, truncate } from '../../model/text/text.ts'
+import type { State } from '../../engine/store.ts'
+import { hasFreshData } from '../../engine/questions/freshness.ts'
+
+/** What the exporter writes to, besides its metrics. */
+export interface Outputs {
+  /** undefined if no state file is configured. */
+  readonly isStateKept?: boolean | undefined
+  readonly stateFileProblem?: StateFileProblem | undefined
+  /** Undefined if no Lease is configured. */
+  readonly lease?: LeaseStatus | undefined
+  readonly receivers?: readonly { readonly name: string; readonly isUp: boolean | undefined }[] | undefined
+}
+
+interface Health {
+  readonly level: 'ok' | 'warning' | 'unknown'
+  /** A word or two: `current`, `stale`. */
+  readonly label: string
+  /** Can be empty. */
+  readonly text: string
+}
+
+export interface SourceDescription extends Health {
+  readonly name: FactName
+  readonly purpose: string
+  /** The seconds since the last successful poll. */
+  readonly ageSeconds: number | undefined
+  readonly durationMs: number | undefined
+  /** The most frequent errors since the exporter started. Empty if there was none. */
+  readonly errors: string
+}
+
+export interface SourceReport {
+  /** Sources with a problem come first. */
+  readonly sources: readonly SourceDescription[]
+  readonly disabled: readonly FactName[]
+  readonly missingAcls: readonly string[]
+}
+
+export function sourceReportOf(state: State): SourceReport {
+  const described = factNames.flatMap((name): readonly SourceDescription[] => {
+    const status = state.sources.get(name)
+    if (status === undefined) return []
+    const ageMs = status.lastSuccess && state.at.mono - status.lastSuccess.mono
+    return [
+      {
+        name,
+        purpose: sources[name].help.replace('; cannot be disabled', ''),
+        ageSeconds: ageMs === undefined ? undefined : Math.round(ageMs / 1_000),
+        durationMs: status.durationMs,
+        errors: errorsText(status),
+        ...healthOf(status, hasFreshData(state, name)),
+      },
+    ]
+  })
+  const { access } = state.judgement
+  return {
+    sources: described.sort((a, b) => Number(a.level === 'ok') - Number(b.level === 'ok')),
+    disabled: factNames.filter((name) => !state.sources.has(name)),
+    missingAcls: Object.entries(missingAclTexts).flatMap(([name, text]) =>
+      (access[name as keyof typeof access] ?? 0) > 0 ? [text] : [],
+    ),
+  }
+}
+
+function healthOf({ up, failures, failure, refusal, overLimit, lastSuccess }: SourceStatus, isFresh: boolean): Health {
+  if (overLimit !== undefined) return { level: 'warning', label: 'too large', text: overLimit.advice }
+  if (refusal !== undefined) return { level: 'warning', label: 'access refused', text: truncate(refusal) }
+  if (up === undefined) return { level: 'unknown', label: 'no success yet', text: 'The first poll has not finished.' }
+  const detail = failure === undefined ? '' : ` ${capitalize(truncate(failure.detail))}.`
+  const failed = failures === 1 ? 'The latest poll failed.' : `The latest ${count(failures, 'poll')} failed.`
+  const text = up ? '' : `${failed}${detail}`
+  if (lastSuccess === undefined) return { level: 'warning', label: 'no success yet', text }
+  if (!isFresh) return { level: 'warning', label: 'stale', text: `Its data is no longer used. ${text}`.trim() }
+  return up ? { level: 'ok', label: 'current', text } : { level: 'warning', label: 'failing', text }
+}
+
+const maxErrors = 3
+
+function errorsText({ errors }: SourceStatus): string {
+  const sorted = errors.filter((error) => error.count > 0).toSorted((a, b) => b.count - a.count)
+  const named = sorted
+    .slice(0, maxErrors)
+    .map(
+      ({ target, reason, count: times }) => `${times} × ${reason}${target === '' ? '' : ` at ${truncate(target, 80)}`}`,
+    )
+  const others = sorted.slice(maxErrors).reduce((sum, error) => sum + error.count, 0)
+  return [...named, ...(others > 0 ? [`${others} more`] : [])].join(', ')
+}

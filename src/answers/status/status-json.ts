@@ -1,0 +1,176 @@
+/**
+ * The JSON of `/api/v1/status`. This is a public contract: keys may be added, but never renamed or removed. Values that
+ * are not known are absent, and times are ISO 8601 in UTC. docs/api.md describes each key.
+ */
+import type { Action, Reason } from '../advice/recovery.ts'
+import type { StepSentences } from '../advice/step-text.ts'
+import type { DiagnosisKind } from '../../engine/subjects/groups/diagnosis.ts'
+import type { PartitionCounts } from '../../engine/subjects/partitions/counts.ts'
+import type { Change } from './changes.ts'
+import type { FailoverStatus } from './failovers.ts'
+import type { Finding } from './finding.ts'
+import type { BrokenPartitions } from './partitions.ts'
+import type { NodeStatus } from './servers.ts'
+import type { RestartingPod } from './restarting-pods.ts'
+import type { TurnStatus } from './turns.ts'
+import type { ServiceName } from '../../model/facts/service.ts'
+import type { MigrationStatus } from './migration.ts'
+
+export interface Status {
+  readonly level: 'ok' | 'warning' | 'critical' | 'unknown'
+  readonly summary: string
+  /** What to do first. Empty if there is nothing to do. */
+  readonly advice: string
+  /** The worst high risk, as a sentence. Absent at the levels `critical` and `unknown`. It does not affect `level`. */
+  readonly highRisk?: string | undefined
+  readonly findings: readonly Finding[]
+  readonly nextSteps: readonly StepStatus[]
+  /** The part of `advice` that the sentences of `nextSteps` do not say. Absent only in the response of an older exporter. */
+  readonly adviceBesideSteps?: string | undefined
+  readonly time: string
+  readonly version: string
+  readonly cluster: ClusterStatus
+  readonly nodes: readonly NodeStatus[]
+  readonly moreNodes: number
+  readonly partitions: PartitionCounts
+  readonly broken: readonly BrokenPartitions[]
+  readonly moreBrokenTopics: number
+  readonly stalledGroups?: StalledGroupsStatus | undefined
+  readonly groupsBehind?: ConsumerLagStatus | undefined
+  /** Absent if no consumer group has an alert. */
+  readonly groupAlerts?: GroupAlertsStatus | undefined
+  readonly groupsInTrouble?: GroupTroubleStatus | undefined
+  /** Absent only in the response of an older exporter. */
+  readonly failovers?: readonly FailoverStatus[] | undefined
+  /** Absent only in the response of an older exporter. */
+  readonly turns?: readonly TurnStatus[] | undefined
+  /** The pods whose servers are in maintenance without a turn. Absent if there is none. */
+  readonly restartingPods?: readonly RestartingPod[] | undefined
+  readonly changes: readonly Change[]
+  readonly margin?: MarginStatus | undefined
+  /** Absent if the canary is off, or has no current result. */
+  readonly canary?: CanaryStatus | undefined
+  readonly quorums: readonly QuorumStatus[]
+  /** Present only during a migration from ZooKeeper to KRaft. */
+  readonly migration?: MigrationStatus | undefined
+  readonly logs?: LogsStatus | undefined
+  readonly sources: readonly SourceSummary[]
+  /** Present while the last reload of the process has failed. It does not affect `level`. */
+  readonly reloadFailedAt?: string | undefined
+}
+
+export const partsOfWhy = Symbol('partsOfWhy')
+
+export interface StepStatus {
+  readonly action: Action
+  readonly kind: 'broker' | 'zookeeper' | 'controller' | 'topic'
+  readonly targets: readonly string[]
+  /** How many of the targets the action must be applied to. */
+  readonly needed: number
+  readonly reason: Reason
+  readonly notBeforeSeconds?: number | undefined
+  /** The instruction: `Start broker 2.` */
+  readonly text: string
+  /** The reason for the step, and its cautions, as sentences. */
+  readonly why: string
+  /** The key is a symbol, so that the JSON omits it. */
+  readonly [partsOfWhy]?: Omit<StepSentences, 'instruction'>
+}
+
+export interface ClusterStatus {
+  readonly name?: string | undefined
+  readonly id?: string | undefined
+  readonly mode?: 'zookeeper' | 'kraft' | undefined
+  readonly reachable?: boolean | undefined
+  /** Absent for plain Kafka. */
+  readonly service?: ServiceStatus | undefined
+}
+
+export interface ServiceStatus {
+  readonly name: ServiceName
+  readonly isDeclared: boolean
+  readonly isManaged: boolean
+  /** What was recognized, and what is therefore not judged. */
+  readonly text: string
+}
+
+export type { PartitionCounts }
+
+export interface StalledGroupsStatus {
+  readonly count: number
+  readonly longest: readonly { readonly id: string; readonly since: string }[]
+}
+
+export interface GroupTroubleStatus {
+  readonly count: number
+  readonly worst: readonly {
+    readonly id: string
+    readonly diagnosis: DiagnosisKind
+    readonly label: string
+    readonly text: string
+    readonly advice: string
+  }[]
+}
+
+/** Each group counts once, with its worst alert. */
+export interface GroupAlertsStatus {
+  readonly firing: number
+  readonly pending: number
+  readonly worst: readonly {
+    readonly id: string
+    readonly alert: string
+    readonly state: 'firing' | 'pending'
+    readonly severity: 'critical' | 'warning'
+    readonly label: string
+  }[]
+}
+
+export interface ConsumerLagStatus {
+  readonly count: number
+  readonly furthest: readonly {
+    readonly id: string
+    readonly topic: string
+    readonly seconds: number
+    readonly text: string
+  }[]
+}
+
+/** How many brokers may fail while every partition keeps a leader (`leader`) or accepts acks=all writes (`acksAll`). */
+export interface MarginStatus {
+  readonly leader?: number | undefined
+  readonly acksAll?: number | undefined
+}
+
+/** The lists hold broker ids. */
+export interface CanaryStatus {
+  readonly topic: string
+  /** The last write through these leaders was acknowledged and read back. */
+  readonly verified: readonly number[]
+  readonly failing: readonly number[]
+  /** These brokers lead no partition of the topic. */
+  readonly uncovered: readonly number[]
+}
+
+export interface QuorumStatus {
+  readonly kind: 'zookeeper' | 'kraft'
+  readonly available?: boolean | undefined
+  readonly serving?: number | undefined
+  readonly voters?: number | undefined
+  readonly majority?: number | undefined
+  /** Whether Kafka needs this quorum for failover. */
+  readonly decides: boolean
+}
+
+export interface LogsStatus {
+  readonly files: number
+  readonly unread: number
+  /** The log files that cannot be read, or that the exporter is lagging behind. */
+  readonly troubled: readonly { readonly path: string; readonly text: string }[]
+}
+
+export interface SourceSummary {
+  readonly name: string
+  readonly up?: boolean | undefined
+  readonly refusal?: string | undefined
+  readonly lastSuccess?: string | undefined
+}

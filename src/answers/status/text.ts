@@ -1,0 +1,67 @@
+/**
+ * Renders the status as plain text, for `kafka-ha-exporter status` and Nagios.
+ */
+import { sectionsOf, type Piece, type Section } from './sections.ts'
+import { processesOf } from './servers.ts'
+import type { Status } from './status-json.ts'
+import { capitalize, timeOfDay, withoutControlCharacters } from '../../model/text/text.ts'
+
+const levels = { ok: 'OK', warning: 'WARNING', critical: 'CRITICAL', unknown: 'UNKNOWN' } as const
+
+/** More would push the verdict off the screen. */
+const maxChanges = 5
+
+/** The verdict in one line: `CRITICAL: Partition orders-2 has no leader. Start broker 2 first.` */
+export function verdictLine({ level, summary, advice }: Pick<Status, 'level' | 'summary' | 'advice'>): string {
+  // Nagios treats everything after a `|` as performance data.
+  return withoutControlCharacters(`${levels[level]}: ${summary}${advice === '' ? '' : ` ${advice}`}`).replaceAll(
+    '|',
+    '/',
+  )
+}
+
+/** The status for a terminal: the verdict, then the sections that explain it. */
+export function statusText(status: Status): string {
+  const textOf = (piece: Piece): string => (typeof piece === 'string' ? piece : piece.text)
+  // Unlike the page, the terminal prints one line for each server, because scripts grep for them.
+  const servers = status.nodes.flatMap((node) => node.servers)
+  const serverLines = processesOf(servers).map(([{ kind, name, id, address, text }, ...otherRoles]) => {
+    const alias = kind === 'broker' ? address : id === undefined ? undefined : `id ${id}`
+    const asController = otherRoles.map((role) => `; as controller: ${role.text}`).join('')
+    return { pieces: [`${capitalize(name)}${alias === undefined ? '' : ` (${alias})`}: ${text}${asController}`] }
+  })
+  const sections = [...sectionsOf(status, Infinity, serverLines, maxChanges), ...logSections(status)].flatMap(
+    ({ title, lines, more }) => {
+      const texts = lines.map(({ pieces }) => withoutControlCharacters(pieces.map(textOf).join('')))
+      return ['', title, ...[...texts, ...(more === '' ? [] : [`and ${more}`])].map((text) => `  ${text}`)]
+    },
+  )
+  return [...verdictLines(status), ...serviceLines(status), ...reloadLines(status), ...sections, ''].join('\n')
+}
+
+export function serviceLines({ cluster: { service } }: Pick<Status, 'cluster'>): readonly string[] {
+  return service === undefined ? [] : [withoutControlCharacters(service.text)]
+}
+
+/** A high risk is on the verdict's line, unless that has advice, which may end with a command to copy. */
+export function verdictLines(status: Pick<Status, 'level' | 'summary' | 'advice' | 'highRisk'>): readonly string[] {
+  const { advice, highRisk } = status
+  if (highRisk === undefined) return [verdictLine(status)]
+  if (advice === '') return [verdictLine({ ...status, advice: highRisk })]
+  return [verdictLine(status), withoutControlCharacters(highRisk).replaceAll('|', '/')]
+}
+
+/** A paragraph if the last reload has failed. `exporter` is its URL, if several were asked. */
+export function reloadLines({ reloadFailedAt }: Pick<Status, 'reloadFailedAt'>, exporter?: string): readonly string[] {
+  if (typeof reloadFailedAt !== 'string') return []
+  const where = exporter === undefined ? '' : ` of ${exporter}`
+  const when = `${reloadFailedAt.slice(0, 10)} ${timeOfDay(reloadFailedAt)} UTC`
+  const text = `The reload of the configuration${where} failed at ${when}. The old configuration stays in use. For the reason, search the exporter's log for "was not reloaded".`
+  return ['', withoutControlCharacters(text).replaceAll('|', '/')]
+}
+
+/** Lists log files that are unread or lagging. The page shows these in its own table of logs. */
+function logSections({ logs }: Status): readonly Section[] {
+  const lines = (logs?.troubled ?? []).map(({ path, text }) => ({ pieces: [`${path}: ${text}`] }))
+  return lines.length === 0 ? [] : [{ id: 'logs', title: 'Unread or lagging log files', lines, more: '' }]
+}

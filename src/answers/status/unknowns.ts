@@ -1,0 +1,163 @@
+/** The wording of the faults that consist in a missing fact. */
+import { reportedProblems } from '../advice/setup-text.ts'
+import type { OptionName } from '../../model/text/option-names.ts'
+import type { OverLimit } from '../../model/source-status.ts'
+import { brokers, count, list, capitalize } from '../../model/text/text.ts'
+import type { State } from '../../engine/store.ts'
+import type { ShownFault } from '../../engine/tracking/faults/faults.ts'
+import type { LastOutage, SomePartitions, UnprovenQuorum } from '../../engine/tracking/faults/unknowns.ts'
+import type { Wording } from './finding.ts'
+import { subjectOf } from './partitions.ts'
+import { withSizeAsCause } from './size-limit.ts'
+import type { DisputedFact, SilentController } from '../../engine/tracking/faults/metadata.ts'
+
+const lastSeen: Readonly<Record<LastOutage, string>> = {
+  cluster_unreachable: 'no broker answered',
+  leaderless: 'partitions had no leader',
+  unreachable_leader: 'partition leaders did not answer',
+  under_min_isr: 'partitions were under min ISR',
+  unreachable_isr: 'writes with acks=all were stalled',
+  writes_stalled: 'writes with acks=all were stalled',
+}
+
+export function unresolvedOutageText(outage: LastOutage): Wording {
+  return { text: `Not known yet whether the outage is over: when last seen, ${lastSeen[outage]}.` }
+}
+
+export function startingText(what: ShownFault<'starting'>['detail']): Wording {
+  const why = what === 'brokers' ? 'the brokers have only just begun to answer' : 'the exporter has just started'
+  return { text: `${what === 'not_probed' ? 'Nothing' : 'Not everything'} is known yet: ${why}.` }
+}
+
+export function overLimitText({ detail, advice }: OverLimit): Wording {
+  return {
+    text: `Not known whether Kafka is serving: the cluster does not fit into this exporter (${detail}).`,
+    advice,
+  }
+}
+
+export function leadersUnprobedTexts({ judgement }: State, option: OptionName): readonly Wording[] {
+  return reportedProblems(judgement.addresses, option)
+    .slice(0, 1)
+    .map(({ description, addresses, todo }) => ({
+      text: `Not known whether Kafka is serving: ${description} (${addresses}).`,
+      advice: `${capitalize(todo)}.`,
+    }))
+}
+
+export function partitionsUnknownText(state: State): Wording {
+  return withSizeAsCause(state, {
+    text: 'Brokers answer, but it is not known whether every partition is served.',
+    advice: 'See below what the exporter could not read.',
+  })
+}
+
+export function stallsUnwatchedText(cause: ShownFault<'stalls_unwatched'>['detail']): Wording {
+  const undetected = 'Stalled writes would go unnoticed'
+  return cause === 'disabled'
+    ? { text: `${undetected}: offsets are not read.`, advice: 'Remove --no-source.offsets.' }
+    : {
+        text: `${undetected}: the exporter cannot read log end offsets.`,
+        advice: 'Set --canary.topic to verify writes.',
+      }
+}
+
+export function writesUnprovenText({ brokers: silent, detail }: ShownFault<'writes_unproven'>, state: State): Wording {
+  const leaders = silent.length === 0 ? 'the leaders' : brokers(silent)
+  const { omitted } = detail
+  const unread = omitted === undefined ? leaders : subjectOf(omitted, omitted.includes).text
+  const wording = {
+    text: `Not known whether writes succeed: the exporter cannot read the offsets of ${unread}.`,
+    advice:
+      omitted === undefined
+        ? `Check the disk and the request queue of ${leaders}.`
+        : `Clients may fail there too. Look for errors in server.log and state-change.log of ${leaders}.`,
+  }
+  return detail.areFewSilent ? wording : withSizeAsCause(state, wording)
+}
+
+export function probablyUnderMinIsrText(partitions: SomePartitions): Wording {
+  const { text } = subjectOf(partitions, partitions.includes)
+  return {
+    text: `Writes with acks=all are probably still rejected by ${text}: min ISR was not met at the last check, and replicas are still missing.`,
+  }
+}
+
+export function minIsrUnreadText(partitions: SomePartitions): Wording {
+  const { text } = subjectOf(partitions, partitions.includes)
+  return {
+    text: `Not known whether writes with acks=all work for ${text}: replicas are missing, and min.insync.replicas has not been read.`,
+  }
+}
+
+export function minIsrRestoredText(topics: number): Wording {
+  return {
+    text: `min.insync.replicas of ${count(topics, 'topic')} comes from the state file, and has not been read from Kafka again.`,
+  }
+}
+
+export function unprovenQuorumText({ kind, cause, flag, isSuspect }: UnprovenQuorum, option: OptionName): Wording {
+  const text = `Not known whether ${kind === 'zookeeper' ? 'ZooKeeper has' : 'the controllers have'} a quorum`
+  const servers = kind === 'zookeeper' ? 'the ZooKeeper servers' : 'the controllers'
+  const watch =
+    flag === undefined
+      ? []
+      : [`Set ${option(kind === 'zookeeper' ? 'zookeeper.server' : 'kafka.controller')} to watch ${servers}.`]
+  if (!isSuspect) return { text: `${text}.`, advice: watch.join(' ') }
+  const why = cause === 'no_leader' ? 'no leader has a majority' : 'brokers do not respond to requests that need it'
+  const advice = [`Check that ${servers} are running. Until then, do not restart brokers.`, ...watch].join(' ')
+  return { text: `${text}: ${why}.`, advice }
+}
+
+export function zookeeperSilentText(
+  { addresses, isAnyAnswering, isProvenByBrokers, closesConnections }: ShownFault<'zookeeper_silent'>['detail'],
+  option: OptionName,
+): Wording {
+  if (closesConnections)
+    return {
+      text: `New connections to ZooKeeper fail at ${list(addresses)}.`,
+      advice:
+        'Check that ZooKeeper is running, and look in its log for "Too many connections" (maxClientCnxns) or TLS errors. Until then, do not restart brokers: they may not start again.',
+    }
+  const [what, todo] = isAnyAnswering
+    ? [
+        'is not serving',
+        `Check that enough of its servers are running, and list each in ${option('zookeeper.server')}.`,
+      ]
+    : ['does not answer', `Correct ${option('zookeeper.server')}, or check that ZooKeeper is running.`]
+  if (isProvenByBrokers)
+    return {
+      text: `ZooKeeper ${what} at ${list(addresses)}, although a broker has read from it within the last minute.`,
+      advice: `${todo} Until then, do not restart brokers without may-stop.`,
+    }
+  return {
+    text: `Not known whether failover works: ZooKeeper ${what} at ${list(addresses)}.`,
+    advice: `${todo} Until then, do not restart brokers.`,
+  }
+}
+
+export function controllerSilentText({ id, mayBeHybrid }: SilentController, option: OptionName): Wording {
+  const controller = id === undefined ? 'the active controller' : `the active controller (node ${id})`
+  const look = mayBeHybrid
+    ? `The brokers are migrating to KRaft: check that the KRaft controllers are running, and list them in ${option('kafka.controller')}.`
+    : "It may be overloaded, stuck or cut off: check the controller's log, and its network to the brokers and the quorum."
+  return {
+    text: `Not known whether failover works: ${controller} does not respond to requests.`,
+    advice: `${look} Until it responds, run may-stop before you restart a broker.`,
+  }
+}
+
+const disputedFacts: Readonly<Record<DisputedFact, string>> = {
+  leader: 'partition leaders',
+  topics: 'the list of topics',
+  controller: 'the controller',
+  registration: 'the registered brokers',
+}
+
+export function metadataDisputedText({ detail, brokers: outdated }: ShownFault<'metadata_disputed'>): Wording {
+  const suspects = outdated.length === 0 ? 'the brokers' : brokers(outdated)
+  return {
+    text: `Brokers disagree with each other or with ZooKeeper on ${list(detail.map((fact) => disputedFacts[fact]))}.`,
+    advice: `The controller's updates may not reach ${suspects}: check the logs of the controller and of ${suspects}.`,
+  }
+}

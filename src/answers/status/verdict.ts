@@ -1,0 +1,53 @@
+/** The headline of the status as one word, for dashboards. */
+import type { State } from '../../engine/store.ts'
+import type { TypedFinding } from './finding.ts'
+import { findingsOf } from './findings.ts'
+
+/** In the order of their values in `kafka_ha_verdict`, which never change. */
+export const verdicts = [
+  'serving',
+  'writes_not_checked',
+  'maintenance',
+  'warning',
+  'records_lost',
+  'critical',
+  'no_failover',
+  'groups_stalled',
+  'writes_stalled',
+  'writes_rejected',
+  'partly_down',
+  'no_broker_responds',
+] as const
+
+export type Verdict = (typeof verdicts)[number]
+
+/** The other critical findings are just `critical`. */
+const outages: Readonly<Partial<Record<TypedFinding['kind'], Verdict>>> = {
+  quorum_lost: 'no_failover',
+  no_elections: 'no_failover',
+  stalled_groups: 'groups_stalled',
+  unreachable_isr: 'writes_stalled',
+  writes_stalled: 'writes_stalled',
+  canary_failing: 'writes_stalled',
+  under_min_isr: 'writes_rejected',
+  min_isr_raised: 'writes_rejected',
+  leaderless: 'partly_down',
+  unreachable_leader: 'partly_down',
+  cluster_unreachable: 'no_broker_responds',
+}
+
+/** undefined if the level of the status is `unknown`. */
+export function verdictOf(state: State): Verdict | undefined {
+  const findings = findingsOf(state)
+  const level = findings[0]?.severity ?? 'note'
+  if (level === 'unknown') return undefined
+  if (level === 'note') return state.judgement.stalls === undefined ? 'writes_not_checked' : 'serving'
+  const worst = findings.filter(({ severity }) => severity === level).map(verdictOfFinding)
+  return verdicts.findLast((verdict) => worst.includes(verdict))
+}
+
+function verdictOfFinding({ kind, severity }: TypedFinding): Verdict {
+  if (severity === 'critical') return outages[kind] ?? 'critical'
+  if (kind === 'records_truncated' || kind === 'canary_records_lost') return 'records_lost'
+  return kind === 'maintenance' ? kind : 'warning'
+}

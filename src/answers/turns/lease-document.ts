@@ -1,0 +1,51 @@
+/**
+ * What a Lease says about turns. Replicas of different releases read it side by side, so fields may only be added.
+ */
+import * as z from 'zod'
+import { arrayOf } from '../../model/helpers/array-schema.ts'
+import type { LeaseContent } from '../../model/records/lease.ts'
+import { truncate } from '../../model/text/text.ts'
+import { isHeld, serversText } from '../../model/records/turns.ts'
+import { savedTurn } from './saved-turns.ts'
+
+/** A turn as in the state file, except that `until` is on the API server's clock. */
+const leasedTurn = savedTurn.extend({ grant: z.string() })
+
+const documentSchema = z.object({
+  /** Chosen at the first write. Another value means that the Lease was deleted or damaged in between. */
+  lineage: z.string(),
+  /** Changes whenever a server stops being held. A replica can thus tell that a turn has ended which it never saw. */
+  epoch: z.string(),
+  turns: arrayOf(leasedTurn),
+})
+
+export type LeaseDocument = z.infer<typeof documentSchema>
+export type LeasedTurn = z.infer<typeof leasedTurn>
+export type LeasedServer = LeasedTurn['servers'][number]
+
+/** Half of what Kubernetes allows for the annotations of an object. */
+const comfortableLength = 128 * 1_024
+
+/** Undefined if there is no text, or if it is damaged. */
+export function parseDocument(text: string | undefined): LeaseDocument | undefined {
+  try {
+    return text === undefined ? undefined : documentSchema.parse(JSON.parse(text))
+  } catch {
+    return undefined
+  }
+}
+
+export function contentOf(document: LeaseDocument): LeaseContent {
+  const full = JSON.stringify(document)
+  // The samples of led partitions only let a turn end sooner after every replica has restarted.
+  const withoutSamples = (key: string, value: unknown): unknown => (key === 'led' ? undefined : value)
+  const held = heldIn(document.turns)
+  return {
+    text: full.length <= comfortableLength ? full : JSON.stringify(document, withoutSamples),
+    holder: held.length === 0 ? undefined : truncate(serversText(held), 200),
+  }
+}
+
+export function heldIn(turns: readonly LeasedTurn[]): readonly LeasedServer[] {
+  return turns.filter(isHeld).flatMap(({ servers }) => servers)
+}

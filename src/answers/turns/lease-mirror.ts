@@ -1,0 +1,160 @@
+/**
+ * Keeps the store's turns in step with the Lease, without any I/O. The Lease decides which turns exist. A turn without
+ * a `grant` is not in the Lease yet, and is added by the next write.
+ */
+import { randomUUID } from 'node:crypto'
+import type { Clock } from '../../model/time/instant.ts'
+import { isComplete, isSameServer, isSameTurn, serverText, stopOf, type Turn } from '../../model/records/turns.ts'
+import { heldIn, type LeaseDocument, type LeasedTurn } from './lease-document.ts'
+import { firstProgress, progressOf, published, withLeased, type Progress } from './lease-progress.ts'
+import type { Store } from '../../engine/store.ts'
+import { restoreTurn, saveTurn } from './saved-turns.ts'
+
+/** This replica's knowledge of a turn in the Lease. It outlasts the turn in the store. */
+interface Copy {
+  readonly leased: LeasedTurn
+  readonly turn: Omit<Turn, 'servers' | 'stop'>
+  /** By `serverText`. */
+  readonly progress: Map<string, Progress>
+}
+
+/** Completed turns stay in the Lease, because a replica that lags would take their removal for a release. */
+const maxCompleted = 20
+/** For the same reason, an expired turn stays for as long as two estimates of the API server's time can differ. */
+const maxSkewMs = 3_000
+
+export class LeaseMirror {
+  readonly #store: Store
+  readonly #clock: Clock
+  #document: LeaseDocument | undefined
+  /** By grant. */
+  #copies: ReadonlyMap<string | undefined, Copy> = new Map()
+
+  constructor(store: Store, clock: Clock) {
+    this.#store = store
+    this.#clock = clock
+    store.subscribe(({ turns }) => {
+      for (const { grant, servers } of turns) {
+        const progress = this.#copies.get(grant)?.progress
+        for (const server of servers)
+          progress?.set(serverText(server), progressOf(server, progress.get(serverText(server))))
+      }
+    })
+  }
+
+  get epoch(): string | undefined {
+    return this.#document?.epoch
+  }
+
+  /**
+   * Applies a Lease that was just read or written. `serverNow` is the API server's time. `decided` are the store's turns
+   * from which this replica's write was made: one that is not in it has been released.
+   */
+  adopt(document: LeaseDocument | undefined, serverNow: number, decided: readonly Turn[] = []): void {
+    this.merge()
+    // Deleting the Lease releases nothing: the holders still believe that they may stop their servers.
+    const isReplaced = this.#document !== undefined && document?.lineage !== this.#document.lineage
+    const isLost = document === undefined || isReplaced
+    const leasedTurns = document?.turns ?? []
+    const added = leasedTurns.filter(({ grant }) => !this.#copies.has(grant))
+    const unshared = this.#store.state.turns
+      .filter((turn) => (isLost || turn.grant === undefined) && !added.some((leased) => isVersionOf(leased, turn)))
+      .filter((turn) => !decided.some((other) => other.grant === undefined && isSameTurn(other, turn)))
+      .map((turn) => (turn.grant === undefined ? turn : { ...turn, grant: undefined }))
+    const copyOf = (leased: LeasedTurn): Copy => ({
+      ...(this.#copies.get(leased.grant) ?? this.#newCopy(leased, serverNow)),
+      leased,
+    })
+    this.#copies = new Map(leasedTurns.map((leased) => [leased.grant, copyOf(leased)]))
+    this.#document = document
+    this.#updateStore(unshared)
+  }
+
+  /** Compares the newest phases with the Lease as it was last read. */
+  merge(): void {
+    if (this.#copies.size > 0) this.#updateStore(this.#store.state.turns.filter(({ grant }) => grant === undefined))
+  }
+
+  /** The Lease after the store's turns have become `turns`, with this replica's progress. Undefined if nothing is new. */
+  documentFor(turns: readonly Turn[], serverNow: number): LeaseDocument | undefined {
+    const { state } = this.#store
+    const nowMs = this.#clock().mono
+    const unshared = turns.filter((turn) => turn.grant === undefined && !isComplete(turn))
+    const current = [...this.#copies.values()].filter(
+      ({ leased, turn }) => isComplete(leased) || turn.until.mono + maxSkewMs > nowMs,
+    )
+    const kept = current.flatMap(({ leased, progress }) => {
+      const [before, after] = [state.turns, turns].map((all) => all.find(({ grant }) => grant === leased.grant))
+      const servers = leased.servers
+        .filter((server) => before === undefined || after?.servers.some((own) => isSameServer(own, server)) === true)
+        .map((server) => {
+          const own = progress.get(serverText(server))
+          return own === undefined ? server : published(own, server)
+        })
+      if (servers.length === 0 || unshared.some((turn) => isVersionOf(leased, turn))) return []
+      return [haveSameItems(servers, leased.servers) ? leased : { ...leased, servers }]
+    })
+    const { lineage = randomUUID(), epoch = randomUUID(), turns: known = [] } = this.#document ?? {}
+    if (unshared.length === 0 && haveSameItems(kept, known)) return undefined
+    const outdated = kept.filter(isComplete).slice(0, -maxCompleted)
+    const next = [
+      ...kept.filter((leased) => !outdated.includes(leased)),
+      ...unshared.map((turn) => ({
+        ...saveTurn(turn, state),
+        until: Math.round(serverNow + turn.until.mono - nowMs),
+        grant: randomUUID(),
+      })),
+    ]
+    const held = new Set(heldIn(next).map(serverText))
+    const hasEnded = heldIn(known).some((server) => !held.has(serverText(server)))
+    return { lineage, epoch: hasEnded ? randomUUID() : epoch, turns: next }
+  }
+
+  #newCopy(leased: LeasedTurn, serverNow: number): Copy {
+    const { state } = this.#store
+    const restored = restoreTurn(leased, serverNow, this.#clock())
+    const renewed = state.turns.find((turn) => isVersionOf(leased, turn))
+    const earlier = this.#copies.get(renewed?.grant)
+    const isRunningIn = (turn: LeasedTurn | undefined, name: string): boolean =>
+      turn?.servers.some((server) => server.phase === 'running' && serverText(server) === name) === true
+    const progress = restored.servers.map((server): [string, Progress] => {
+      const name = serverText(server)
+      // A renewal that has crossed the server's stop is still about that stop.
+      const own = isRunningIn(earlier?.leased, name) ? earlier?.progress.get(name) : undefined
+      return [name, own?.server.phase === 'down' ? own : firstProgress(server, renewed, state)]
+    })
+    return { leased, turn: { ...restored, takenAt: renewed?.takenAt ?? restored.takenAt }, progress: new Map(progress) }
+  }
+
+  #updateStore(unshared: readonly Turn[]): void {
+    const { turns: before } = this.#store.state
+    const nowMs = this.#clock().mono
+    const shared = [...this.#copies.values()].flatMap((copy): Turn[] => {
+      const { leased, progress } = copy
+      const servers = leased.servers.flatMap((server) => {
+        const own = progress.get(serverText(server))
+        if (own === undefined) return []
+        const merged = withLeased(own, server, nowMs)
+        progress.set(serverText(server), merged)
+        return [merged.server]
+      })
+      const stored = before.find(({ grant }) => grant === leased.grant)
+      if (stored !== undefined && haveSameItems(stored.servers, servers)) return [stored]
+      const turn = { ...(stored ?? copy.turn), stop: stopOf(servers), servers }
+      const isOver = isComplete(turn) || turn.until.mono <= nowMs || unshared.some((own) => isVersionOf(leased, own))
+      return isOver ? [] : [turn]
+    })
+    const turns = [...shared, ...unshared]
+    if (!haveSameItems(turns, before)) this.#store.setTurns(turns)
+  }
+}
+
+/** Whether both are the same turn, perhaps before and after a renewal. */
+function isVersionOf({ holder, takenAt, servers }: LeasedTurn, turn: Turn): boolean {
+  const isInTurn = servers.some((server) => turn.servers.some((own) => isSameServer(own, server)))
+  return holder === turn.holder && takenAt === turn.takenAt.wall && isInTurn
+}
+
+function haveSameItems<Item>(a: readonly Item[], b: readonly Item[]): boolean {
+  return a.length === b.length && a.every((item, index) => item === b[index])
+}

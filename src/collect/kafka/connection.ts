@@ -1,0 +1,241 @@
+/**
+ * One connection to a Kafka broker or controller: version negotiation, SASL authentication, request framing and
+ * deadlines.
+ *
+ *     Request header   api_key api_version correlation_id client_id
+ *     Response header  correlation_id
+ */
+import type net from 'node:net'
+import type tls from 'node:tls'
+import type { Address } from '../../model/helpers/address.ts'
+import { failed, success, type Failure, type Result } from '../../model/helpers/result.ts'
+import { blameOwnCertificate } from '../net/certificate-chain.ts'
+import { unblockedNow } from '../net/deadline.ts'
+import { frameLimit, Framer, type FrameBudget } from '../net/framer.ts'
+import { RequestConnection } from '../net/request-connection.ts'
+import { openSocket } from '../net/socket.ts'
+import { apiKeys, type ApiName, type ApiVersions, type Call } from './api.ts'
+import { negotiateVersions } from './api-versions.ts'
+import type { ConnectionLimiter } from './connection-limiter.ts'
+import { Writer } from '../net/writer.ts'
+
+/**
+ * Authenticates a new connection. `remainingMs` returns the timeout for the next request. The result is the SASL
+ * session lifetime in ms (KIP-368), or undefined if the session does not expire.
+ */
+export type Authenticator = (
+  connection: Pick<Connection, 'request' | 'versions'>,
+  target: Address,
+  remainingMs: () => number,
+) => Promise<Result<number | undefined>>
+
+export interface ConnectionOptions {
+  readonly clientId: string
+  /** Options for `tls.connect`, or undefined for plain TCP. */
+  readonly tls: tls.ConnectionOptions | undefined
+  readonly authenticator: Authenticator | undefined
+  /** Set if an authentication involves more than the broker's check of a password. */
+  readonly isLoginCostly?: boolean
+  /** Set if brokers may limit the rate of new connections. */
+  readonly limiter?: ConnectionLimiter | undefined
+  /** Largest frame accepted after the handshake, in bytes. Default: `frameLimit`. */
+  readonly maxFrameBytes?: number
+  /** Shared by the connections to one cluster of a fleet. */
+  readonly frameBudget?: FrameBudget | undefined
+}
+
+export interface ConnectionEvents {
+  /** Whose time the decoding of large responses takes: see `nextSlice`. */
+  readonly owner?: object
+  /** Called for each request that is sent. */
+  readonly sent?: (api: ApiName) => void
+  /** Called at most once, when the connection closes or fails without the exporter having closed it. */
+  readonly closed?: (failure: Failure) => void
+  /** Called when a response arrives after its deadline, which shows that the broker is responding again. */
+  readonly late?: () => void
+}
+
+/**
+ * The time limit for the whole handshake. It is separate from the request deadline, because the handshake takes up to
+ * five round trips, which together may exceed that deadline on a slow network.
+ */
+const maxHandshakeMs = 10_000
+
+/** Some firewalls and load balancers silently drop connections that are idle for 30 s. */
+const maxIdleMs = 25_000
+
+/** A connection is replaced after this fraction of its SASL session lifetime. */
+const renewalFraction = 0.85
+/**
+ * A connection is used for at most this fraction of its SASL session lifetime, even if its replacement is still
+ * authenticating. The rest of the lifetime lets a last request reach the broker before the session expires.
+ */
+const expiryFraction = 0.97
+
+/**
+ * The longest time that a new connection waits for a permit from the rate limiter. The wait is also limited to half of
+ * the connection's timeout.
+ */
+const maxPermitWaitMs = 5_000
+
+/** A connection stops being `usable` after a request timeout, a malformed response or a long idle time. */
+export class Connection extends RequestConnection {
+  /** The API versions that the broker supports. */
+  versions: ApiVersions = new Map()
+  /** The server's IP address. */
+  readonly peer: string | undefined
+  readonly #target: Address
+  readonly #options: ConnectionOptions
+  readonly #events: ConnectionEvents
+  #renewAt = Infinity
+  /** After this time the broker may close the connection at the next request (connections.max.reauth.ms). */
+  #expiresAt = Infinity
+  /** Whether any request on this connection has timed out. */
+  #hasTimedOut = false
+  /** The number of responses received, including late ones. */
+  #responseCount = 0
+  /** How many responses the version negotiation took. */
+  #negotiationResponseCount = 1
+
+  private constructor(socket: net.Socket, target: Address, options: ConnectionOptions, events: ConnectionEvents) {
+    super(socket, new Framer())
+    this.peer = socket.remoteAddress
+    this.#target = target
+    this.#options = options
+    this.#events = events
+  }
+
+  /** Opens the TCP connection, with TLS if configured. The caller must call `handshake` next. */
+  static async connect(
+    target: Address,
+    options: ConnectionOptions,
+    events: ConnectionEvents,
+    deadlineMs: number,
+  ): Promise<Result<Connection>> {
+    const socket = await openSocket(target, options.tls, deadlineMs)
+    return socket.ok
+      ? success(new Connection(socket.value, target, options, events))
+      : blameOwnCertificate(socket, options.tls)
+  }
+
+  /** Waits for a permit of the rate limiter, then connects and performs the handshake. */
+  static async open(
+    target: Address,
+    options: ConnectionOptions,
+    events: ConnectionEvents,
+    deadlineMs: number,
+  ): Promise<Result<Connection>> {
+    const startedAt = unblockedNow()
+    const permit = options.limiter && (await options.limiter.acquire(target, Math.min(maxPermitWaitMs, deadlineMs / 2)))
+    if (permit?.ok === false) return permit
+    const leftMs = permit === undefined ? deadlineMs : Math.max(deadlineMs / 2, startedAt + deadlineMs - unblockedNow())
+    const connection = await Connection.connect(target, options, events, leftMs)
+    if (!connection.ok) {
+      permit?.value.unused()
+      return connection
+    }
+    const ready = await connection.value.handshake(leftMs)
+    permit?.value.used(ready.ok ? undefined : ready.failure)
+    if (ready.ok) return connection
+    connection.value.destroy()
+    return ready
+  }
+
+  /** Negotiates the API versions and authenticates. `deadlineMs` applies to each round trip. */
+  async handshake(deadlineMs: number): Promise<Result<undefined>> {
+    const until = unblockedNow() + Math.max(deadlineMs, maxHandshakeMs)
+    const remainingMs = (): number => Math.max(1, Math.min(deadlineMs, until - unblockedNow()))
+    const negotiated = await negotiateVersions((call) => this.request(call, remainingMs()))
+    // With TLS 1.3, the client's handshake ends before the server has checked its certificate.
+    const versions = blameOwnCertificate(negotiated, this.#options.tls)
+    if (!versions.ok) return versions
+    this.versions = versions.value
+    this.#negotiationResponseCount = this.#responseCount
+    const authenticatedAt = performance.now()
+    const authenticated = (await this.#options.authenticator?.(this, this.#target, remainingMs)) ?? success(undefined)
+    if (!authenticated.ok) return authenticated
+    if (authenticated.value !== undefined) {
+      this.#renewAt = authenticatedAt + authenticated.value * renewalFraction
+      this.#expiresAt = authenticatedAt + authenticated.value * expiryFraction
+    }
+    this.framer.limit = this.#options.maxFrameBytes ?? frameLimit
+    this.framer.budget = this.#options.frameBudget
+    return success(undefined)
+  }
+
+  /** Whether the connection is `working` and not yet due for re-authentication. */
+  get usable(): boolean {
+    return this.working && performance.now() < this.#renewAt
+  }
+
+  /** Whether another request may be sent. Responses to earlier requests may still arrive when this is false. */
+  get working(): boolean {
+    if (this.closed || this.#hasTimedOut) return false
+    const now = performance.now()
+    return now < this.#expiresAt && (this.hasPendingRequest || now - this.receivedAt < maxIdleMs)
+  }
+
+  /** Whether any request is still waiting for its response. Requests that have timed out are ignored. */
+  get hasPendingRequest(): boolean {
+    return [...this.pending.values()].some(({ isExpired }) => !isExpired)
+  }
+
+  /** Whether every request has been answered, including those that timed out. */
+  get isFullyAnswered(): boolean {
+    return this.pending.size === 0
+  }
+
+  /**
+   * Sends a request and decodes its response. Fails with `hung` at the deadline, or with the close reason if the
+   * connection closes.
+   */
+  async request<T>(call: Call<T>, deadlineMs: number): Promise<Result<T>> {
+    if (this.closure !== undefined) return { ok: false, failure: this.closure }
+    this.#events.sent?.(call.api)
+    const response = await this.exchange(call.api, deadlineMs, (correlationId) =>
+      frame(call, correlationId, this.#options.clientId),
+    )
+    if (!response.ok) {
+      this.#hasTimedOut ||= response.failure.reason === 'hung'
+      return response
+    }
+    const decode = (): Result<T> => {
+      // A flexible response header ends with tagged fields. Brokers send none, which is encoded as one zero byte.
+      const isFlexible = call.flexible && call.hasPlainResponseHeader !== true
+      if (isFlexible && response.value[4] !== 0) return failed('protocol', 'tagged fields in a response header')
+      return call.decode(response.value.subarray(isFlexible ? 5 : 4))
+    }
+    return this.decoded(response.value, decode, this.#events.owner)
+  }
+
+  protected onFrame(response: Buffer): void {
+    this.#responseCount++
+    if (this.settle(response.readInt32BE(0), response)?.isExpired === true) this.#events.late?.()
+  }
+
+  protected closeHint(): string {
+    const tlsHint = this.#options.tls === undefined ? 'wants TLS' : 'does not accept our certificate'
+    if (this.#responseCount === 0) return `closed before any answer: not a Kafka listener, or one that ${tlsHint}`
+    const isFirstRequest = this.#responseCount === this.#negotiationResponseCount
+    if (isFirstRequest && this.#options.authenticator === undefined) return 'closed at the first request: wants SASL?'
+    return 'the broker closed the connection'
+  }
+
+  protected onClosed(failure: Failure, byPeer: boolean): void {
+    if (byPeer) this.#events.closed?.(failure)
+  }
+}
+
+/** Encodes a request with its size prefix and header. */
+function frame(call: Call<unknown>, correlationId: number, clientId: string): Buffer {
+  const header = new Writer()
+    .int32(0)
+    .int16(apiKeys[call.api])
+    .int16(call.version)
+    .int32(correlationId)
+    .string(clientId, false)
+    .tags(call.flexible)
+    .finish()
+  header.writeInt32BE(header.length - 4 + call.body.length, 0)
+  return Buffer.concat([header, call.body])
+}

@@ -1,0 +1,214 @@
+/**
+ * ListOffsets: the high watermarks, log start offsets and log end offsets of partitions, decoded into columns.
+ *
+ *     Request v1-v9   replica_id (v2+) isolation_level [name [partition_index (v4+) current_leader_epoch timestamp]]
+ *     Response v1-v9  (v2+) throttle_time_ms [name [partition_index error_code timestamp offset (v4+) leader_epoch]]
+ */
+import type { Result } from '../../model/helpers/result.ts'
+import type { Layout } from '../../model/facts/topology.ts'
+import type { Writer } from '../net/writer.ts'
+import { apiKeys, commonVersion, newestCall, readResponse, type ApiVersions, type Call } from './api.ts'
+
+/** Kafka's special timestamps that request the high watermark and the log start offset. */
+export const latest = -1
+export const earliest = -2
+/** With tiered storage: the first offset on the leader's disk (KIP-405), and the last uploaded one (KIP-1005). */
+export const earliestLocal = -4
+export const latestTiered = -5
+/**
+ * A pseudo-timestamp that requests the last stable offset. Kafka does not know this value, so the request is sent with
+ * the timestamp `latest` and read_committed isolation.
+ */
+export const lastStable = -100
+
+/**
+ * A pseudo-timestamp that requests the log end offset of any replica. Kafka does not know this value, so the request is
+ * sent with the timestamp `latest` and replica_id -2.
+ */
+export const replicaLogEnd = -101
+
+/** Requests the largest record timestamp in a replica's log instead of an offset. Needs v7 (Kafka 3.0, KIP-734). */
+export const newestTimestamp = -102
+
+export type Position =
+  | typeof latest
+  | typeof earliest
+  | typeof earliestLocal
+  | typeof latestTiered
+  | typeof lastStable
+  | typeof replicaLogEnd
+  | typeof newestTimestamp
+
+const supported = { oldest: 1, newest: 6, flexibleFrom: 6 }
+/** These positions need a later version, which has the format of v6. */
+const neededVersions: Readonly<Partial<Record<Position, number>>> = {
+  [newestTimestamp]: 7,
+  [earliestLocal]: 8,
+  [latestTiered]: 9,
+}
+/** Kafka's special timestamp that requests the record with the largest timestamp. */
+const maxTimestamp = -3
+const consumerReplicaId = -1
+/** With this replica_id, followers respond too, and the result is not limited to the high watermark. */
+const debuggingReplicaId = -2
+/** The minimum size of a partition in the response. */
+const minPartitionBytes = 22
+
+/** The partitions of a response, in columns. */
+export interface ListedOffsets {
+  readonly topics: readonly ListedTopic[]
+  readonly partitions: Int32Array
+  /** NaN if the partition has an error. Holds timestamps in Unix ms if the request was for `newestTimestamp`. */
+  readonly offsets: Float64Array
+  readonly errors: Int16Array
+  /**
+   * Present from v4 on. Holds the broker's current leader epoch if the request was for `latest` or `replicaLogEnd`, and
+   * -1 for other requests.
+   */
+  readonly leaderEpochs?: Int32Array
+}
+
+export interface ListedTopic {
+  readonly topic: string
+  /** The topic's partitions are the rows from `first` (inclusive) to `end` (exclusive). */
+  readonly first: number
+  readonly end: number
+}
+
+/** Fills the columns of a response row by row. */
+export class OffsetRows {
+  /** The number of rows added so far. */
+  count = 0
+  readonly topics: ListedTopic[] = []
+  readonly #partitions: Int32Array
+  readonly #offsets: Float64Array
+  readonly #errorCodes: Int16Array
+
+  /** Sizes the columns for the worst case, in which every partition takes only `minBytes` of the response. */
+  constructor(response: Buffer, minBytes: number) {
+    const maxRows = Math.floor(response.length / minBytes)
+    this.#partitions = new Int32Array(maxRows)
+    this.#offsets = new Float64Array(maxRows)
+    this.#errorCodes = new Int16Array(maxRows)
+  }
+
+  add(partition: number, offset: number, errorCode: number): void {
+    this.#partitions[this.count] = partition
+    this.#offsets[this.count] = errorCode === 0 && offset >= 0 ? offset : Number.NaN
+    this.#errorCodes[this.count] = errorCode
+    this.count++
+  }
+
+  finish(): ListedOffsets {
+    return {
+      topics: this.topics,
+      partitions: this.#partitions.subarray(0, this.count),
+      offsets: this.#offsets.subarray(0, this.count),
+      errors: this.#errorCodes.subarray(0, this.count),
+    }
+  }
+}
+
+/** Returns undefined if the broker supports no version from v1 to v6. */
+export function listOffsetsVersion(versions: ApiVersions): number | undefined {
+  return commonVersion(versions, 'ListOffsets', supported.oldest, supportedBy(versions).newest)
+}
+
+/**
+ * v4 adds leader epochs, which mean nothing on a server whose Metadata has none (before v7). librdkafka's mock is such
+ * a server, and its v4 responses are malformed.
+ */
+function supportedBy(versions: ApiVersions): typeof supported {
+  const hasEpochs = (versions.get(apiKeys.Metadata)?.max ?? Infinity) >= 7
+  return hasEpochs ? supported : { ...supported, newest: 3 }
+}
+
+/**
+ * Builds one request for the given rows of `layout`, which must be in ascending order. Returns undefined if the broker
+ * supports no version from v1 to v6, or lacks the version that `position` needs.
+ */
+export function listOffsetsCall(
+  versions: ApiVersions,
+  layout: Layout,
+  rows: Int32Array,
+  position: Position,
+): Call<ListedOffsets> | undefined {
+  const starts = topicStarts(layout, rows)
+  const names = starts.slice(0, -1).map((start) => topicNameOf(layout, rows[start] ?? 0))
+  const isTime = position === newestTimestamp
+  const replicaId = position === replicaLogEnd || isTime ? debuggingReplicaId : consumerReplicaId
+  const isolationLevel = position === lastStable ? 1 : 0 // read_committed or read_uncommitted
+  const timestamp = isTime ? maxTimestamp : position === lastStable || position === replicaLogEnd ? latest : position
+  const needed = neededVersions[position]
+  const write = (body: Writer, version: number, flexible: boolean): void => {
+    body.int32(replicaId)
+    if (version >= 2) body.int8(isolationLevel)
+    body.count(starts.length - 1, flexible)
+    for (let t = 0; t + 1 < starts.length; t++) {
+      const [from = 0, to = 0] = [starts[t], starts[t + 1]]
+      body.string(names[t] ?? '', flexible).count(to - from, flexible)
+      for (let i = from; i < to; i++) {
+        body.int32(layout.partition[rows[i] ?? 0] ?? 0)
+        if (version >= 4) body.int32(-1) // current_leader_epoch: accept any epoch
+        body.int32(-1).int32(timestamp).tags(flexible) // timestamp: a negative int64, written in two halves
+      }
+      body.tags(flexible)
+    }
+  }
+  return newestCall(
+    versions,
+    'ListOffsets',
+    needed === undefined ? supportedBy(versions) : { ...supported, oldest: needed, newest: needed },
+    write,
+    (response, version) => decodeListOffsets(response, version, names, isTime),
+  )
+}
+
+function topicNameOf(layout: Layout, row: number): string {
+  return layout.topics[layout.topicOf[row] ?? 0]?.name ?? ''
+}
+
+/** Returns the index in `rows` at which each topic starts, followed by the number of rows. */
+function topicStarts(layout: Layout, rows: Int32Array): readonly number[] {
+  const starts: number[] = []
+  for (let i = 0; i < rows.length; i++) {
+    if (i === 0 || layout.topicOf[rows[i] ?? 0] !== layout.topicOf[rows[i - 1] ?? 0]) starts.push(i)
+  }
+  return [...starts, rows.length]
+}
+
+/**
+ * `requested` lists the topics of the request, whose order most brokers keep. With `isTime`, timestamps are read instead
+ * of offsets.
+ */
+export function decodeListOffsets(
+  response: Buffer,
+  version: number,
+  requested?: readonly string[],
+  isTime = false,
+): Result<ListedOffsets> {
+  const flexible = version >= supported.flexibleFrom
+  return readResponse(`ListOffsets v${version}`, response, flexible, (reader) => {
+    if (version >= 2) reader.skip(4) // throttle_time_ms
+    const rows = new OffsetRows(response, minPartitionBytes)
+    const leaderEpochs = new Int32Array(Math.floor(response.length / minPartitionBytes))
+    const topics = reader.count(flexible, flexible ? 3 : 6, requested?.length)
+    for (let t = 0; t < topics && reader.ok(); t++) {
+      const topic = reader.expectedString(flexible, requested?.[t] ?? '')
+      const first = rows.count
+      const count = reader.count(flexible, minPartitionBytes)
+      for (let p = 0; p < count && reader.ok(); p++) {
+        const partition = reader.int32()
+        const errorCode = reader.int16()
+        if (!isTime) reader.skip(8) // timestamp
+        rows.add(partition, reader.int64(), errorCode)
+        if (isTime) reader.skip(8) // offset
+        if (version >= 4) leaderEpochs[rows.count - 1] = reader.int32()
+        reader.tags(flexible)
+      }
+      reader.tags(flexible)
+      rows.topics.push({ topic, first, end: rows.count })
+    }
+    return { ...rows.finish(), ...(version >= 4 && { leaderEpochs: leaderEpochs.subarray(0, rows.count) }) }
+  })
+}

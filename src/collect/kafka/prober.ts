@@ -1,0 +1,366 @@
+/**
+ * The liveness probe of one broker or controller, over a dedicated connection. It decides whether the address is up:
+ *
+ * - The address is up whenever a probe gets a response.
+ * - It is down as soon as the connection closes and a new connection fails.
+ * - It is `hung` if requests time out on both the existing connection and a new one.
+ *
+ * A connection whose SASL session is about to expire stays in use until its replacement has authenticated.
+ */
+import type { Address } from '../../model/helpers/address.ts'
+import type { Clock } from '../../model/time/instant.ts'
+import { failed, success, type Failure, type Result } from '../../model/helpers/result.ts'
+import { isThrottled } from '../../model/facts/throttling.ts'
+import { Backoff } from '../net/backoff.ts'
+import { ConnectionTrial } from './connection-trial.ts'
+import { Connection, type ConnectionEvents, type ConnectionOptions } from './connection.ts'
+import { unauthenticatedFrameLimit } from '../net/framer.ts'
+
+/** The latest response of an address, or the reason why it does not respond. */
+export type ProbeState<V> =
+  | {
+      readonly up: true
+      readonly view: V
+      readonly returnedAt: number | undefined
+      readonly movedAt?: number
+      readonly newConnectionFailure?: Failure
+    }
+  | { readonly up: false; readonly failure: Failure; readonly since?: number | undefined }
+
+export interface ProberSetup<V> {
+  readonly clock: Clock
+  readonly connection: ConnectionOptions
+  /** Sends one probe over an established connection. */
+  readonly probe: (connection: Connection, deadlineMs: number) => Promise<Result<V>>
+  /** Whether two probe responses are equivalent. */
+  readonly same: (a: V, b: V) => boolean
+  /** Applies separately to connecting, to each round trip of the handshake, and to the probe. */
+  readonly deadlineMs: number
+  /** Whether to check, while the probe's connection works, that a new one would work too. */
+  readonly triesNewConnections?: boolean
+  /** Called when the state of the address changes. */
+  readonly changed: () => void
+  /**
+   * Requests an immediate probe, because the connection closed between probes. The closed connection alone does not
+   * show that the broker is down, because healthy brokers also close old connections.
+   */
+  readonly trigger: () => void
+  /** Requests an immediate probe and the alert pace, because a hung address responded or closed its connection. */
+  readonly alert: () => void
+  readonly sent: (api: string) => void
+  readonly failed: (failure: Failure) => void
+  /** Replaces `Math.random` in tests. */
+  readonly random?: () => number
+}
+
+/**
+ * If a connection closes within this time after opening, no immediate probe follows. Some servers close every
+ * connection right away, which would cause a reconnect loop.
+ */
+const minConnectionAgeMs = 1_000
+
+/**
+ * The time between reconnects to a hung address. It is long because each connection occupies a slot in the server's
+ * accept backlog until the process resumes.
+ */
+const hungReconnectMs = 10_000
+
+/** Enough for a Metadata response that lists 10,000 brokers. */
+const maxFrameBytes = unauthenticatedFrameLimit
+
+export class Prober<V> {
+  state: ProbeState<V> | undefined
+  /** The monotonic time in ms at which the first unanswered probe was sent. Undefined while the address responds. */
+  unansweredSince: number | undefined
+  readonly #address: Address
+  readonly #setup: ProberSetup<V>
+  #connection: Connection | undefined
+  /**
+   * The latest connection on which a probe timed out. It stays open, because a late response or a reset is the earliest
+   * sign that the hung process has resumed or exited.
+   */
+  #hungConnection: Connection | undefined
+  /** An authenticated connection that takes over at the next probe. */
+  #replacement: Connection | undefined
+  #isRenewing = false
+  #trial: ConnectionTrial | undefined
+  /** Whether a probe has timed out on an established connection since the last response. */
+  #hasProbeHung = false
+  /**
+   * A connection that is open, but waits for the end of the backoff before it authenticates. It is kept open so that
+   * the exporter notices if the broker exits during the backoff.
+   */
+  #unauthenticated: Connection | undefined
+  /** Delays the next authentication after a rate-limit refusal or a failed renewal. */
+  readonly #backoff: Backoff
+  /**
+   * Whether the address has been down at any time since its last response. A connection that the broker refused because
+   * of its rate limit is ignored.
+   */
+  #wasDown = false
+  #probing: Promise<void> | undefined
+  #lastConnectAt = -Infinity
+  #returnedAt: number | undefined
+  /** The IP address that responded last. */
+  #peer: string | undefined
+  #movedAt: number | undefined
+  #hasChanged = false
+  /** Whether `#hungConnection` was reset, which means that the hung process has exited. */
+  #wasReset = false
+  #closed = false
+
+  constructor(address: Address, setup: ProberSetup<V>) {
+    this.#address = address
+    this.#setup = setup
+    this.#backoff = new Backoff(setup.random)
+  }
+
+  /**
+   * Whether the address needs an immediate probe, because its state is unknown or its connection changed since the last
+   * probe.
+   */
+  get urgent(): boolean {
+    return this.state === undefined || this.#hasChanged
+  }
+
+  /** Starts a probe unless one is already running, and resolves when the running probe has finished. */
+  probe(): Promise<void> {
+    if (this.#probing === undefined) this.#hasChanged = false
+    this.#probing ??= this.#probe().finally(() => (this.#probing = undefined))
+    return this.#probing
+  }
+
+  close(): void {
+    this.#closed = true
+    this.#connection?.destroy()
+    this.#hungConnection?.destroy()
+    this.#replacement?.destroy()
+    this.#unauthenticated?.destroy()
+  }
+
+  async #probe(): Promise<void> {
+    const now = this.#setup.clock().mono
+    const isBackingOff = this.#isThrottled && this.#backoff.isWaiting(now)
+    if (isBackingOff && this.#unauthenticated?.closed === false) return
+    this.unansweredSince ??= now
+    this.#useReplacement()
+    if (this.#connection?.working === true) return this.#probeExistingConnection(this.#connection)
+    if (this.#isHung && now - this.#lastConnectAt < hungReconnectMs) return
+    if (isBackingOff && this.#unauthenticated === undefined) return this.#connectWithoutAuthentication()
+    return this.#probeNewConnection()
+  }
+
+  /**
+   * Probes over the existing connection. A failure there does not prove that the broker is down, so a new connection is
+   * tried next.
+   */
+  async #probeExistingConnection(connection: Connection): Promise<void> {
+    const result = await this.#sendProbe(connection)
+    if (result.ok) {
+      this.#markUp(result.value)
+      // Re-authentication runs in the background, so that it never delays a probe.
+      if (!connection.usable && !this.#closed) void this.#renew()
+      if (!this.#closed) void this.#trial?.runIfDue()
+      return
+    }
+    if (this.#closed) return
+    // Brokers and load balancers close old connections, so a closed connection is not counted as a failure.
+    if (result.failure.reason !== 'closed') this.#setup.failed(result.failure)
+    await this.#probeNewConnection()
+  }
+
+  async #probeNewConnection(): Promise<void> {
+    const connection = await this.#reconnect()
+    const result = connection.ok ? await this.#sendProbe(connection.value) : connection
+    if (this.#closed) return
+    const hasMoved = this.#peer !== undefined && this.#peer !== this.#connection?.peer
+    if (result.ok) {
+      if (this.#setup.triesNewConnections === true) this.#trial = new ConnectionTrial(this.#address, this.#setup)
+      this.#markUp(result.value, hasMoved)
+    } else {
+      const isOnlyAtConnect = result.failure.reason === 'hung' && !this.#hasProbeHung
+      this.#markDown(isOnlyAtConnect ? { ...result.failure, isOnlyAtConnect } : result.failure)
+    }
+  }
+
+  get #isHung(): boolean {
+    return this.state?.up === false && this.state.failure.reason === 'hung' && !this.#wasReset
+  }
+
+  get #isThrottled(): boolean {
+    return this.state?.up === false && isThrottled(this.state.failure)
+  }
+
+  /** Opens a new connection without waiting for the rate limiter, so that a broker's exit is reported immediately. */
+  async #reconnect(): Promise<Result<Connection>> {
+    this.#connection?.destroy()
+    this.#connection = undefined
+    const waiting = this.#unauthenticated
+    this.#unauthenticated = undefined
+    const permit = this.#setup.connection.limiter?.take(this.#address)
+    const connected = waiting?.closed === false ? success(waiting) : await this.#connect()
+    if (!connected.ok) {
+      permit?.unused()
+      return connected
+    }
+    this.#connection = connected.value
+    const ready = await connected.value.handshake(this.#setup.deadlineMs)
+    permit?.used(ready.ok ? undefined : ready.failure)
+    if (ready.ok) {
+      this.#backoff.reset()
+      return connected
+    }
+    if (isThrottled(ready.failure)) this.#backoff.failed(this.#setup.clock().mono)
+    this.#drop(connected.value, ready.failure)
+    return ready
+  }
+
+  async #connect(): Promise<Result<Connection>> {
+    this.#lastConnectAt = this.#setup.clock().mono
+    const connected = await Connection.connect(this.#address, this.#options(), this.#events(), this.#setup.deadlineMs)
+    if (!connected.ok || !this.#closed) return connected
+    connected.value.destroy()
+    return failed('closed', 'closed by this exporter')
+  }
+
+  async #connectWithoutAuthentication(): Promise<void> {
+    const connected = await this.#connect()
+    if (connected.ok) {
+      this.#unauthenticated = connected.value
+      this.unansweredSince = undefined
+    } else if (!this.#closed) {
+      this.#markDown(connected.failure)
+    }
+  }
+
+  /** Opens the replacement for a connection that still works. A failure here does not change the broker's state. */
+  async #renew(): Promise<void> {
+    const { clock, deadlineMs } = this.#setup
+    const isUnderWay = this.#isRenewing || this.#replacement !== undefined
+    if (isUnderWay || this.#backoff.isWaiting(clock().mono)) return
+    this.#isRenewing = true
+    const opened = await Connection.open(this.#address, this.#options(), this.#events(), deadlineMs)
+    this.#isRenewing = false
+    if (!opened.ok) {
+      this.#backoff.failed(clock().mono)
+      if (!this.#closed) this.#setup.failed(opened.failure)
+    } else if (this.#closed) {
+      opened.value.destroy()
+    } else {
+      this.#backoff.reset()
+      this.#replacement = opened.value
+    }
+  }
+
+  #useReplacement(): void {
+    const replacement = this.#replacement
+    this.#replacement = undefined
+    if (replacement?.working === true) {
+      this.#connection?.destroy()
+      this.#connection = replacement
+    } else {
+      replacement?.destroy()
+    }
+  }
+
+  #options(): ConnectionOptions {
+    return { ...this.#setup.connection, maxFrameBytes }
+  }
+
+  /** The event handlers for a connection that is being opened now. */
+  #events(): ConnectionEvents {
+    const openedAt = this.#setup.clock().mono
+    return {
+      sent: this.#setup.sent,
+      closed: () => this.#closedByPeer(openedAt),
+      late: () => this.#hungAddressReacted(),
+    }
+  }
+
+  async #sendProbe(connection: Connection): Promise<Result<V>> {
+    const result = await this.#setup.probe(connection, this.#setup.deadlineMs)
+    this.#hasProbeHung = !result.ok && result.failure.reason === 'hung'
+    if (!result.ok) this.#drop(connection, result.failure)
+    return result
+  }
+
+  /** Stops using a failed connection. After a timeout the connection stays open, so that a late response is noticed. */
+  #drop(connection: Connection, failure: Failure): void {
+    this.#connection = undefined
+    if (failure.reason === 'hung' && !this.#closed) {
+      this.#hungConnection?.destroy()
+      this.#hungConnection = connection
+    } else {
+      connection.destroy()
+    }
+  }
+
+  #closedByPeer(openedAt: number): void {
+    if (this.#hungConnection?.closed === true) {
+      this.#hungConnection = undefined
+      this.#wasReset = true
+      this.#hungAddressReacted()
+    } else if (this.#probing === undefined && this.#setup.clock().mono - openedAt >= minConnectionAgeMs) {
+      this.#hasChanged = true
+      this.#setup.trigger()
+    }
+  }
+
+  /** Called when a hung address responds or resets its connection. The next probe may then reconnect immediately. */
+  #hungAddressReacted(): void {
+    this.#lastConnectAt = -Infinity
+    this.#hasChanged = true
+    this.#setup.alert()
+  }
+
+  #markUp(view: V, hasMoved = false): void {
+    this.#peer = this.#connection?.peer
+    if (hasMoved) this.#movedAt = this.#setup.clock().mono
+    this.unansweredSince = undefined
+    this.#hungConnection?.destroy()
+    this.#hungConnection = undefined
+    this.#unauthenticated?.destroy()
+    this.#unauthenticated = undefined
+    if (this.#wasDown) this.#returnedAt = this.#setup.clock().mono
+    this.#wasDown = false
+    const previous = this.state
+    const newConnectionFailure = this.#trial?.failure
+    this.state = {
+      up: true,
+      view,
+      returnedAt: this.#returnedAt,
+      ...(this.#movedAt !== undefined && { movedAt: this.#movedAt }),
+      ...(newConnectionFailure && { newConnectionFailure }),
+    }
+    const isSame =
+      previous?.up === true &&
+      previous.newConnectionFailure === newConnectionFailure &&
+      this.#setup.same(previous.view, view)
+    if (hasMoved || !isSame) this.#setup.changed()
+  }
+
+  #markDown(failure: Failure): void {
+    this.#setup.failed(failure)
+    // If the address is already `hung`, a connect timeout does not change that state, because connections to a hung
+    // process time out once its accept backlog is full. The exception is after a connection reset, which shows that the
+    // hung process has exited.
+    if (this.#isHung && failure.reason === 'timeout') return
+    this.#wasReset = false
+    // A rate-limit refusal is a response, so the broker is alive.
+    if (isThrottled(failure)) this.unansweredSince = undefined
+    else this.#wasDown = true
+    const previous = this.state
+    // A host that is powered off alternates between `timeout` and `no_route`. That is not a change of state.
+    if (previous?.up === false && isUnreachable(previous.failure) && isUnreachable(failure)) return
+    this.state = { up: false, failure, since: this.unansweredSince }
+    if (previous?.up !== false || !isSameKind(previous.failure, failure)) this.#setup.changed()
+  }
+}
+
+function isSameKind(a: Failure, b: Failure): boolean {
+  return a.reason === b.reason && a.isExporterSide === b.isExporterSide
+}
+
+function isUnreachable({ reason }: Failure): boolean {
+  return reason === 'timeout' || reason === 'no_route'
+}

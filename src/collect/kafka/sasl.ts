@@ -1,0 +1,151 @@
+/**
+ * SASL authentication for Kafka (KIP-152). kafkajs implements PLAIN, SCRAM and OAUTHBEARER, and net/gssapi.ts
+ * implements Kerberos.
+ *
+ *     SaslHandshake v1        mechanism -> error_code [mechanisms]
+ *     SaslAuthenticate v0-v1  auth_bytes -> error_code error_message auth_bytes (v1+) session_lifetime_ms
+ */
+import oauthBearer from 'kafkajs/src/broker/saslAuthenticator/oauthBearer.js'
+import plain from 'kafkajs/src/broker/saslAuthenticator/plain.js'
+import scram256 from 'kafkajs/src/broker/saslAuthenticator/scram256.js'
+import scram512 from 'kafkajs/src/broker/saslAuthenticator/scram512.js'
+import { failed, failedWith, success, type Failure } from '../../model/helpers/result.ts'
+import { throttled } from '../../model/facts/throttling.ts'
+import { deadline } from '../net/deadline.ts'
+import { commonVersion, readResponse, type Call } from './api.ts'
+import type { Authenticator } from './connection.ts'
+import { authenticate, type KerberosAuthenticator } from '../net/gssapi.ts'
+import { Writer } from '../net/writer.ts'
+
+const providers = {
+  PLAIN: plain,
+  'SCRAM-SHA-256': scram256,
+  'SCRAM-SHA-512': scram512,
+  OAUTHBEARER: oauthBearer,
+} as const
+
+export interface SaslOptions {
+  readonly mechanism: keyof typeof providers | 'GSSAPI'
+  readonly username?: string | undefined
+  readonly password?: string | undefined
+  /** Returns a valid token for OAUTHBEARER. */
+  readonly token?: (() => Promise<string>) | undefined
+  /** The SASL extensions that are sent with the token (KIP-342). */
+  readonly extensions?: Readonly<Record<string, string>>
+  readonly kerberos?: KerberosAuthenticator | undefined
+}
+
+/** The server chooses the SCRAM iteration count. A count above this limit would only tie up the exporter's CPU. */
+const maxScramIterations = 1_000_000
+
+/** Amazon MSK's message for a connection above its rate limit. The error code is the same as for wrong credentials. */
+const rateLimitMessage = /too many connects/i
+
+/** Returns the function that authenticates each new connection with the configured mechanism. */
+export function saslAuthenticator(options: SaslOptions): Authenticator {
+  return async (connection, target, remainingMs) => {
+    const handshake = await connection.request(handshakeCall(options.mechanism), remainingMs())
+    if (!handshake.ok) return handshake
+    // From v1 on, the broker reports the session lifetime (KIP-368).
+    const version = commonVersion(connection.versions, 'SaslAuthenticate', 0, 1) ?? 0
+    let requestFailure: Failure | undefined
+    let sessionMs = 0
+    const send = async (body: Buffer): Promise<Buffer> => {
+      const response = await connection.request(authenticateCall(body, version), remainingMs())
+      if (!response.ok) {
+        requestFailure = response.failure
+        throw new Error(response.failure.detail)
+      }
+      sessionMs = response.value.sessionMs
+      return response.value.bytes
+    }
+    const exchange = async ({ request, response }: KafkajsSaslExchange): Promise<unknown> => {
+      const bytes = await send(await request.encode())
+      // If the mechanism expects an empty reply, treat any content as a rejection. When Kafka rejects a bearer token,
+      // it first replies with the reason, and sends the error code only after one more message from the client.
+      if (response === undefined && bytes.length > 4) throw new Error(bytes.toString('utf8', 4, 204))
+      const parsed = response === undefined ? undefined : await response.parse(await response.decode(bytes))
+      // Only SCRAM has an iteration count. It is parsed exactly as kafkajs parses it, so that the limit cannot be
+      // bypassed.
+      const iterations = Number.parseInt((parsed as { readonly i?: string } | undefined)?.i ?? '0', 10)
+      if (iterations > maxScramIterations)
+        throw new Error(`the broker requires ${iterations} SCRAM iterations, and the limit is ${maxScramIterations}`)
+      return parsed
+    }
+    // `isExporterSide` marks a failure to get credentials. Without the mark, a slow or dead KDC or token endpoint would
+    // make the broker look hung or down.
+    let isExporterSide: boolean | undefined
+    const credentials = async <T>(what: string, get: () => Promise<T> | undefined): Promise<T> => {
+      isExporterSide = true
+      const value = await deadline(Promise.resolve(get()), remainingMs())
+      if (value === undefined)
+        throw new Error(`no ${what} in time: check whether the server that issues it is slow or down`)
+      isExporterSide = false
+      return value
+    }
+    try {
+      const sasl = {
+        username: options.username,
+        password: options.password,
+        oauthBearerProvider: async () => ({
+          value: await credentials('token', () => options.token?.()),
+          extensions: options.extensions,
+        }),
+      }
+      const logger = { debug: () => undefined, error: () => undefined }
+      if (options.mechanism === 'GSSAPI')
+        await authenticate(await credentials('Kerberos ticket', () => options.kerberos?.(target.host)), send)
+      else await providers[options.mechanism](sasl)({ ...target, logger, saslAuthenticate: exchange }).authenticate()
+      return success(sessionMs > 0 ? sessionMs : undefined)
+    } catch (error) {
+      const failure = requestFailure ?? failed('auth', String(error).replace(/^Error: /, '')).failure
+      if (rateLimitMessage.test(failure.detail)) return throttled('it refused this one with "Too many connects"')
+      return { ok: false, failure: isExporterSide === true ? { ...failure, isExporterSide } : failure }
+    }
+  }
+}
+
+export function handshakeCall(mechanism: string): Call<undefined> {
+  return {
+    api: 'SaslHandshake',
+    version: 1,
+    flexible: false,
+    body: new Writer().string(mechanism, false).finish(),
+    decode: (response) => {
+      const read = readResponse('SaslHandshake', response, false, (reader) => ({
+        errorCode: reader.int16(),
+        mechanisms: reader.list(false, 2, undefined, () => reader.string(false)),
+      }))
+      if (!read.ok) return read
+      const { errorCode, mechanisms } = read.value
+      if (errorCode === 0) return success(undefined)
+      const offer = `the broker offers ${mechanisms.join(', ') || 'no SASL mechanism'}, not ${mechanism}`
+      return failedWith(mechanisms.length === 0 ? 'no_sasl' : 'other_mechanism', 'auth', offer)
+    },
+  }
+}
+
+/** `body` and the returned `bytes` include their length prefix, which is how kafkajs encodes and decodes them. */
+export function authenticateCall(
+  body: Buffer,
+  version: number,
+): Call<{ readonly bytes: Buffer; readonly sessionMs: number }> {
+  return {
+    api: 'SaslAuthenticate',
+    version,
+    flexible: false,
+    body,
+    decode: (response) => {
+      const read = readResponse('SaslAuthenticate', response, false, (reader) => ({
+        errorCode: reader.int16(),
+        message: reader.nullableString(false),
+        bytes: reader.bytes(),
+        sessionMs: version >= 1 ? reader.int64() : 0,
+      }))
+      if (!read.ok) return read
+      const { errorCode, message, bytes, sessionMs } = read.value
+      if (errorCode !== 0) return failed('auth', message ?? `SaslAuthenticate refused with error ${errorCode}`)
+      return success({ bytes: new Writer().int32(bytes.length).raw(bytes).finish(), sessionMs })
+    },
+  }
+}

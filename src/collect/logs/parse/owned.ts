@@ -1,0 +1,20 @@
+/** Copies strings that the parser keeps, so that they do not retain the input chunk they were sliced from. */
+import { withoutControlCharacters } from '../../../model/text/text.ts'
+
+const defaultMaxLength = 300
+
+/** Shorter strings need no copy, because V8 already copies them when slicing. */
+const minSlicedLength = 13
+
+/**
+ * Copies a string, because in V8 a substring keeps its whole 64 KiB input chunk in memory. Prepending a space and
+ * slicing it off again forces V8 to make the copy.
+ */
+export function owned(text: string): string {
+  return text.length < minSlicedLength ? text : ` ${text}`.slice(1)
+}
+
+/** Returns a copy that is safe to print in a terminal, and at most `length` characters long. */
+export function printable(text: string, length = defaultMaxLength): string {
+  return owned(withoutControlCharacters(text.length > length ? `${text.slice(0, length - 1)}…` : text))
+}

@@ -1,0 +1,73 @@
+/** Rules for JVM errors and exhausted resources, for both Kafka and ZooKeeper. */
+import type { LogComponent } from '../../../model/facts/log-event.ts'
+import { rulesOf, type RuleTable } from './rule.ts'
+import type { Line } from './line-pattern.ts'
+
+const timeless = (line: string): Line => ({ line, isTimeless: true })
+
+/** Matches the words anywhere in the first line of an exception. */
+const exceptionWith = (words: string): Line[] =>
+  [
+    'java.lang.',
+    'java.io.',
+    'java.net.',
+    'java.nio.',
+    'Caused by: java.',
+    'Exception in thread ',
+    'Exception: java.',
+  ].map((begins) => timeless(`${begins}…${words}`))
+
+/**
+ * The rules for exhausted memory, file descriptors and disk. Most match exceptions or JVM output, which have no
+ * timestamp.
+ */
+function exhausted(component: LogComponent, name: string, memory: readonly Line[], files: readonly Line[]): RuleTable {
+  const { fatal, disk } = rulesOf(component)
+  const once = { by: [], withinMs: 1_000 } as const
+  return {
+    [`${name}_oom`]: fatal.critical(
+      'The JVM ran out of memory.',
+      [
+        ...memory,
+        ...exceptionWith('<reason:OutOfMemoryError.{0,200}>'),
+        timeless('<state:Terminating> due to java.lang.OutOfMemoryError'),
+        timeless('<state:Aborting> due to java.lang.OutOfMemoryError'),
+        timeless('# There is insufficient memory for the Java Runtime'),
+        timeless('Could not reserve enough space for '),
+      ],
+      { by: ['state'], withinMs: 1_000 },
+    ),
+    [`${name}_fd_exhausted`]: fatal.critical(
+      'The process ran out of file descriptors. Counted once a second.',
+      [...files, ...exceptionWith('Too many open files')],
+      once,
+    ),
+    [`${name}_disk_full`]: disk.critical(
+      'A disk is full. Counted once a second.',
+      exceptionWith('No space left on device'),
+      once,
+    ),
+    [`${name}_jvm_crash`]: fatal.critical('The JVM itself crashed.', [
+      timeless('# A fatal error has been detected by the Java Runtime Environment'),
+    ]),
+  }
+}
+
+export const jvmRules: RuleTable = {
+  ...exhausted(
+    'kafka',
+    'kafka',
+    ['Uncaught exception in …\n…OutOfMemoryError', 'Error due to\n…OutOfMemoryError'],
+    ['Error while accepting connection\n…Too many open files'],
+  ),
+  ...exhausted(
+    'zookeeper',
+    'zk',
+    [],
+    [
+      'Error accepting new connection: <reason:.{0,200}Too many open files>',
+      'Message:Error accepting new connection: <reason:.{0,200}Too many open files>',
+      'Message: Error accepting new connection: <reason:.{0,200}Too many open files>',
+    ],
+  ),
+}

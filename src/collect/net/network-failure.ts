@@ -1,0 +1,45 @@
+/**
+ * Maps Node's network errors to the failure reasons that the metrics and the status page use.
+ */
+import { failed, type Failure, type FailureReason } from '../../model/helpers/result.ts'
+import type { OverLimit } from '../../model/source-status.ts'
+
+/** Counts requests and failures for the exporter's own metrics. */
+export interface RequestCounters {
+  /** Called for each request to Kafka or ZooKeeper. */
+  sent(api: string): void
+  /** Called when one target fails. The poll continues with the other targets. */
+  failed(target: string, failure: Failure): void
+  /** Records that the responses are larger than the exporter accepts. This holds until a poll produces a fact. */
+  overLimit?(excess: OverLimit): void
+}
+
+/** Node's error code -> failure reason. Any other code becomes `no_route`, unless it is a TLS error. */
+const byCode: Readonly<Record<string, FailureReason>> = {
+  ECONNREFUSED: 'refused',
+  ECONNRESET: 'closed',
+  ECONNABORTED: 'closed',
+  EPIPE: 'closed',
+  ERR_STREAM_DESTROYED: 'closed',
+  ETIMEDOUT: 'timeout',
+  EPROTO: 'tls',
+}
+
+/** Matches OpenSSL's error codes for certificate and handshake problems. */
+const tlsCode = /CERT|SSL|TLS|SIGNED|ISSUER|SIGNATURE|CRL|INVALID_CA|PURPOSE|PATH_LENGTH|HOSTNAME_MISMATCH|UNSPECIFIED/
+
+/** Converts any error of node:net, node:tls or node:dns to a failure with a reason. */
+export function networkFailure(error: unknown): ReturnType<typeof failed> {
+  const code = codeOf(error)
+  const detail = error instanceof Error && error.message !== '' ? error.message : (code ?? 'unknown network error')
+  const reason = code === undefined ? undefined : byCode[code]
+  if (reason !== undefined) return failed(reason, detail)
+  return failed(code !== undefined && tlsCode.test(code) ? 'tls' : 'no_route', detail)
+}
+
+function codeOf(error: unknown): string | undefined {
+  if (typeof error !== 'object' || error === null) return undefined
+  if ('code' in error && typeof error.code === 'string') return error.code
+  // When a host has several addresses, Node reports an AggregateError with one error per address.
+  return error instanceof AggregateError ? codeOf(error.errors[0]) : undefined
+}

@@ -1,0 +1,105 @@
+/**
+ * Makes OpenSSL read a CA file as Java and Go do: a server is trusted if any valid chain leads to a certificate of the
+ * file. By default OpenSSL insists on a self-signed root. It also tries only one chain, for which it prefers an expired
+ * certificate of the file to a valid one that the server presents.
+ */
+import { X509Certificate } from 'node:crypto'
+import type { ClientRequest } from 'node:http'
+import https from 'node:https'
+import type { Socket } from 'node:net'
+import tls from 'node:tls'
+import { pemBlocks } from '../../model/helpers/pem.ts'
+
+/** Java's default limit (jdk.tls.maxCertificateChainLength). */
+export const maxChainLength = 10
+
+export interface Trust {
+  /** To be spread over the options that have the CA file. */
+  readonly options: Pick<tls.SecureContextOptions, 'ca' | 'allowPartialTrustChain'>
+  /** The certificates that OpenSSL does not get, because they are not valid now. */
+  readonly withheld: readonly X509Certificate[]
+  /** In this period (Unix ms), no certificate of the file becomes valid or expires. */
+  readonly from: number
+  readonly until: number
+}
+
+const defaultTrust: Trust = { options: {}, withheld: [], from: -Infinity, until: Infinity }
+
+export function trustOf(ca: tls.SecureContextOptions['ca'], now: number): Trust {
+  const all = certificatesIn(String(ca ?? ''))
+  if (all.length === 0) return defaultTrust
+  const valid = all.filter(({ certificate }) => isValidAt(certificate, now))
+  // With an empty list, Node would trust the public CAs.
+  const used = valid.length > 0 ? valid : all
+  const changes = all.flatMap(({ certificate }) => [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)])
+  return {
+    options: { ca: used.map(({ pem }) => pem).join(''), allowPartialTrustChain: true },
+    withheld: all.filter((each) => !used.includes(each)).map(({ certificate }) => certificate),
+    from: Math.max(...changes.filter((at) => at <= now)),
+    until: Math.min(...changes.filter((at) => at > now)),
+  }
+}
+
+/** `pem` keeps the trust settings of a TRUSTED CERTIFICATE. Like Go, this skips a block that cannot be parsed. */
+export function certificatesIn(
+  text: string,
+): readonly { readonly pem: string; readonly certificate: X509Certificate }[] {
+  return pemBlocks(text).flatMap(({ label, pem }) => {
+    try {
+      return label.endsWith('CERTIFICATE') ? { pem, certificate: new X509Certificate(pem) } : []
+    } catch {
+      return []
+    }
+  })
+}
+
+export function isValidAt({ validFrom, validTo }: X509Certificate, now: number): boolean {
+  return Date.parse(validFrom) <= now && now < Date.parse(validTo)
+}
+
+export function isIssuedBy(subject: X509Certificate, issuer: X509Certificate): boolean {
+  return subject.checkIssued(issuer) && subject.verify(issuer.publicKey)
+}
+
+export function peerCertificates(socket: tls.TLSSocket): readonly X509Certificate[] {
+  const found = new Map<object, X509Certificate>()
+  // The object is empty if there is no certificate, and a root is its own issuer.
+  let next = socket.getPeerCertificate(true) as Partial<tls.DetailedPeerCertificate> | null | undefined
+  while (next?.raw !== undefined && !found.has(next) && found.size < maxChainLength) {
+    found.set(next, new X509Certificate(next.raw))
+    next = next.issuerCertificate
+  }
+  return [...found.values()]
+}
+
+const unknownIssuer = /^UNABLE_TO_(GET_ISSUER_CERT|VERIFY_LEAF)|SELF_SIGNED/
+const expired = { code: 'CERT_HAS_EXPIRED', message: 'certificate has expired' }
+const notYetValid = { code: 'CERT_NOT_YET_VALID', message: 'certificate is not yet valid' }
+
+/** The error about dates behind OpenSSL's error code, if any. To OpenSSL, a withheld CA is merely unknown. */
+export function dateErrorOf(code: string, presented: readonly X509Certificate[], { withheld }: Trust) {
+  if (!unknownIssuer.test(code)) return [expired, notYetValid].find((error) => error.code === code)
+  const needed = withheld.find((ca) => presented.some((each) => isIssuedBy(each, ca)))
+  return needed && (Date.parse(needed.validFrom) > Date.now() ? notYetValid : expired)
+}
+
+/** If the handshake fails for lack of a withheld CA, rewords its error before other listeners get it. */
+export function reportDateErrors(socket: Socket, trust: Trust): void {
+  if (trust.withheld.length === 0 || !(socket instanceof tls.TLSSocket)) return
+  // Node's own listener destroys the socket, and with it the certificates.
+  socket.prependOnceListener('secure', () => {
+    const presented = peerCertificates(socket)
+    socket.prependOnceListener('error', (error: NodeJS.ErrnoException) =>
+      Object.assign(error, dateErrorOf(error.code ?? '', presented, trust)),
+    )
+  })
+}
+
+/** `https.request`, with `ca` read in this way. */
+export function httpsRequest(options: https.RequestOptions): ClientRequest {
+  const trust = trustOf(options.ca, Date.now())
+  const request = https.request({ ...options, ...trust.options })
+  return request.once('socket', (socket) => {
+    if (!request.reusedSocket) reportDateErrors(socket, trust)
+  })
+}

@@ -1,0 +1,38 @@
+/**
+ * The base class of the sources that send requests to brokers.
+ */
+import type { ConnectionOptions } from '../kafka/connection.ts'
+import { Pool } from '../kafka/pool.ts'
+import type { Clock } from '../../model/time/instant.ts'
+import type { Counters, Pace } from './source.ts'
+
+/** The dependencies of a source that sends requests to brokers. */
+export interface BrokerSetup {
+  readonly connection: ConnectionOptions
+  readonly counters: Counters
+  readonly pace: Pace
+}
+
+export interface TimedBrokerSetup extends BrokerSetup {
+  readonly clock: Clock
+}
+
+/** Each source has a pool with one connection to each broker, so that a slow request does not delay other sources. */
+export abstract class BrokerSource<Setup extends BrokerSetup = BrokerSetup> {
+  pace: Pace
+  protected readonly setup: Setup
+  protected readonly pool: Pool
+
+  /** `maxFrameBytes` limits the size of a response: see `ConnectionOptions`. */
+  constructor(setup: Setup, maxFrameBytes?: number) {
+    this.setup = setup
+    this.pace = setup.pace
+    const connection: ConnectionOptions =
+      maxFrameBytes === undefined ? setup.connection : { ...setup.connection, maxFrameBytes }
+    this.pool = new Pool(connection, setup.counters)
+  }
+
+  close(): void {
+    this.pool.close()
+  }
+}

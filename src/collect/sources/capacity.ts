@@ -1,0 +1,176 @@
+/**
+ * How large a cluster may be. A single cluster may have whatever the decoder accepts. The clusters of a fleet share the
+ * memory and the event loop of one process, so there a cluster that does not fit is refused, and the others go on.
+ */
+import { maxPartitions } from '../kafka/metadata.ts'
+import type { FactName, View } from '../../model/view.ts'
+import { nextLongSlice, nextSlice, overload } from '../net/event-loop.ts'
+import type { FrameBudget } from '../net/framer.ts'
+import { thousands } from '../../model/text/text.ts'
+import { aclCaution } from '../../model/text/acl-advice.ts'
+
+/** The verdicts on one change are computed in one piece. bench/isolation.ts measures how that delays other clusters. */
+export const maxPartitionsOfMember = 300_000
+/** A larger cluster gets only spare room. So it never displaces a cluster that fitted in 1.0.0, which had this limit. */
+const maxPartitionsWithPriority = 100_000
+/** Each broker takes a dozen connections, and a probe every second. */
+const maxBrokersOfMember = 500
+/** Beyond this, one core cannot poll and render all partitions in time. */
+const maxPartitionsOfFleet = 500_000
+/** Leaves room for one cluster of the largest size, however many small ones there are. */
+const maxReserved = maxPartitionsOfFleet - maxPartitionsOfMember
+
+/** The memory that a process needs without partitions, and for each partition at its peak: see bench/memory.ts. */
+const baseBytes = 128 * 2 ** 20
+const bytesPerPartition = 3_500
+/** A small cluster, with its connections: see bench/fleet.ts. */
+const bytesPerCluster = 1.5 * 2 ** 20
+/** Even with a memory limit that is too low by these figures, a few small clusters fit. */
+const minClusters = 10
+const minPartitionsOfFleet = 10_000
+
+/** A partition takes about 45 bytes in Metadata and 80 in ListOffsets. The rest is for consumer groups. */
+const responseBytesPerPartition = 256
+const minResponseBytes = 32 * 2 ** 20
+
+export interface Limit {
+  readonly partitions: number
+  readonly brokers: number
+  /** Set if there is no room for the cluster, whatever its size. */
+  readonly noRoom?: string
+  /** What to do if the cluster exceeds the limit. */
+  readonly advice: string
+}
+
+/** One cluster's part of the capacity. */
+export interface Allowance {
+  limit(): Limit
+  /** Records that the cluster now has this many partitions. Returns false, and records nothing, if they do not fit. */
+  take(partitions: number): boolean
+  release(): void
+}
+
+export const singleCluster: Allowance = {
+  limit: () => ({
+    partitions: maxPartitions,
+    brokers: Infinity,
+    advice: `${aclCaution} If it is false, hide topics from the exporter's principal with ACLs.`,
+  }),
+  take: () => true,
+  release: () => undefined,
+}
+
+export class FleetCapacity {
+  readonly #spareBytes: number
+  /** In the order of joining. */
+  readonly #taken = new Map<Allowance, number>()
+
+  /** `memoryBytes` is the memory limit of the container, if there is one. */
+  constructor(memoryBytes: number | undefined) {
+    this.#spareBytes = memoryBytes !== undefined && memoryBytes > 0 ? memoryBytes - baseBytes : Infinity
+  }
+
+  /** Adds a cluster. It counts until `release`. */
+  join(): Allowance {
+    const allowance: Allowance = {
+      limit: () => this.#limitOf(allowance),
+      take: (partitions) => {
+        const fits = this.#taken.has(allowance) && partitions <= this.#limitOf(allowance).partitions
+        if (fits) this.#record(allowance, partitions)
+        return fits
+      },
+      release: () => void this.#taken.delete(allowance),
+    }
+    this.#record(allowance, 0)
+    return allowance
+  }
+
+  /**
+   * Takes the room of very large clusters back, the last to join first, until the rest fits. If they kept it, two of
+   * them could block each other although one fits.
+   */
+  #record(allowance: Allowance, partitions: number): void {
+    this.#taken.set(allowance, partitions)
+    for (const [other, taken] of [...this.#taken].reverse()) {
+      if (taken > maxPartitionsWithPriority && this.#free([...this.#taken.values()]) < 0) this.#taken.set(other, 0)
+    }
+  }
+
+  /** A new budget for the responses of one cluster. */
+  frameBudget(): FrameBudget {
+    return { maxBytes: Math.max(minResponseBytes, this.#partitions * responseBytesPerPartition), usedBytes: 0 }
+  }
+
+  get #clusters(): number {
+    return Math.max(minClusters, Math.floor(this.#spareBytes / bytesPerCluster))
+  }
+
+  get #partitions(): number {
+    const bytes = this.#spareBytes - this.#taken.size * bytesPerCluster
+    const fitting = Math.floor(bytes / bytesPerPartition / 1_000) * 1_000
+    return Math.max(minPartitionsOfFleet, Math.min(maxPartitionsOfFleet, fitting))
+  }
+
+  get #adviceIfFull(): string {
+    const todo = this.#partitions < maxPartitionsOfFleet ? 'Raise its memory limit, or move' : 'Move'
+    const total = thousands(this.#partitions)
+    return `This exporter has room for ${total} partitions in all. ${todo} this cluster to another exporter.`
+  }
+
+  #free(others: readonly number[]): number {
+    return others.reduce((left, taken) => left - taken, this.#partitions)
+  }
+
+  /**
+   * A cluster keeps what it has, and may grow into what the others leave. Up to half of the capacity is reserved in
+   * equal parts, so that a large cluster cannot take the room that a small one needs to start or to add a topic.
+   */
+  #room(own: number, others: readonly number[], reserveLimit: number): number {
+    const reserved = Math.floor(Math.min(this.#partitions / 2, reserveLimit) / this.#taken.size)
+    const unreserved = this.#free(others.map((taken) => Math.max(taken, reserved)))
+    return Math.max(unreserved, Math.min(reserved, this.#free(others)), own)
+  }
+
+  #limitOf(allowance: Allowance): Limit {
+    if ([...this.#taken.keys()].indexOf(allowance) >= this.#clusters) {
+      const noRoom = `its memory limit has room for only ${this.#clusters} clusters`
+      return {
+        partitions: 0,
+        brokers: 0,
+        noRoom,
+        advice: 'Raise the memory limit, or move this cluster to another exporter.',
+      }
+    }
+    const own = this.#taken.get(allowance) ?? 0
+    const others = [...this.#taken].flatMap(([other, taken]) => (other === allowance ? [] : [taken]))
+    const withPriority = (taken: number): number => (taken <= maxPartitionsWithPriority ? taken : 0)
+    const priorityRoom = this.#room(withPriority(own), others.map(withPriority), Infinity)
+    const spareRoom = Math.min(this.#room(own, others, maxReserved), this.#free(others))
+    const room = spareRoom > maxPartitionsWithPriority ? spareRoom : Math.min(priorityRoom, maxPartitionsWithPriority)
+    const ownExporter = 'Watch it with an exporter of its own, without `clusters:`.'
+    return {
+      partitions: Math.min(room, maxPartitionsOfMember),
+      brokers: maxBrokersOfMember,
+      advice: room < maxPartitionsOfMember ? this.#adviceIfFull : ownExporter,
+    }
+  }
+}
+
+/** The capacity of this process. */
+export const fleetCapacity = new FleetCapacity(process.constrainedMemory())
+
+/** From this size on, judging a new fact takes longer than a slice may. */
+const largePartitions = 20_000
+/** The owner of the slices in which small clusters are judged. */
+const judgements = {}
+
+/**
+ * What a cluster of a fleet waits for before it judges a fact, if anything. The result of a probe never waits, so that
+ * one large cluster does not delay the news of a failed broker in another.
+ */
+export function sliceToJudge(fact: FactName, { lastTopology }: View): Promise<void> | undefined {
+  if (fact === 'liveness') return undefined
+  if ((lastTopology?.partitions.leader.length ?? 0) >= largePartitions) return nextLongSlice()
+  // A source does not poll while it waits. So in an overload the polls slow down, and the iterations stay short.
+  return overload.holds ? nextSlice(judgements) : undefined
+}

@@ -1,0 +1,192 @@
+/**
+ * The source `certificates`: reads the chain that each server presents to a new client. The other sources' connections
+ * cannot show that, because they outlive both the expiry of a certificate and the reload of a key store.
+ */
+import type { ConnectionOptions } from '../kafka/connection.ts'
+import { addressText, parseAddressText, type Address } from '../../model/helpers/address.ts'
+import { endOf, type CertificateHolder, type Certificates, type ChainReading } from '../../model/facts/certificates.ts'
+import type { Clock, Instant } from '../../model/time/instant.ts'
+import { success, type FailureReason, type Result } from '../../model/helpers/result.ts'
+import type { View } from '../../model/view.ts'
+import { ownChain, presentedChain, type PresentedChain } from '../net/certificate-chain.ts'
+import type { Counters, Pace, Poll, Source } from './source.ts'
+
+type TlsOptions = ConnectionOptions['tls']
+
+interface CertificatesSetup {
+  readonly connection: Pick<ConnectionOptions, 'tls' | 'limiter'>
+  readonly zookeeperTls: TlsOptions
+  readonly bootstrapServers: readonly Address[]
+  readonly controllers: readonly Address[]
+  readonly zookeeperServers: readonly Address[]
+  readonly clock: Clock
+  readonly counters: Counters
+  readonly pace: Pace
+  /** Replaces the handshake in tests. */
+  readonly read?: typeof presentedChain
+}
+
+interface Target extends CertificateHolder {
+  /** Undefined for the exporter's own certificate. */
+  readonly address?: string
+  readonly tls: NonNullable<TlsOptions>
+  /** Why the server fails the other sources' probes. */
+  readonly failure?: FailureReason | undefined
+  readonly isBootstrap?: true
+}
+
+interface Attempt {
+  readonly at: Instant
+  /** See `circumstancesOf`. */
+  readonly circumstances: readonly unknown[]
+  readonly reading: ChainReading | undefined
+}
+
+const usualIntervalMs = 60_000
+/** While a chain is rejected or about to end, and after a failed handshake. */
+const shortIntervalMs = 5_000
+const maxConcurrent = 16
+
+/** A handshake would only wait, or fill the accept backlog of a paused process. */
+const silent: ReadonlySet<FailureReason | undefined> = new Set(['refused', 'timeout', 'no_route', 'hung'])
+
+const keyOf = ({ kind, member }: CertificateHolder): string => `${kind} ${member}`
+
+/** A change of one of these is a reason to read the chain again at once. */
+const circumstancesOf = ({ address, failure, tls }: Target): readonly unknown[] => [address, failure, tls.ca, tls.cert]
+
+export class CertificatesSource implements Source<Certificates> {
+  readonly apis = ['handshake']
+  readonly pace: Pace
+  readonly #setup: CertificatesSetup
+  readonly #attempts = new Map<string, Attempt>()
+  #last: Certificates = []
+
+  constructor(setup: CertificatesSetup) {
+    this.#setup = setup
+    this.pace = setup.pace
+  }
+
+  /** Returns the same object if nothing was due. */
+  async observe({ view }: Poll): Promise<Certificates> {
+    const { clock } = this.#setup
+    const now = clock()
+    const targets = this.#targets(view)
+    const keys = new Set(targets.map(keyOf))
+    for (const key of this.#attempts.keys()) if (!keys.has(key)) this.#attempts.delete(key)
+    // Bootstrap servers are compared with the brokers, so their readings must not be older.
+    const isAnyBrokerDue = targets.some((target) => target.kind === 'broker' && this.#isDue(target, now))
+    const queue = targets.filter((target) => (target.isBootstrap ? isAnyBrokerDue : this.#isDue(target, now)))
+    const attemptedAt = (target: Target): number => this.#attempts.get(keyOf(target))?.at.mono ?? 0
+    queue.sort((a, b) => attemptedAt(a) - attemptedAt(b))
+    // What does not fit into this poll comes first in the next.
+    const work = async (): Promise<void> => {
+      for (let next = queue.shift(); next && clock().mono - now.mono < this.#stepMs; next = queue.shift())
+        await this.#attempt(next)
+    }
+    await Promise.all(queue.slice(0, maxConcurrent).map(work))
+    const readings = this.#readings(targets)
+    const isSame = readings.length === this.#last.length && readings.every((each, i) => each === this.#last[i])
+    return isSame ? this.#last : (this.#last = readings)
+  }
+
+  /** The time for each of three steps: a target's wait in the queue, its wait for a permit, and its handshake. */
+  get #stepMs(): number {
+    return this.pace.deadlineMs * 0.3
+  }
+
+  #targets(view: View): readonly Target[] {
+    const { connection, zookeeperTls, bootstrapServers, controllers, zookeeperServers } = this.#setup
+    const withTls = (tls: TlsOptions, member: string, servers: readonly Server[]): readonly Target[] => {
+      const own: readonly Server[] = tls?.cert === undefined ? [] : [{ kind: 'client', member }]
+      return tls === undefined ? [] : [...servers, ...own].map((server) => ({ ...server, tls }))
+    }
+    return [
+      ...withTls(connection.tls, 'kafka', [...brokersIn(view, bootstrapServers), ...controllersIn(view, controllers)]),
+      ...withTls(zookeeperTls, 'zookeeper', zookeepersIn(view, zookeeperServers)),
+    ]
+  }
+
+  #isDue(target: Target, now: Instant): boolean {
+    const last = this.#attempts.get(keyOf(target))
+    if (last === undefined || circumstancesOf(target).some((each, i) => each !== last.circumstances[i])) return true
+    const { at, reading } = last
+    if (reading?.isCurrent !== true)
+      return now.mono - at.mono >= (target.failure === undefined ? shortIntervalMs : usualIntervalMs)
+    const end = endOf(reading.chain)
+    if (at.wall < end && now.wall >= end) return true
+    const isUrgent = reading.isRejected || Math.abs(end - now.wall) < 5 * usualIntervalMs
+    return now.mono - at.mono >= (isUrgent ? shortIntervalMs : usualIntervalMs)
+  }
+
+  async #attempt(target: Target): Promise<void> {
+    const { clock, counters } = this.#setup
+    const { kind, member, address = '', failure } = target
+    const [at, circumstances] = [clock(), circumstancesOf(target)]
+    const result = silent.has(failure) ? undefined : await this.#read(target)
+    if (result?.ok === false) counters.failed(address, result.failure)
+    const last = this.#attempts.get(keyOf(target))?.reading
+    const reading = result?.ok
+      ? { kind, member, ...result.value, readAt: clock().wall, isCurrent: true }
+      : last && { ...last, isCurrent: false }
+    this.#attempts.set(keyOf(target), { at, circumstances, reading })
+  }
+
+  async #read({ kind, address, tls }: Target): Promise<Result<PresentedChain>> {
+    if (address === undefined) return success({ chain: ownChain(tls), isRejected: false })
+    const { connection, counters, read = presentedChain } = this.#setup
+    const server = parseAddressText(address)
+    const permit = kind === 'broker' ? await connection.limiter?.acquire(server, this.#stepMs) : undefined
+    if (permit?.ok === false) return permit
+    counters.sent('handshake')
+    return read(server, tls, this.#stepMs).finally(() => permit?.value.used())
+  }
+
+  /** A bootstrap server is listed only while it presents a certificate of its own, as a load balancer may. */
+  #readings(targets: readonly Target[]): Certificates {
+    const readingsOf = (some: readonly Target[]): Certificates =>
+      some.flatMap((target) => this.#attempts.get(keyOf(target))?.reading ?? [])
+    const members = readingsOf(targets.filter(({ isBootstrap }) => !isBootstrap))
+    const isOfBroker = ({ chain }: ChainReading): boolean =>
+      members.some((other) => other.kind === 'broker' && other.chain[0]?.fingerprint === chain[0]?.fingerprint)
+    const bootstrap = readingsOf(targets.filter(({ isBootstrap }) => isBootstrap))
+    return [...members, ...bootstrap.filter((reading) => reading.isCurrent && !isOfBroker(reading))]
+  }
+}
+
+type Server = Omit<Target, 'tls'>
+
+function brokersIn({ knownBrokers, liveness }: View, bootstrapServers: readonly Address[]): readonly Server[] {
+  const serverAt = (address: string, member: string): Server => {
+    const state = liveness?.value.targets.get(address)
+    return { kind: 'broker', member, address, failure: state?.up === false ? state.failure.reason : undefined }
+  }
+  const brokers = [...knownBrokers].flatMap(([id, { address }]) =>
+    address ? serverAt(liveness?.value.lastAddresses?.get(id) ?? addressText(address), String(id)) : [],
+  )
+  const others = new Set(bootstrapServers.map(addressText))
+  for (const { address = '' } of brokers) others.delete(address)
+  return [...brokers, ...[...others].map((address): Server => ({ ...serverAt(address, address), isBootstrap: true }))]
+}
+
+function controllersIn({ quorum }: View, configured: readonly Address[]): readonly Server[] {
+  const answers = quorum?.value.controllers
+  return (answers?.size ? [...answers.keys()] : configured.map(addressText)).map((address) => {
+    const answer = answers?.get(address)
+    return {
+      kind: 'controller',
+      member: address,
+      address,
+      failure: answer?.kind === 'silent' ? answer.reason : undefined,
+    }
+  })
+}
+
+function zookeepersIn({ zookeeper }: View, configured: readonly Address[]): readonly Server[] {
+  return (zookeeper?.value.addresses ?? configured.map(addressText)).map((address) => ({
+    kind: 'zookeeper',
+    member: address,
+    address,
+    failure: zookeeper?.value.servers.get(address)?.failure?.reason,
+  }))
+}

@@ -1,0 +1,238 @@
+/**
+ * The source `configs`: reads topic and broker configs with DescribeConfigs. One broker is asked for all topic configs,
+ * and every broker for its broker configs, on separate connections.
+ *
+ * schedule.ts decides what is due, topic-reader.ts sends the requests for topics without exhausting a
+ * broker's threads, and draft.ts merges the responses into the next fact.
+ */
+import { errorCodes, isOlderThan37 } from '../../kafka/api.ts'
+import { describeConfigsCall } from '../../kafka/describe-configs.ts'
+import { notOffered } from '../../kafka/pool.ts'
+import type { Configs } from '../../../model/facts/configs.ts'
+import { configsDueBefore } from '../../../model/refresh.ts'
+import type { View } from '../../../model/view.ts'
+import { leadingServer } from '../../../model/facts/zookeeper.ts'
+import type { Partitions } from '../../../model/facts/topology.ts'
+import type { Service } from '../../../model/facts/service.ts'
+import type { Poll, Source } from '../source.ts'
+import { answeringBrokers, type AnsweringBroker } from '../answering-brokers.ts'
+import { BrokerSource } from '../broker-source.ts'
+import { ConfigDraft, withoutConfigs, type BrokerTraits } from './draft.ts'
+import { requestedBrokerKeys } from './keys.ts'
+import {
+  areBrokersDue,
+  brokerIntervalMs,
+  brokersForTopics,
+  criticalIntervalMs,
+  criticalTopics,
+  dueTopics,
+  healthyIntervalMs,
+  isQuorumInDoubt,
+  needsQuickPolls,
+  quorumProbe,
+  wasRecentlyDenied,
+} from './schedule.ts'
+import { ServerNames, type Lookup } from '../server-names.ts'
+import { countErrors, TopicConfigReader, type RequestLimits, type TopicConfigReaderSetup } from './topic-reader.ts'
+
+/**
+ * If a poll could not read all due configs, the next poll starts after this delay. The delay doubles with each
+ * incomplete poll, up to the normal poll interval.
+ */
+const firstRetryMs = 1_000
+
+/** For this long after its start, the exporter cannot distinguish a ZooKeeper election from a lost quorum. */
+const quorumVerdictDelayMs = 10_000
+
+interface ConfigsSetup extends TopicConfigReaderSetup {
+  /** Whether ZooKeeper has lost its quorum. A request for topic configs would then block a broker's thread. */
+  readonly isQuorumLost: () => boolean
+  /** Replaces the DNS lookup in tests. */
+  readonly lookup?: Lookup
+}
+
+/** Requests time out this long before the poll's deadline, so that the responses that did arrive are kept. */
+const deadlineMarginMs = 200
+
+/** The key of DescribeUserScramCredentials, which every broker offers from Kafka 2.7 on. */
+const firstApiOf27 = 50
+
+/** What one poll has to read. */
+interface ReadPlan {
+  /** The brokers that respond to probes. */
+  readonly brokers: readonly AnsweringBroker[]
+  readonly dueBrokers: readonly AnsweringBroker[]
+  readonly topics: readonly string[]
+  /** A request for topic configs would probably block a broker's thread, so none may be sent. */
+  readonly mayBlock: boolean
+}
+
+interface ReadOutcome {
+  readonly hasRequested: boolean
+  readonly hasResponse: boolean
+  /** False if some due topics were not read. */
+  readonly isComplete: boolean
+}
+
+export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<Configs> {
+  readonly apis = ['ApiVersions', 'DescribeConfigs']
+  readonly #topics = new TopicConfigReader(this.setup)
+  readonly #names = new ServerNames(this.setup.clock, this.setup.lookup)
+  readonly #startedAt = this.setup.clock().mono
+  /**
+   * Configs that were read before this `mono` time must be read again. A may-stop request sets the value. It stays set
+   * for later polls, because reading many topics may take several polls.
+   */
+  #dueBefore: number | undefined
+  #retryMs = firstRetryMs
+
+  async observe({ view, refreshAt }: Poll): Promise<Configs | undefined> {
+    const before = view.configs?.value
+    const isRefresh = refreshAt !== undefined
+    if (isRefresh) this.#dueBefore = configsDueBefore(before, refreshAt)
+    const partitions = view.topology?.value.partitions
+    // Wait for the topology and the first probe results. Until then it is unknown which brokers respond.
+    if (partitions === undefined || view.liveness === undefined) {
+      // Poll again soon instead of waiting for the first topology to trigger a poll. That trigger does not come if the
+      // topology equals the one in the state file.
+      this.#pollAgainIn(firstRetryMs)
+      return undefined
+    }
+    const now = this.setup.clock().mono
+    const draft = new ConfigDraft(before, partitions, now)
+    const plan = this.#plan(view, partitions, draft, now, isRefresh)
+    const limits = {
+      until: now + this.pace.deadlineMs - deadlineMarginMs,
+      hasQuorum: isRefresh && hasLeader(view),
+      isKafka: view.service.hasQuorum,
+    }
+    const { hasRequested, hasResponse, isComplete } = await this.#read(view, draft, plan, limits, now)
+    this.#scheduleRetry(!isComplete || (plan.mayBlock && before === undefined))
+    if (isComplete && !plan.mayBlock && needsQuickPolls(criticalTopics(partitions, draft, now)))
+      this.#pollAgainIn(criticalIntervalMs)
+    // A poll without any response normally reports no fact. The exception is when a broker has started or stopped
+    // waiting for ZooKeeper, because the fact includes that.
+    const hasNews = hasResponse || this.#topics.unansweredSince !== before?.unansweredSince
+    if (hasRequested && !hasNews) return undefined
+    const resolvedHosts = await this.#resolveHosts(view, draft, limits)
+    return this.#withReaderState(hasRequested ? draft.finish() : draft.unlessChanged(before), partitions, resolvedHosts)
+  }
+
+  override close(): void {
+    this.#topics.close()
+    super.close()
+  }
+
+  #plan(view: View, partitions: Partitions, draft: ConfigDraft, now: number, isRefresh: boolean): ReadPlan {
+    const brokers = answeringBrokers(view)
+    const mayBlock = this.#mayBlock(view, now)
+    // Quick reads would nearly always block a thread in the seconds before a lost quorum is known.
+    const critical = mayBlock || isQuorumInDoubt(view) ? new Set<string>() : criticalTopics(partitions, draft, now)
+    const ages = { dueBefore: this.#dueBefore, healthyMs: healthyIntervalMs(view, partitions) }
+    const due = mayBlock ? [] : dueTopics(partitions, draft, now, ages, critical)
+    const intervalMs = brokerIntervalMs(draft, due, critical)
+    const dueBrokers = areBrokersDue(brokers, draft, now, intervalMs, this.#dueBefore) ? brokers : []
+    // Before asking each broker for its default min.insync.replicas, test ZooKeeper's quorum through a random broker.
+    // All exporters ask for the defaults in the same broker order. So if the quorum were lost, they would all block
+    // threads on the same broker.
+    const needsProof = isRefresh || draft.brokersWithUnknownDefault(dueBrokers).length > 0
+    const topics = mayBlock ? [] : [...quorumProbe(view, draft, due, now, needsProof), ...due]
+    return { brokers, dueBrokers, topics, mayBlock }
+  }
+
+  /** Sends the planned requests, and adds the responses to `draft`. */
+  async #read(
+    view: View,
+    draft: ConfigDraft,
+    plan: ReadPlan,
+    limits: RequestLimits,
+    now: number,
+  ): Promise<ReadOutcome> {
+    const { brokers, dueBrokers, topics, mayBlock } = plan
+    const toDescribe = dueBrokers.filter((broker) => !wasRecentlyDenied(broker, draft, now))
+    this.#topics.keep(view.knownBrokers)
+    this.#topics.forgetMoved(brokers)
+    this.pool.retainOnly(brokers.map(({ address }) => address))
+    const [progress, ...described] = await Promise.all([
+      this.#topics.read(draft, topics, brokersForTopics(view, brokers), limits),
+      ...toDescribe.map((broker) => this.#describeBroker(draft, broker, view.service)),
+    ])
+    const withUnknownDefault = mayBlock || !progress.isComplete ? [] : draft.brokersWithUnknownDefault(dueBrokers)
+    const hasDefaults = await this.#topics.readDefaults(draft, withUnknownDefault, brokers, limits)
+    return {
+      hasRequested: topics.length + toDescribe.length + withUnknownDefault.length > 0,
+      hasResponse: progress.isAnswered || described.includes(true) || hasDefaults,
+      isComplete: progress.isComplete,
+    }
+  }
+
+  /** Resolves the quorum's host names. If the poll has too little time left, returns the previous IP addresses. */
+  async #resolveHosts(view: View, draft: ConfigDraft, { until }: RequestLimits): Promise<Configs['resolvedHosts']> {
+    const hasTime = until - this.setup.clock().mono > firstRetryMs
+    return hasTime ? this.#names.resolve(view, draft.brokers) : view.configs?.value.resolvedHosts
+  }
+
+  /**
+   * Whether a request for topic configs is likely to block a broker's thread, because ZooKeeper has no quorum. Right
+   * after the exporter's start there is no quorum verdict yet, so the states of the ZooKeeper servers are used instead.
+   */
+  #mayBlock(view: View, now: number): boolean {
+    return this.setup.isQuorumLost() || (now - this.#startedAt < quorumVerdictDelayMs && isQuorumInDoubt(view))
+  }
+
+  #scheduleRetry(isIncomplete: boolean): void {
+    if (isIncomplete) this.#pollAgainIn(this.#retryMs)
+    else this.pace = this.setup.pace
+    this.#retryMs = isIncomplete ? Math.min(this.#retryMs * 2, this.setup.pace.calmMs) : firstRetryMs
+  }
+
+  #pollAgainIn(ms: number): void {
+    const { pace } = this.setup
+    this.pace = { ...pace, calmMs: Math.min(ms, pace.calmMs), alertMs: Math.min(ms, pace.alertMs) }
+  }
+
+  /**
+   * Adds `unansweredSince`, `fullReadMs` and `resolvedHosts` to the fact. Returns `configs` itself if they are
+   * unchanged.
+   */
+  #withReaderState(configs: Configs, { layout }: Partitions, resolvedHosts: Configs['resolvedHosts']): Configs {
+    const { unansweredSince } = this.#topics
+    const fullReadMs = this.#topics.fullReadMs(layout.topics.length)
+    const isSame =
+      configs.unansweredSince === unansweredSince &&
+      configs.fullReadMs === fullReadMs &&
+      configs.resolvedHosts === resolvedHosts
+    return isSame ? configs : { ...configs, unansweredSince, fullReadMs, resolvedHosts }
+  }
+
+  /** Resolves with whether the broker returned its configs or denied access to them. */
+  async #describeBroker(draft: ConfigDraft, broker: AnsweringBroker, service: Service): Promise<boolean> {
+    let traits: BrokerTraits = { isStrict: false }
+    const sentAt = this.setup.clock().mono
+    const answer = await this.pool.request(
+      broker.address,
+      (versions) => {
+        // Only Kafka's own API versions reveal its release.
+        const isStrict = service.hasQuorum && service.replication === 'isr' && isOlderThan37(versions)
+        traits = { isStrict, reportsIsrLate: isStrict && !versions.has(firstApiOf27) }
+        return describeConfigsCall(versions, 'broker', [String(broker.id)], requestedBrokerKeys)
+      },
+      this.pace.deadlineMs - deadlineMarginMs,
+      service.hidesInternals ? 'optional' : 'needed',
+    )
+    const isWithheld = answer.ok ? answer.value[0]?.errorCode !== 0 : answer === notOffered
+    const wasDescribed = (draft.brokers.get(broker.id)?.values.size ?? 0) > 0
+    if (isWithheld && service.hidesInternals && !wasDescribed) {
+      draft.takeBroker(broker.id, [withoutConfigs(String(broker.id))], traits, sentAt)
+      return true
+    }
+    if (!answer.ok) return false
+    const errors = draft.takeBroker(broker.id, answer.value, traits, sentAt)
+    countErrors(this.setup.counters, broker, errors)
+    return errors.size === 0 || errors.has(errorCodes.clusterAuthorizationFailed)
+  }
+}
+
+function hasLeader({ zookeeper }: View): boolean {
+  return zookeeper !== undefined && leadingServer(zookeeper.value) !== undefined
+}

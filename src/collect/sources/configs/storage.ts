@@ -1,0 +1,40 @@
+/** Reads from configs how a topic keeps its records, and which product has responded. */
+import type { Product, Tiering, TopicConfig } from '../../../model/facts/configs.ts'
+import { parsePlacement } from '../../../model/facts/observers.ts'
+
+type Values = ReadonlyMap<string, string>
+
+/** An ordinary topic gets none of these fields. */
+export function storageOf(values: Values): Pick<TopicConfig, 'isCompactOnly' | 'isDiskless' | 'tiering' | 'placement'> {
+  const tiering = tieringOf(values)
+  const placement = parsePlacement(values.get('confluent.placement.constraints'))
+  const isDiskless = values.get('diskless.enable') === 'true' || values.get('inkless.enable') === 'true'
+  return {
+    ...(values.get('cleanup.policy')?.includes('delete') === false && { isCompactOnly: true }),
+    ...(isDiskless && { isDiskless }),
+    ...(tiering && { tiering }),
+    ...(placement && { placement }),
+  }
+}
+
+function tieringOf(values: Values): Tiering | undefined {
+  const isKafka = values.get('remote.storage.enable') === 'true'
+  if (!isKafka && values.get('confluent.tier.enable') !== 'true') return undefined
+  const number = (key: string): number | undefined =>
+    /^-?\d{1,19}$/.test(values.get(key) ?? '') ? Number(values.get(key)) : undefined
+  return {
+    by: isKafka ? 'kafka' : 'confluent',
+    isCopyDisabled: values.get('remote.log.copy.disable') === 'true',
+    delaysCopy: ['remote.copy.lag.ms', 'remote.copy.lag.bytes'].every((key) => (number(key) ?? 0) !== 0),
+    segmentBytes: number('segment.bytes'),
+  }
+}
+
+/** Apache Kafka returns no value for a key that it does not know, even if its server.properties has the key. */
+export function productOf(values: Values): { readonly product?: Product } {
+  if (values.get('elasticstream.enable') === 'true') return { product: 'automq' }
+  if (values.has('warpstream.default.topic.type') || values.has('warpstream.compression.type'))
+    return { product: 'warpstream' }
+  const isConfluent = values.has('confluent.placement.constraints') || values.has('confluent.tier.feature')
+  return isConfluent ? { product: 'confluent-platform' } : {}
+}

@@ -1,0 +1,384 @@
+/**
+ * Reads the groups of one group coordinator: it lists them, fetches their committed offsets, and describes their
+ * members. Requests are batched and spread over polls, so that thousands of groups stay cheap.
+ */
+import { createHash } from 'node:crypto'
+import { errorCodes, type ApiVersions, type Call } from '../../kafka/api.ts'
+import { describeGroupsCall, type DescribedGroup } from '../../kafka/describe-groups.ts'
+import { describeShareGroupOffsetsCall } from '../../kafka/describe-share-group-offsets.ts'
+import { listGroupsCall, type ListedGroup } from '../../kafka/list-groups.ts'
+import { canFetchMany, offsetFetchCall } from '../../kafka/offset-fetch.ts'
+import { notOffered, type Pool } from '../../kafka/pool.ts'
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import { membersJsonOf, type Group, type GroupType } from '../../../model/facts/groups.ts'
+import { clockStepMs, type Instant } from '../../../model/time/instant.ts'
+import { failed, success, type Result } from '../../../model/helpers/result.ts'
+import { time, valuesOf } from '../../../model/time/time-shift.ts'
+import type { AnsweringBroker } from '../answering-brokers.ts'
+import type { TimedBrokerSetup } from '../broker-source.ts'
+import { commitCount, type CommitsResponse, type GroupCommits } from './commits.ts'
+import { shareResponseMs } from './coordinator-share-probe.ts'
+import { timed } from '../source.ts'
+
+/** The batch size is chosen so that decoding one response takes only a few milliseconds. */
+const groupsPerRequest = 500
+/** The limit for concurrent requests. Before Kafka 3.0, each group needs an OffsetFetch request of its own. */
+const maxConcurrentRequests = 16
+/** Describing a group is expensive, because the response includes the full metadata of every member. */
+const maxDescribedPerPoll = 200
+
+/** A denied group is retried only after this delay, because each denial adds a line to the broker's authorizer log. */
+const deniedRetryMs = 300_000
+/** No further request is sent to a coordinator once its deadline is closer than this. */
+const minRequestMs = 500
+const notCoordinator = 16
+const groupIdNotFound = 69
+/** With these errors a broker says that it has no commits of the group to show. */
+const notHere = [notCoordinator, groupIdNotFound, errorCodes.groupAuthorizationFailed]
+
+export interface GroupsSetup extends TimedBrokerSetup {
+  /** Whether the group passes `--group.filter` and `--group.exclude`. */
+  readonly wantsGroup: (group: string) => boolean
+  /** Whether the topic passes `--topic.filter` and `--topic.exclude`. */
+  readonly wantsTopic?: (topic: string) => boolean
+  /** Whether to keep the members as objects, which every scrape reads with `--group.members`. */
+  readonly keepsMembers?: boolean
+}
+
+/**
+ * The last decoded response for each request, with a hash of its bytes. The hash shows whether the next response is
+ * identical. The bytes themselves are too large to keep.
+ */
+type ResponseCache<Value> = Map<string, { readonly digest: Buffer; readonly value: Result<Value> }>
+
+/** What the exporter keeps of a group besides its committed offsets. */
+type Description = Pick<Group, 'state' | 'members' | 'assignment' | 'memberList' | 'membersJson'>
+
+const unknown: Description = { state: undefined, members: undefined }
+const emptyGroup: Description = { state: undefined, members: 0 }
+
+/** Group id -> the group's state and members. */
+type Descriptions = ReadonlyMap<string, Description>
+
+interface Listed {
+  readonly id: string
+  readonly type: GroupType
+  readonly protocolType: string
+  readonly state: string | undefined
+}
+
+/** One broker, and its last responses about the groups that it coordinates. */
+export class Coordinator {
+  readonly broker: AnsweringBroker
+  /** Empty while the broker does not respond, because its earlier responses may be outdated. */
+  groups: readonly GroupCommits[] = []
+  /** Groups that this broker should coordinate, but no longer lists because they were deleted. */
+  deleted: readonly string[] = []
+  /**
+   * Group id -> the time (Unix ms) at which this broker began to return NOT_COORDINATOR for the group. Includes only
+   * groups that this broker should coordinate.
+   */
+  notCoordinated: ReadonlyMap<string, number> = new Map()
+  /** Group id -> the time (Unix ms) at which the broker was first seen loading the group. */
+  loading: ReadonlyMap<string, number> = new Map()
+  /** False while the broker is loading a partition of `__consumer_offsets`, because its list may then be incomplete. */
+  hasListedAll = false
+  /** The moment by whose system clock `notCoordinated` and `loading` are dated. */
+  #datedAt: Instant | undefined
+  readonly #pool: Pool
+  readonly #setup: GroupsSetup
+  /** The deadline of the current poll, in `mono` ms. */
+  #until = 0
+  #listed: readonly Listed[] = []
+  /** Denied group -> when it may be requested again, in `mono` ms. */
+  readonly #deniedUntil = new Map<string, number>()
+  /** If a poll runs out of time, the next poll continues with the OffsetFetch request at this index. */
+  #nextRequestIndex = 0
+  readonly #commits: ResponseCache<CommitsResponse> = new Map()
+  readonly #described = new Map<string, Description>()
+  /** Counts polls, to rotate through the batches of groups to describe. */
+  #polls = 0
+  readonly #descriptions: ResponseCache<Descriptions> = new Map()
+
+  constructor(broker: AnsweringBroker, pool: Pool, setup: GroupsSetup) {
+    this.broker = broker
+    this.#pool = pool
+    this.#setup = setup
+  }
+
+  /** The number of groups whose offsets the ACLs do not let the exporter read. */
+  get deniedCount(): number {
+    return this.#deniedUntil.size
+  }
+
+  /**
+   * Resolves with whether the broker responded. `expected` are the known groups that this broker should coordinate,
+   * because it leads their partition of `__consumer_offsets`.
+   */
+  async poll(expected: readonly string[], keepsUnlisted: boolean): Promise<boolean> {
+    this.groups = []
+    this.deleted = []
+    this.#until = this.#setup.clock().mono + this.#setup.pace.deadlineMs / 2
+    let canBatch = false
+    const call = (versions: ApiVersions) => {
+      canBatch = canFetchMany(versions)
+      return listGroupsCall(versions)
+    }
+    const answer = await this.#pool.request(this.broker.address, call, this.#remainingMs(), 'optional')
+    // A server without ListGroups shows no groups, and nothing is wrong with it.
+    this.hasListedAll ||= answer === notOffered
+    if (!answer.ok) return answer === notOffered
+    const { errorCode, groups } = answer.value
+    // While the broker loads an offsets partition, it may omit that partition's groups, or all groups.
+    const isLoading = errorCode === errorCodes.coordinatorLoadInProgress
+    if (errorCode !== 0 && !isLoading) {
+      this.#setup.counters.failed(this.broker.text, failed('protocol', `ListGroups: error ${errorCode}`).failure)
+      return false
+    }
+    const current = groups.filter(({ id }) => this.#setup.wantsGroup(id)).map(asListed)
+    // Event Hubs lists only groups with members. A group's lag matters most when they are gone, so the group
+    // stays for as long as it has commits.
+    const idle = keepsUnlisted ? this.#listed.map((group) => ({ ...group, state: 'Empty' })) : []
+    const before = isLoading ? this.#listed : idle
+    const listed = new Map([...before, ...current].map((group) => [group.id, group]))
+    this.#listed = [...listed.values()]
+    this.hasListedAll = !isLoading
+    for (const known of [this.#deniedUntil, this.#described]) {
+      for (const id of known.keys()) if (!listed.has(id)) known.delete(id)
+    }
+    const missing = new Set(expected.filter((id) => !listed.has(id)))
+    const described = this.#describe()
+    const [commits] = await Promise.all([this.#fetchCommits(missing, canBatch, described), described])
+    const gone = new Set<Listed>(idle.filter(({ id }) => hasNoCommits(commits.get(id))))
+    if (gone.size > 0) this.#listed = this.#listed.filter((group) => !gone.has(group))
+    this.groups = this.#listed.map(({ id, type, protocolType, state }) => {
+      const known = isEmptyState(state) ? emptyGroup : (this.#described.get(id) ?? unknown)
+      const { members, assignment, memberList, membersJson } = known
+      return {
+        group: {
+          id,
+          type,
+          protocolType,
+          state: state ?? known.state,
+          members,
+          assignment,
+          memberList,
+          membersJson,
+          coordinator: this.broker.id,
+        },
+        response: commits.get(id)?.response,
+        index: commits.get(id)?.index ?? -1,
+      }
+    })
+    return true
+  }
+
+  #followClock(): Instant {
+    const now = this.#setup.clock()
+    const byMs = clockStepMs(this.#datedAt ?? now, now)
+    this.#datedAt = now
+    if (byMs === 0) return now
+    const shift = valuesOf<string, number>(time)
+    this.notCoordinated = shift(this.notCoordinated, { byMs })
+    this.loading = shift(this.loading, { byMs })
+    return now
+  }
+
+  /**
+   * Returns, for each group, the response that holds its committed offsets. `missing` are known groups that the broker
+   * no longer lists. They are requested too, to find out whether they were deleted.
+   */
+  async #fetchCommits(
+    missing: ReadonlySet<string>,
+    canBatch: boolean,
+    described: Promise<void>,
+  ): Promise<ReadonlyMap<string, Pick<GroupCommits, 'response' | 'index'>>> {
+    const { mono, wall } = this.#followClock()
+    for (const [id, until] of this.#deniedUntil) if (until <= mono) this.#deniedUntil.delete(id)
+    const askable = this.#listed.filter(({ id }) => !this.#deniedUntil.has(id))
+    const share = askable.filter(({ type }) => type === 'share').map(({ id }) => id)
+    const others = [...askable.filter(({ type }) => type !== 'share').map(({ id }) => id), ...missing]
+    const keyed = (ids: readonly string[]) => ({ ids, key: ids.join('\n') })
+    const requests = chunks(others, canBatch ? groupsPerRequest : 1).map(keyed)
+    const shareRequests = chunks(share, groupsPerRequest).map(keyed)
+    const keys = new Set([...requests, ...shareRequests].map(({ key }) => key))
+    for (const key of this.#commits.keys()) if (!keys.has(key)) this.#commits.delete(key)
+
+    const found = new Map<string, Pick<GroupCommits, 'response' | 'index'>>()
+    const deleted: string[] = []
+    const notCoordinated = new Map<string, number>()
+    const loading = new Map<string, number>()
+    const take = (response: CommitsResponse): void => {
+      for (const [index, { group, errorCode }] of response.groups.entries()) {
+        if (errorCode === errorCodes.groupAuthorizationFailed) this.#deniedUntil.set(group, mono + deniedRetryMs)
+        // After any other error the group's commits are unknown, which is different from having no commits.
+        else if (errorCode === 0) found.set(group, { response, index })
+        if (notHere.includes(errorCode)) found.set(group, { response: undefined, index: -1 })
+        // After a failover, a new coordinator takes seconds to load its groups. Meanwhile their consumers can neither
+        // commit nor join.
+        if (errorCode === errorCodes.coordinatorLoadInProgress) loading.set(group, this.loading.get(group) ?? wall)
+        if (!missing.has(group)) continue
+        if (errorCode === notCoordinator) notCoordinated.set(group, this.notCoordinated.get(group) ?? wall)
+        else if ([0, groupIdNotFound, errorCodes.groupAuthorizationFailed].includes(errorCode)) deleted.push(group)
+      }
+    }
+    const first = this.#nextRequestIndex % Math.max(1, requests.length)
+    const next = [...requests.slice(first), ...requests.slice(0, first)].values()
+    let sent = 0
+    // Stop at the first failure, because an unresponsive broker would fail each of thousands of requests.
+    let isResponding = true
+    const worker = async (): Promise<void> => {
+      for (const { ids, key } of next) {
+        if (!isResponding || this.#remainingMs() < minRequestMs) return
+        sent++
+        const response = await this.#request<CommitsResponse>((versions) =>
+          this.#withCache(this.#commits, key, offsetFetchCall(versions, ids)),
+        )
+        if (response === undefined) isResponding = false
+        else take(response)
+      }
+    }
+    await Promise.all(Array.from({ length: maxConcurrentRequests }, worker))
+    this.#nextRequestIndex = sent < requests.length ? first + sent : 0
+    this.deleted = await this.#stillUnlisted(deleted)
+    // While a share coordinator is down or loading, the broker holds back this response, and with it all later ones on
+    // the connection. So share groups come last, and the other groups' commits do not grow old over the wait.
+    await described
+    for (const { ids, key } of shareRequests) {
+      if (this.#remainingMs() < minRequestMs) break
+      const response = await this.#request<CommitsResponse>(
+        (versions) => this.#withCache(this.#commits, key, describeShareGroupOffsetsCall(versions, ids)),
+        2 * shareResponseMs,
+      )
+      if (response === undefined) break
+      take(response)
+    }
+    this.notCoordinated = notCoordinated
+    this.loading = loading
+    return found
+  }
+
+  /**
+   * A new coordinator may have loaded these groups between its list and its response for them. Only a list from after
+   * that response shows that they were deleted.
+   */
+  async #stillUnlisted(ids: readonly string[]): Promise<readonly string[]> {
+    const response = ids.length === 0 ? undefined : await this.#request(listGroupsCall)
+    if (response?.errorCode !== 0) return []
+    const listed = new Set(response.groups.map(({ id }) => id))
+    return ids.filter((id) => !listed.has(id))
+  }
+
+  /**
+   * Reads the state and members of new and changed groups. The other groups are split into batches, and each poll reads
+   * one batch.
+   */
+  async #describe(): Promise<void> {
+    const active = this.#listed.filter(({ state }) => !isEmptyState(state))
+    const changed = active.filter(({ id, state }) => {
+      const known = this.#described.get(id)
+      return known === undefined || (state !== undefined && known.state !== undefined && state !== known.state)
+    })
+    const first = new Set(changed.slice(0, maxDescribedPerPoll))
+    // Put the same groups into the same batch every time. The response for a batch is then usually unchanged, and need
+    // not be decoded again.
+    const batches = chunks(active, maxDescribedPerPoll)
+    const batchIndex = this.#polls++ % Math.max(1, batches.length)
+    const others =
+      first.size < maxDescribedPerPoll ? (batches[batchIndex] ?? []).filter((group) => !first.has(group)) : []
+    const requests = [
+      ...groupBy(first, ({ type }): string => type),
+      ...groupBy(others, ({ type }) => `${type} ${batchIndex}`),
+    ]
+    await Promise.all(
+      requests.map(async ([key, groups]) => {
+        const { type = 'classic' } = groups[0] ?? {}
+        const ids = groups.map(({ id }) => id)
+        const { keepsMembers = false } = this.#setup
+        const response = await this.#request((versions) =>
+          this.#withCache(this.#descriptions, key, descriptionsCall(versions, type, ids, keepsMembers)),
+        )
+        if (response === undefined) return
+        // If the broker refuses to describe a group, store the group as unknown. Otherwise it would look new, and be
+        // requested in every poll.
+        for (const id of ids) this.#described.set(id, response.get(id) ?? unknown)
+      }),
+    )
+  }
+
+  /** Wraps a call so that a response with the same bytes as the last one is not decoded again. */
+  #withCache<Value>(cache: ResponseCache<Value>, key: string, call: Call<Value> | undefined): Call<Value> | undefined {
+    if (call === undefined) return undefined
+    const decode = (reply: Buffer): Result<Value> => {
+      const digest = createHash('sha256').update(reply).digest()
+      const last = cache.get(key)
+      if (last?.digest.equals(digest) === true) return last.value
+      const value = call.decode(reply)
+      cache.set(key, { digest, value })
+      return value
+    }
+    return { ...call, decode: (reply) => timed(this.#setup.counters, () => decode(reply)) }
+  }
+
+  /** Resolves with undefined if there is no usable response. */
+  async #request<T>(call: (versions: ApiVersions) => Call<T> | undefined, maxMs = Infinity): Promise<T | undefined> {
+    const answer = await this.#pool.request(this.broker.address, call, Math.min(maxMs, this.#remainingMs()))
+    return answer.ok ? answer.value : undefined
+  }
+
+  #remainingMs(): number {
+    return Math.max(1, this.#until - this.#setup.clock().mono)
+  }
+}
+
+/**
+ * Builds the request that describes groups. Its decoder keeps only the fields of `Description`, because the full member
+ * metadata is large.
+ */
+function descriptionsCall(
+  versions: ApiVersions,
+  type: GroupType,
+  ids: readonly string[],
+  keepsMembers: boolean,
+): Call<Descriptions> | undefined {
+  const call = describeGroupsCall(versions, type, ids)
+  if (call === undefined) return undefined
+  const shown = ({ group, state, members, reads: assignment }: DescribedGroup): readonly [string, Description] => [
+    group,
+    {
+      state,
+      members: members.length,
+      assignment,
+      memberList: keepsMembers ? members : undefined,
+      membersJson: keepsMembers ? undefined : membersJsonOf(members),
+    },
+  ]
+  return {
+    ...call,
+    decode: (reply) => {
+      const response = call.decode(reply)
+      return response.ok
+        ? success(new Map(response.value.filter(({ errorCode }) => errorCode === 0).map(shown)))
+        : response
+    },
+  }
+}
+
+/** False if the broker has not answered for the group. */
+function hasNoCommits(answer: Pick<GroupCommits, 'response' | 'index'> | undefined): boolean {
+  return answer !== undefined && commitCount(answer) === 0
+}
+
+function isEmptyState(state: string | undefined): boolean {
+  return state === 'Empty' || state === 'Dead'
+}
+
+function asListed({ id, state, type, protocolType }: ListedGroup): Listed {
+  const name = type?.toLowerCase()
+  const known = name === 'consumer' || name === 'share' || name === 'streams' ? name : 'classic'
+  return { id, type: known, protocolType, state }
+}
+
+function chunks<T>(all: readonly T[], size: number): readonly (readonly T[])[] {
+  return Array.from({ length: Math.ceil(all.length / size) }, (_, i) => all.slice(i * size, (i + 1) * size))
+}

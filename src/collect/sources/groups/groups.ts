@@ -1,0 +1,261 @@
+/**
+ * The source `groups`: committed offsets and consumer lag. Each broker is asked for the groups that it coordinates, in
+ * a few batched requests. The high watermarks are requested after the committed offsets, because an older high
+ * watermark could give a negative lag.
+ */
+import { latest } from '../../kafka/list-offsets.ts'
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import { offsetsPartitionOf, offsetsTopic, type Commits, type GroupLayout, type Groups } from '../../../model/facts/groups.ts'
+import { findRow, topicsByName, type Layout, type Offsets, type Partitions } from '../../../model/facts/topology.ts'
+import { runInSlice } from '../../net/event-loop.ts'
+import { answeringBrokers, type AnsweringBroker } from '../answering-brokers.ts'
+import { BrokerSource } from '../broker-source.ts'
+import { Coordinator, type GroupsSetup } from './coordinator.ts'
+import {
+  commitCount,
+  committedColumns,
+  mapResponse,
+  withCaveats,
+  type CommittedColumns,
+  type GroupCommits,
+  type WantedTopics,
+} from './commits.ts'
+import { readFromLeaders, lastKnown, offsetsRequests, type OffsetsRequests } from '../offsets.ts'
+import { OldestRecords } from './oldest-records.ts'
+import { inSlices, forEachRowInSlices, timed, type Poll, type Counters, type Source } from '../source.ts'
+
+/**
+ * The maximum number of committed offsets that the exporter tracks. Each offset takes about 300 bytes of memory,
+ * including its labels. Each of its series adds 100 bytes to the /metrics response.
+ */
+const maxCommits = 500_000
+
+export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Groups> {
+  readonly apis = [
+    'ApiVersions',
+    'ListGroups',
+    'OffsetFetch',
+    'DescribeShareGroupOffsets',
+    'DescribeGroups',
+    'ConsumerGroupDescribe',
+    'ShareGroupDescribe',
+    'StreamsGroupDescribe',
+    'ListOffsets',
+    'Fetch',
+  ]
+  readonly #coordinators = new Map<number, Coordinator>()
+  /** Partitions of `__consumer_offsets` whose groups have been listed at least once. */
+  readonly #listedPartitions = new Set<number>()
+  readonly #oldest = new OldestRecords(this.setup)
+  #requests: OffsetsRequests | undefined
+  #topics: WantedTopics | undefined
+  #layout: GroupLayout | undefined
+  /** Every group that a broker has listed so far. A group is removed when its coordinator reports it as deleted. */
+  readonly #knownGroups = new Set<string>()
+  #lastUnlisted: ReadonlySet<string> = new Set()
+
+  async observe({ view }: Poll): Promise<Groups | undefined> {
+    const { counters } = this.setup
+    const partitions = view.topology?.value.partitions
+    if (partitions === undefined) return undefined
+    const topics = this.#wantedTopics(partitions.layout)
+    const brokers = answeringBrokers(view)
+    this.pool.retainOnly(brokers.map(({ address }) => address))
+    for (const id of this.#coordinators.keys()) if (!view.knownBrokers.has(id)) this.#coordinators.delete(id)
+    const leaderOf = coordinatorsIn(partitions)
+    if (this.#layout === undefined) this.#inheritGroups(view.groups?.value)
+    const expected = groupBy(this.#knownGroups, leaderOf)
+    const coordinators = brokers.map((broker) => this.#coordinatorAt(broker))
+    const askedAt = this.#layout === undefined ? undefined : this.setup.clock().wall
+    // With several brokers, a group that is no longer listed may have moved.
+    const keepsUnlisted = view.service.replication === 'hidden' && view.knownBrokers.size === 1
+    const responded = await Promise.all(
+      coordinators.map((coordinator) => coordinator.poll(expected.get(coordinator.broker.id) ?? [], keepsUnlisted)),
+    )
+    if (!responded.includes(true)) return undefined
+
+    const { groups, omitted } = withinLimit(this.#groupsOf(brokers, leaderOf))
+    for (const response of new Set(groups.map((group) => group.response))) {
+      if (response !== undefined) await runInSlice(() => timed(counters, () => mapResponse(response, topics)), counters)
+    }
+    const columns = await inSlices(counters, committedColumns(this.#layout, groups, topics))
+    const known = timed(counters, () => lastKnown(view.offsets?.value, partitions.layout))
+    const ends = await this.#readHighWatermarks(columns, partitions, known, brokers)
+    const commits = await commitsOf(counters, columns, ends, known.latest)
+    const offsets = view.offsets && { value: known, at: view.offsets.at }
+    const oldest = await this.#oldest.find(commits, ends.latest, partitions, offsets, brokers)
+    this.#layout = commits.layout
+    const listed = new Set(groups.map(({ group }) => group.id))
+    const complete = coordinators.filter(({ hasListedAll }, i) => hasListedAll && responded[i] === true)
+    const isListPartial = !topicsByName(partitions.layout).has(offsetsTopic) && complete.length < view.knownBrokers.size
+    for (const id of coordinators.flatMap(({ deleted }) => deleted)) this.#knownGroups.delete(id)
+    this.#forgetUnlisted(isListPartial ? [] : (expected.get(undefined) ?? []).filter((id) => !listed.has(id)))
+    for (const id of listed) this.#knownGroups.add(id)
+    const loadingCoordinators = new Map(
+      coordinators.flatMap(({ loading, broker }) => [...loading.keys()].map((id) => [id, broker.id])),
+    )
+    // Ignore NOT_COORDINATOR for a group that another broker lists. The old coordinator returns that error while the
+    // group's offsets partition moves.
+    const unloaded = new Map([
+      ...coordinators.flatMap(({ notCoordinated }) => [...notCoordinated]).filter(([id]) => !listed.has(id)),
+      ...coordinators.flatMap(({ loading }) => [...loading]),
+    ])
+    // Only this source shows when a coordinator serves its groups again. Stay at alert pace while one is loading, so that
+    // the end of a long load is seen as promptly as its start.
+    const pace = unloaded.size > 0 ? { ...this.setup.pace, isBulk: false } : this.setup.pace
+    this.pace = loadingCoordinators.size > 0 ? { ...pace, calmMs: pace.alertMs } : pace
+    return {
+      groups: groups.map(withCaveats),
+      commits: { ...commits, ...oldest },
+      knownIds: this.#knownGroups.size === groups.length ? columns.layout.ids : [...this.#knownGroups].sort(),
+      unloaded,
+      askedAt,
+      loadingCoordinators,
+      unlistedPartitions: this.#unlisted(partitions),
+      isListPartial,
+      deniedCount: brokers.reduce((sum, { id }) => sum + (this.#coordinators.get(id)?.deniedCount ?? 0), 0),
+      omitted,
+    }
+  }
+
+  override close(): void {
+    this.#oldest.close()
+    super.close()
+  }
+
+  /** After a reload, only the earlier source can name the groups whose coordinator is down. */
+  #inheritGroups(earlier: Groups | undefined): void {
+    for (const id of earlier?.knownIds ?? []) if (this.setup.wantsGroup(id)) this.#knownGroups.add(id)
+  }
+
+  /** For groups whose coordinator is not known. While such a group moves, one poll can find it on no broker. */
+  #forgetUnlisted(ids: readonly string[]): void {
+    for (const id of ids) if (this.#coordinators.size === 1 || this.#lastUnlisted.has(id)) this.#knownGroups.delete(id)
+    this.#lastUnlisted = new Set(ids)
+  }
+
+  #wantedTopics(layout: Layout): WantedTopics {
+    if (this.#topics?.layout === layout) return this.#topics
+    const { wantsTopic = () => true } = this.setup
+    this.#topics = { layout, byName: new Map([...topicsByName(layout)].filter(([name]) => wantsTopic(name))) }
+    return this.#topics
+  }
+
+  #coordinatorAt(broker: AnsweringBroker): Coordinator {
+    const known = this.#coordinators.get(broker.id)
+    if (known?.broker.text === broker.text) return known
+    const coordinator = new Coordinator(broker, this.pool, this.setup)
+    this.#coordinators.set(broker.id, coordinator)
+    return coordinator
+  }
+
+  #unlisted({ layout, leader }: Partitions): readonly number[] {
+    const { first = 0, count = 0 } = topicsByName(layout).get(offsetsTopic) ?? {}
+    const unlisted: number[] = []
+    for (let row = first; row < first + count; row++) {
+      const partition = layout.partition[row] ?? -1
+      if (this.#coordinators.get(leader[row] ?? -1)?.hasListedAll === true) this.#listedPartitions.add(partition)
+      if (!this.#listedPartitions.has(partition)) unlisted.push(partition)
+    }
+    return unlisted
+  }
+
+  /**
+   * All groups, sorted by id. While a group changes its coordinator, two brokers list it. The entry from the leader of
+   * the group's offsets partition is then used.
+   */
+  #groupsOf(
+    brokers: readonly AnsweringBroker[],
+    leaderOf: (group: string) => number | undefined,
+  ): readonly GroupCommits[] {
+    const byId = new Map<string, GroupCommits>()
+    for (const { id } of brokers) {
+      for (const entry of this.#coordinators.get(id)?.groups ?? []) {
+        const { id: group } = entry.group
+        if (!byId.has(group) || leaderOf(group) === id) byId.set(group, entry)
+      }
+    }
+    return [...byId.values()].sort((a, b) => (a.group.id < b.group.id ? -1 : 1))
+  }
+
+  /**
+   * Reads the high watermark of every partition that a group consumes. If a leader responded but the value is NaN, the
+   * leader is new and does not know its high watermark yet.
+   */
+  async #readHighWatermarks(
+    { layout }: CommittedColumns,
+    partitions: Partitions,
+    known: Offsets,
+    brokers: readonly AnsweringBroker[],
+  ): Promise<Offsets> {
+    const leader = new Int32Array(partitions.leader.length).fill(-1)
+    for (const row of layout.partitionOf) leader[row] = partitions.leader[row] ?? -1
+    this.#requests = offsetsRequests(this.#requests, { layout: partitions.layout, leader })
+    const columns = {
+      ...known,
+      latest: new Float64Array(leader.length).fill(Number.NaN),
+      answeredBy: new Int32Array(leader.length).fill(-1),
+    }
+    await readFromLeaders(this.pool, this.setup, this.#requests, latest, brokers, columns)
+    return columns
+  }
+}
+
+/** Returns a function that maps a group to the leader of its partition of `__consumer_offsets`. */
+function coordinatorsIn({ layout, leader }: Partitions): (group: string) => number | undefined {
+  const topic = topicsByName(layout).get(offsetsTopic)
+  if (topic === undefined) return () => undefined
+  return (group) => leader[findRow(layout, topic, offsetsPartitionOf(group, topic.count))]
+}
+
+/**
+ * Limits the total number of committed offsets. Groups are taken in order of their ids. A group whose offsets no longer
+ * fit is shown without offsets.
+ */
+export function withinLimit(
+  groups: readonly GroupCommits[],
+  limit = maxCommits,
+): { readonly groups: readonly GroupCommits[]; readonly omitted: number } {
+  let remaining = limit
+  let omitted = 0
+  const fitting = groups.map((group) => {
+    const count = commitCount(group)
+    if (count <= remaining) {
+      remaining -= count
+      return group
+    }
+    omitted += count
+    return { ...group, response: undefined }
+  })
+  return { groups: omitted === 0 ? groups : fitting, omitted }
+}
+
+async function commitsOf(
+  counters: Counters,
+  { layout, committed, reportedLag }: CommittedColumns,
+  { latest, earliest, answeredBy }: Offsets,
+  lastEnds: Float64Array,
+): Promise<Omit<Commits, 'writtenAt' | 'lost'>> {
+  const { partitionOf } = layout
+  const columns = {
+    end: new Float64Array(partitionOf.length),
+    start: new Float64Array(partitionOf.length),
+    lag: new Float64Array(partitionOf.length),
+    answeredBy: new Int32Array(partitionOf.length),
+  }
+  await forEachRowInSlices(counters, partitionOf.length, (i) => {
+    const row = partitionOf[i] ?? -1
+    const leader = answeredBy[row] ?? -1
+    const next = committed[i] ?? Number.NaN
+    let end = latest[row] ?? Number.NaN
+    // The leader is new and does not know its high watermark yet, so use the last known value. If the committed offset
+    // is higher, use that instead, to avoid a negative lag.
+    if (leader >= 0 && Number.isNaN(end)) end = Math.max(lastEnds[row] ?? Number.NaN, next)
+    const reported = i < reportedLag.length ? (reportedLag[i] ?? Number.NaN) : Number.NaN
+    columns.end[i] = end
+    columns.start[i] = earliest[row] ?? Number.NaN
+    columns.answeredBy[i] = leader
+    columns.lag[i] = Number.isNaN(end) || Number.isNaN(reported) ? end - next : reported
+  })
+  return { layout, committed, ...columns }
+}

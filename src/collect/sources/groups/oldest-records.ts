@@ -1,0 +1,449 @@
+/**
+ * Computes the consumer lag in seconds: for each group and partition, when the oldest unconsumed record was written.
+ *
+ * Usually the history of high watermarks (record-times.ts) gives that time without a request. If the history is too
+ * short, or the group's committed offset has stopped advancing, the header of the record's batch is fetched once. The
+ * header also shows whether any consumable record is left. Reads from remote storage are rationed (remote-reads.ts).
+ */
+import { errorCodes } from '../../kafka/api.ts'
+import { fetchBatchHeadersCall, type BatchHeader, type FetchedBatch } from '../../kafka/fetch-batch-header.ts'
+import { Pool } from '../../kafka/pool.ts'
+import type { Commits } from '../../../model/facts/groups.ts'
+import type { Instant } from '../../../model/time/instant.ts'
+import { mapRows, type Layout, type Offsets, type Partitions } from '../../../model/facts/topology.ts'
+import type { Observed } from '../../../model/view.ts'
+import type { AnsweringBroker } from '../answering-brokers.ts'
+import type { TimedBrokerSetup } from '../broker-source.ts'
+import { RecordTimes, type Span } from './record-times.ts'
+import { RemoteReads } from './remote-reads.ts'
+import { forEachRowInSlices } from '../source.ts'
+
+const offsetOutOfRange = 1
+/** The leader has moved or its disk has failed. The next poll retries with the new leader. */
+const transientErrors: ReadonlySet<number> = new Set([errorCodes.notLeaderOrFollower, errorCodes.storageError])
+/** If a batch has not arrived after this many polls, the estimate from high watermarks is used. */
+const maxAttempts = 3
+/**
+ * A topic that cannot be fetched is retried only after this delay: a missing ACL or an unsupported format is not fixed
+ * quickly.
+ */
+const deniedRetryMs = 300_000
+/**
+ * How long the details of an offset stay cached after a group was last seen at that offset. This time outlasts an outage of the coordinator.
+ */
+const positionTtlMs = 600_000
+/** The limit of fetched bytes from one leader in one poll. */
+const maxBytesPerLeader = 8 * 1024 * 1024
+/** The size limit of one Fetch response. Kafka returns the first batch even if it is larger. */
+const maxBytesPerRequest = 1024 * 1024
+const maxPartitionsPerRequest = 100
+/** Most batches fit within this size. A larger batch is fetched again in a separate request. */
+const bytesPerPartition = 32 * 1024
+/** The maximum number of offsets that one poll can look up on one leader. */
+const maxPositionsPerLeader = (maxBytesPerLeader / maxBytesPerRequest) * maxPartitionsPerRequest
+
+/** What is cached about a position. A position is the offset from which a group will consume next. */
+interface PositionInfo {
+  /** The next consumable offset. Offsets before it are transaction markers, or were aborted or compacted away. */
+  readonly next: number
+  /**
+   * When the record at `next` was written, in `mono` ms. Undefined if its header has not been fetched yet, NaN if it
+   * cannot be fetched.
+   */
+  readonly writtenAt?: number
+  /** The record's transaction is still open, and may yet be aborted. */
+  readonly isOpen?: boolean
+  /** A consumer with read_committed stops exactly here. */
+  readonly isLastStable?: boolean
+  /**
+   * The number of polls in which Fetch did not return the batch. The batch may be too large to share a response with
+   * other partitions, or be in remote storage.
+   */
+  readonly attempts: number
+  /** When a group was last seen at this position, in `mono` ms. */
+  usedAt: number
+}
+
+interface HeaderQuery {
+  readonly row: number
+  /** The group's position: its committed offset, or the log start offset if that is higher. */
+  readonly from: number
+  /** The offset to fetch. There is no consumable record between `from` and this offset. */
+  readonly offset: number
+  /** The record is in an open transaction, so it must be fetched with read_uncommitted. */
+  readonly isOpen?: boolean
+}
+
+interface PartitionInfo {
+  readonly times: RecordTimes
+  /** Offset -> what is known about it. Absent in most partitions, because their groups keep up. */
+  positions: Map<number, PositionInfo> | undefined
+}
+
+const noPositions: ReadonlyMap<number, PositionInfo> = new Map()
+
+type Columns = Pick<Commits, 'writtenAt' | 'lost'> & { readonly atOpenTransaction: Set<number> }
+type CommittedOffsets = Omit<Commits, 'writtenAt' | 'lost'>
+
+export class OldestRecords {
+  readonly #pool: Pool
+  readonly #setup: TimedBrokerSetup
+  #layout: Layout | undefined
+  /** Indexed like the topology's partitions. */
+  #partitions: (PartitionInfo | undefined)[] = []
+  #ends: readonly LogEnds[] = []
+  #last: Pick<Commits, 'layout' | 'committed'> | undefined
+  /** Topic -> when to retry it, in `mono` ms. Each denial adds a line to the broker's authorizer log. */
+  readonly #unreadable = new Map<string, number>()
+  /** Broker id -> the time at which the broker's quota stops throttling the exporter, in `mono` ms. */
+  readonly #throttled = new Map<number, number>()
+  readonly #remoteReads: RemoteReads
+  #polls = 0
+
+  constructor(setup: TimedBrokerSetup) {
+    this.#setup = setup
+    // Use separate connections for Fetch, because a quota throttles everything on a connection.
+    this.#pool = new Pool(setup.connection, setup.counters)
+    this.#remoteReads = new RemoteReads(this.#pool)
+  }
+
+  close(): void {
+    this.#pool.close()
+  }
+
+  /**
+   * For each entry of `commits`, returns when its oldest unconsumed record was written, and how many records were
+   * deleted before the group consumed them.
+   * - `ends`: this poll's high watermark for each partition of the topology, or NaN if it was not read.
+   * - `offsets`: the last fact of the source `offsets`.
+   */
+  async find(
+    commits: CommittedOffsets,
+    ends: Float64Array,
+    partitions: Partitions,
+    offsets: Observed<Offsets> | undefined,
+    brokers: readonly AnsweringBroker[],
+  ): Promise<Columns> {
+    this.#remapRows(partitions.layout)
+    this.#pool.retainOnly(brokers.map(({ address }) => address))
+    const { counters, clock, pace } = this.#setup
+    const { mono } = clock()
+    this.#ends = withEnds(this.#ends, offsets)
+    for (const [topic, until] of this.#unreadable) if (until <= mono) this.#unreadable.delete(topic)
+    await forEachRowInSlices(counters, ends.length, (row) => {
+      const end = ends[row] ?? Number.NaN
+      if (Number.isNaN(end)) return
+      const partition = this.#partitionAt(row)
+      if (!partition.times.observe(end, mono)) partition.positions = undefined
+    })
+    const last = this.#last?.layout === commits.layout ? this.#last : undefined
+    this.#last = { layout: commits.layout, committed: commits.committed }
+    const rows = commits.committed.length
+    const columns = {
+      writtenAt: new Float64Array(rows).fill(Number.NaN),
+      lost: new Float64Array(rows),
+      atOpenTransaction: new Set<number>(),
+    }
+    // Each poll can fetch only a limited amount. Start at a different committed offset each time, so that the same
+    // groups are not always left out.
+    const first = rows === 0 ? 0 : (this.#polls++ * 7_919) % rows
+    /** Leader -> its queries, deduplicated because many groups may be at the same position. */
+    const queriesByLeader = new Map<number, Map<string, HeaderQuery>>()
+    const pendingRows: number[] = []
+    // After a start, every committed offset may want a header, so only their rows are listed.
+    const wanted: number[] = []
+    await forEachRowInSlices(counters, rows, (n) => {
+      const i = (first + n) % rows
+      const query = this.#fillRow(columns, commits, i, mono)
+      if (query === undefined || !this.#isWorthFetching(query, last?.committed[i] === commits.committed[i], mono))
+        return
+      wanted.push(i)
+    })
+    const until = clock().mono + pace.deadlineMs / 4
+    for (const [id, end] of this.#throttled) if (end <= mono) this.#throttled.delete(id)
+    const unthrottled = brokers.filter(({ id }) => !this.#throttled.has(id))
+    const wantedRows = new Set(wanted.map((i) => commits.layout.partitionOf[i] ?? -1))
+    await this.#remoteReads.locate([...wantedRows], partitions, unthrottled, mono, pace.deadlineMs / 8)
+    await forEachRowInSlices(counters, wanted.length, (n) => {
+      const i = wanted[n] ?? 0
+      const query = this.#fillRow(columns, commits, i, mono)
+      if (query === undefined) return
+      const { row } = query
+      const group = commits.layout.ids[commits.layout.groupOf[i] ?? -1] ?? ''
+      const reused = this.#remoteReads.reuse(
+        group,
+        query,
+        commits.end[i] ?? 0,
+        this.#partitionAt(row).positions ?? noPositions,
+        mono,
+      )
+      if (reused !== undefined) {
+        if (!Number.isNaN(reused)) columns.writtenAt[i] = reused
+        return
+      }
+      pendingRows.push(i)
+      const leader = partitions.leader[query.row] ?? -1
+      const queries = queriesByLeader.get(leader) ?? new Map<string, HeaderQuery>()
+      if (queries.size < maxPositionsPerLeader)
+        queriesByLeader.set(leader, queries.set(`${query.row} ${query.from}`, query))
+    })
+    await this.#fetchHeaders(queriesByLeader, partitions, brokers, until)
+    await forEachRowInSlices(
+      counters,
+      pendingRows.length,
+      (n) => void this.#fillRow(columns, commits, pendingRows[n] ?? 0, mono),
+    )
+    for (const partition of this.#partitions) {
+      for (const [position, { usedAt }] of partition?.positions ?? [])
+        if (usedAt < mono - positionTtlMs) partition?.positions?.delete(position)
+    }
+    return columns
+  }
+
+  /** Moves each partition's state to the partition's new index after topics were created or deleted. */
+  #remapRows(layout: Layout): void {
+    if (this.#layout !== undefined && this.#layout !== layout) {
+      const rows = mapRows(this.#layout, layout)
+      this.#partitions = Array.from(rows, (from) => this.#partitions[from])
+      this.#ends = this.#ends.map(({ at, latest }) => ({
+        at,
+        latest: Float64Array.from(rows, (from) => latest[from] ?? Number.NaN),
+      }))
+    }
+    this.#layout = layout
+  }
+
+  #partitionAt(row: number): PartitionInfo {
+    return (this.#partitions[row] ??= { times: timesOf(this.#ends, row), positions: undefined })
+  }
+
+  /**
+   * Sets `writtenAt[i]` and `lost[i]` from cached data. Returns a query if the oldest unconsumed record has to be
+   * fetched.
+   */
+  #fillRow(
+    { writtenAt, lost, atOpenTransaction }: Columns,
+    { layout, committed, start: starts, end, lag }: CommittedOffsets,
+    i: number,
+    mono: number,
+  ): HeaderQuery | undefined {
+    // A share group's start offset trails the records that it has acknowledged. Only its lag accounts for them.
+    const position = Math.max(committed[i] ?? Number.NaN, (end[i] ?? Number.NaN) - (lag[i] ?? Number.NaN))
+    const start = starts[i] ?? Number.NaN
+    // The common case: the group has no lag, and no record was deleted before the group consumed it.
+    if (lag[i] === 0 && start <= position) return undefined
+    const row = layout.partitionOf[i] ?? 0
+    const partition = this.#partitionAt(row)
+    const next = usePosition(partition, position, mono)?.next ?? position
+    lost[i] = Math.max(0, start - next)
+    const hasLag = (lag[i] ?? Number.NaN) > 0
+    if (!hasLag) return undefined
+    const from = start > next ? start : position
+    const oldest = usePosition(partition, from, mono)
+    const offset = oldest?.next ?? from
+    if (oldest?.isLastStable === true) atOpenTransaction.add(i)
+    else if (atOpenTransaction.size > 0) atOpenTransaction.delete(i)
+    if (offset >= (end[i] ?? 0)) {
+      // Only transaction markers and aborted records are left. See `Commits.writtenAt`.
+      writtenAt[i] = Infinity
+      return undefined
+    }
+    writtenAt[i] = writeTime(oldest, partition.times, offset)
+    return isFinal(oldest) ? undefined : { row, from, offset }
+  }
+
+  #isWorthFetching({ row, offset }: HeaderQuery, isStalled: boolean, now: number): boolean {
+    if (this.#unreadable.size > 0 && this.#unreadable.has(this.#topicOf(row))) return false
+    if (isStalled) return true
+    const span = this.#partitionAt(row).times.spanOf(offset)
+    // The group is advancing, so fetch only if the estimated write time is too imprecise. The estimate is good enough
+    // if its possible error is within two poll intervals, or within a tenth of the record's age.
+    return span?.after === undefined || span.before - span.after > Math.max(2 * 15_000, (now - span.before) / 10)
+  }
+
+  #topicOf(row: number): string {
+    return this.#layout?.topics[this.#layout.topicOf[row] ?? -1]?.name ?? ''
+  }
+
+  async #fetchHeaders(
+    queriesByLeader: ReadonlyMap<number, ReadonlyMap<string, HeaderQuery>>,
+    partitions: Partitions,
+    brokers: readonly AnsweringBroker[],
+    until: number,
+  ): Promise<void> {
+    const { clock } = this.#setup
+    // Slow remote reads must not use up the poll's time before the local ones.
+    const localFirst = (a: HeaderQuery, b: HeaderQuery): number =>
+      Number(this.#remoteReads.isRemote(a)) - Number(this.#remoteReads.isRemote(b))
+    await Promise.all(
+      brokers.map(async (broker) => {
+        let waiting: readonly HeaderQuery[] = [...(queriesByLeader.get(broker.id)?.values() ?? [])].sort(localFirst)
+        for (let bytes = 0; bytes < maxBytesPerLeader;) {
+          const [first] = waiting
+          const now = clock().mono
+          if (first === undefined || now >= until || now < (this.#throttled.get(broker.id) ?? 0)) return
+          const isAlone = this.#needsOwnRequest(first)
+          const request = new Set(isAlone ? [first] : this.#nextBatch(waiting))
+          bytes += isAlone ? maxBytesPerRequest : Math.min(maxBytesPerRequest, request.size * bytesPerPartition)
+          const more = await this.#fetchFrom(broker, [...request], partitions.layout.partition, until - now)
+          if (more === undefined) return
+          waiting = [...waiting.filter((query) => !request.has(query)), ...more]
+        }
+      }),
+    )
+  }
+
+  /**
+   * Whether the query needs a Fetch request of its own. It does in these cases:
+   * - The batch did not fit into a response shared with other partitions.
+   * - An earlier Fetch found nothing consumable at the group's position, so the batch is at a later offset.
+   * - The batch is in an open transaction.
+   * - The batch is in remote storage, from which older brokers serve only one partition in each request.
+   */
+  #needsOwnRequest({ row, from, isOpen }: HeaderQuery): boolean {
+    if (this.#remoteReads.isRemote({ row, from })) return true
+    const positions = this.#partitionAt(row).positions?.get(from)
+    return isOpen === true || (positions !== undefined && positions.writtenAt === undefined)
+  }
+
+  /** The queries that fit into one Fetch request, which can list each partition only once. */
+  #nextBatch(waiting: readonly HeaderQuery[]): Iterable<HeaderQuery> {
+    const request = new Map<number, HeaderQuery>()
+    for (const query of waiting) {
+      if (request.size === maxPartitionsPerRequest) break
+      if (!request.has(query.row) && !this.#needsOwnRequest(query)) request.set(query.row, query)
+    }
+    return request.values()
+  }
+
+  /** Sends one Fetch request, and returns follow-up queries. Resolves with undefined if the broker failed. */
+  async #fetchFrom(
+    broker: AnsweringBroker,
+    queries: readonly HeaderQuery[],
+    partition: Int32Array,
+    deadlineMs: number,
+  ): Promise<readonly HeaderQuery[] | undefined> {
+    const nameOf = ({ row }: HeaderQuery): string => this.#topicOf(row)
+    const wanted = queries.map((query) => ({
+      topic: nameOf(query),
+      partition: partition[query.row] ?? -1,
+      offset: query.offset,
+      maxBytes: queries.length === 1 && query.offset > query.from ? maxBytesPerRequest : bytesPerPartition,
+    }))
+    const isolation = queries[0]?.isOpen === true ? 'uncommitted' : 'committed'
+    const answer = await this.#pool.request(
+      broker.address,
+      (versions) => fetchBatchHeadersCall(versions, wanted, maxBytesPerRequest, isolation),
+      deadlineMs,
+    )
+    if (!answer.ok) return undefined
+    const now = this.#setup.clock()
+    const { throttleTimeMs, partitions } = answer.value
+    if (throttleTimeMs > 0) this.#throttled.set(broker.id, now.mono + throttleTimeMs)
+    const byName = new Map(queries.map((query) => [`${nameOf(query)}/${partition[query.row]}`, query]))
+    const more: HeaderQuery[] = []
+    for (const fetched of partitions) {
+      const query = byName.get(`${fetched.topic}/${fetched.partition}`)
+      if (query === undefined || transientErrors.has(fetched.errorCode)) continue
+      // After any other error, such as a missing Read ACL, the topic falls back to the estimate from high watermarks.
+      if (fetched.errorCode === 0 || fetched.errorCode === offsetOutOfRange)
+        more.push(...this.#recordResponse(query, fetched, now))
+      else this.#unreadable.set(fetched.topic, now.mono + deniedRetryMs)
+    }
+    return more
+  }
+
+  /** Records a leader's response for one position, and returns the follow-up queries. */
+  #recordResponse(
+    query: HeaderQuery,
+    { errorCode, next, batch, lastStableOffset }: FetchedBatch,
+    now: Instant,
+  ): readonly HeaderQuery[] {
+    const { row, from, isOpen = false } = query
+    const partition = this.#partitionAt(row)
+    const { times } = partition
+    const positions = (partition.positions ??= new Map<number, PositionInfo>())
+    const before = positions.get(from)
+    const attempts = (before?.attempts ?? 0) + 1
+    const save = (what: Partial<PositionInfo>): void => {
+      positions.set(from, { next: query.offset, attempts: 0, usedAt: now.mono, ...what })
+    }
+    const offset = Math.max(query.offset, next ?? 0)
+    if (batch !== undefined) {
+      const isLastStable = isOpen && lastStableOffset === offset
+      save({ next: offset, writtenAt: writtenAt(batch, offset, times.spanOf(offset), now), isOpen, isLastStable })
+    } else if (next !== undefined) {
+      save({ next: offset })
+      return [{ row, from, offset }]
+    } else if (errorCode === 0 && !isOpen && lastStableOffset <= query.offset) {
+      // The record is in an open transaction. Fetch it with read_uncommitted, unless that was done before.
+      return before?.isOpen === true ? [] : [{ ...query, isOpen: true }]
+    } else save(attempts < maxAttempts ? { attempts } : { writtenAt: Number.NaN })
+    return []
+  }
+}
+
+/** Looks up a position, and marks it as used so that it is not evicted. */
+function usePosition({ positions }: PartitionInfo, offset: number, mono: number): PositionInfo | undefined {
+  const info = positions?.get(offset)
+  if (info !== undefined) info.usedAt = mono
+  return info
+}
+
+/** The time from the batch header if it was fetched, else the estimate from high watermarks. NaN if neither is known. */
+function writeTime(info: PositionInfo | undefined, times: RecordTimes, offset: number): number {
+  const fetched = info?.writtenAt ?? Number.NaN
+  return Number.isNaN(fetched) ? (times.estimate(offset) ?? Number.NaN) : fetched
+}
+
+/** Whether another fetch could not change the result. A record in an open transaction may still be aborted. */
+function isFinal(info: PositionInfo | undefined): boolean {
+  return info?.writtenAt !== undefined && info.isOpen !== true
+}
+
+/** A snapshot of the high watermarks of all partitions. */
+interface LogEnds {
+  readonly at: number
+  readonly latest: Float64Array
+}
+
+/**
+ * The number of high watermark snapshots to keep. Older snapshots are thinned out. When a group starts to consume a
+ * partition for the first time, the age of the records is estimated from these snapshots.
+ */
+const maxSnapshots = 10
+
+function withEnds(ends: readonly LogEnds[], offsets: Observed<Offsets> | undefined): readonly LogEnds[] {
+  if (offsets === undefined || offsets.at.mono === ends.at(-1)?.at) return ends
+  const at = offsets.at.mono
+  const { latest, observedAt } = offsets.value
+  const all = [...ends, { at, latest: latest.map((end, row) => ((observedAt[row] ?? 0) < at ? Number.NaN : end)) }]
+  if (all.length <= maxSnapshots) return all
+  const errors = all.slice(2).map((next, i) => (next.at - (all[i]?.at ?? 0)) / (at - (all[i]?.at ?? 0)))
+  return all.toSpliced(errors.indexOf(Math.min(...errors)) + 1, 1)
+}
+
+function timesOf(ends: readonly LogEnds[], row: number): RecordTimes {
+  const times = new RecordTimes()
+  for (const { at, latest } of ends) if (!Number.isNaN(latest[row])) times.observe(latest[row] ?? 0, at)
+  return times
+}
+
+/** When the record at `offset` was written, in `mono` ms, interpolated from the header of its batch. */
+export function writtenAt(
+  { baseOffset, lastOffset, baseTimestamp, maxTimestamp, isLogAppendTime }: BatchHeader,
+  offset: number,
+  span: Span | undefined,
+  now: Instant,
+): number {
+  const last = maxTimestamp ?? Number.NaN
+  const first = baseTimestamp ?? last
+  const hasRange = baseOffset !== undefined && baseOffset < lastOffset
+  const share = hasRange ? (offset - baseOffset) / (lastOffset - baseOffset) : 0
+  const wall = isLogAppendTime ? last : first + Math.min(1, Math.max(0, share)) * (last - first)
+  const mono = now.mono - (now.wall - wall)
+  // A producer may set any timestamp, such as an old event time. So clamp the time to the interval between the last
+  // poll before the record appeared and the first poll after it.
+  const notBeforeSpan = span?.after === undefined ? mono : Math.max(mono, span.after)
+  return Math.min(notBeforeSpan, span?.before ?? now.mono)
+}

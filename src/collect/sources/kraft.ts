@@ -1,0 +1,423 @@
+/**
+ * The source `quorum`: the state of the KRaft quorum. It queries:
+ * - The configured controllers.
+ * - The voters that the quorum lists, because the configured controllers may have been replaced.
+ * - The brokers, if no controller is configured or none of the controllers is the leader.
+ *
+ * In ZooKeeper mode only the controllers are queried. During a migration, the brokers' configs name them.
+ */
+import type { ApiVersions } from '../kafka/api.ts'
+import { describeClusterCall } from '../kafka/describe-cluster.ts'
+import { answerOfFailure } from '../kafka/describe-quorum.ts'
+import { featuresCall } from '../kafka/api-versions.ts'
+import { Prober } from '../kafka/prober.ts'
+import { addressText, parseAddressText, type Address } from '../../model/helpers/address.ts'
+import {
+  metadataVersionFeature,
+  metadataVersionName,
+  type KraftQuorum,
+  type QuorumAnswer,
+  type QuorumDescription,
+} from '../../model/facts/kraft.ts'
+import { modeOf, prevailingCluster } from '../../model/facts/liveness.ts'
+import type { View } from '../../model/view.ts'
+import { deadline } from '../net/deadline.ts'
+import { isConnectableHost, isLoopback } from '../net/host.ts'
+import type { Poll, Triggers, Source } from './source.ts'
+import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
+import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
+import {
+  loadedMetadataVersion,
+  probeController,
+  sameControllerView,
+  type ControllerView,
+  type Identities,
+} from './controller-probe.ts'
+import { forwardedQuorum, type ForwardedQuorum } from './forwarded-quorum.ts'
+import { listedControllers, MigrationControllers } from './migration/controllers.ts'
+import { SettingsOfControllers } from './migration/settings.ts'
+import { success } from '../../model/helpers/result.ts'
+import type { ControllerMigration } from '../../model/facts/migration.ts'
+
+/** How often the metadata version is read. It changes only when an operator finalizes an upgrade. */
+const featuresIntervalMs = 60_000
+
+interface QuorumSetup extends TimedBrokerSetup, Triggers {
+  /** The addresses of `--kafka.controller`. If there are none, the quorum is queried through brokers only. */
+  readonly controllers: readonly Address[]
+}
+
+/**
+ * If a controller reports no cluster id, its DescribeQuorum response is compared with a broker's response. The two may
+ * briefly differ during an election. If they still differ after this long, the controller is assumed to belong to
+ * another cluster.
+ */
+const confirmMs = 5_000
+
+/**
+ * Two DescribeQuorum responses are assumed to come from different clusters if their high watermarks differ by more than
+ * this, even if leader and epoch match. The value allows for the growth of a busy cluster's metadata log between the
+ * two responses.
+ */
+const maxHighWatermarkGap = 10_000
+
+/** When one controller's response changes, the poll waits this much longer for the other controllers. */
+const otherControllersGraceMs = 100
+
+/** A sanity limit: no real quorum has this many voters. */
+const maxVoters = 50
+
+/**
+ * The list of voters is updated at most this often. Otherwise responses that keep listing new voters could cause new
+ * connections in every poll.
+ */
+const minVoterChangeIntervalMs = 30_000
+
+/** A controller that the user has not named may have other security settings, and logs each failed connection. */
+const rejectedRetryMs = 30_000
+
+const foreignQuorum = 'it describes a different quorum than the brokers do'
+
+/** The fact in ZooKeeper mode. It is always the same object, so that the store recognizes a repeat. */
+const noQuorum: KraftQuorum = { controllers: new Map() }
+
+export class KraftSource extends BrokerSource<QuorumSetup> implements Source<KraftQuorum> {
+  readonly apis = ['ApiVersions', 'DescribeQuorum', 'DescribeCluster']
+  readonly #configured: ReadonlySet<string>
+  /** The addresses that the quorum last listed for its voters. Empty if unknown. */
+  #voters: ReadonlySet<string> = new Set()
+  /** When `#voters` last changed, in `mono` ms. */
+  #votersSince = -Infinity
+  readonly #probers: Map<string, Prober<ControllerView>>
+  readonly #throughBrokers: ForwardedQuorum
+  readonly #found = new MigrationControllers(this.setup)
+  readonly #settings = new SettingsOfControllers(this.setup.clock)
+  #migration: readonly ControllerMigration[] = []
+  #hasDroppedControllers = false
+  /** When the found controllers that reject the exporter were last tried, in `mono` ms. */
+  #retriedAt = -Infinity
+  #metadataVersion: string | undefined
+  /** When the metadata version was last read, in `mono` ms. */
+  #versionReadAt = -Infinity
+  #mode: ReturnType<typeof modeOf>
+  /** Whether a controller reported itself as the leader in the last poll. */
+  #hasLeader = true
+  /** Controllers that have responded at least once. */
+  readonly #haveAnswered = new Set<string>()
+  /**
+   * Controllers that are not yet known to belong to the watched cluster. They report no cluster id, and their
+   * DescribeQuorum response has not yet matched a broker's. `isForeign` means that the brokers report a different
+   * quorum.
+   */
+  readonly #unconfirmed = new Map<string, { readonly since: number; readonly isForeign: boolean }>()
+  readonly #confirmed = new Set<string>()
+  /** Ends the current poll early, so that a changed response is not delayed by an unresponsive controller. */
+  #pollEnd = new AbortController()
+
+  constructor(setup: QuorumSetup) {
+    super(setup)
+    this.#configured = new Set(setup.controllers.map(addressText))
+    this.#probers = new Map(setup.controllers.map((address) => [addressText(address), this.#prober(address)]))
+    this.#throughBrokers = forwardedQuorum(setup)
+  }
+
+  async observe(poll: Poll): Promise<KraftQuorum | undefined> {
+    const { view } = poll
+    this.#mode = modeOf(view.liveness?.value) ?? this.#mode
+    if (this.#configured.size === 0) this.#probeOnly(this.#found.addresses(view, this.#migration))
+    if ((this.#mode === 'zookeeper' || !view.service.hasQuorum) && this.#probers.size === 0) return noQuorum
+    this.#pollEnd = new AbortController()
+    const until = AbortSignal.any([poll.signal, this.#pollEnd.signal])
+    const [, { broker, fenced }] = await Promise.all([
+      this.#probe(until),
+      this.#queryBrokers(view, until),
+      this.#lookForMigration(view),
+    ])
+    const answers = this.#withoutForeign(this.#answers(view), broker)
+    const confirmed = [...answers].flatMap(([text, answer]) => (this.#unconfirmed.has(text) ? [] : [answer]))
+    this.#trackVoters([...confirmed, ...(broker ? [broker] : [])])
+    const counted = this.#counted
+    const controllers = new Map([...answers].filter(([text]) => counted.has(text)))
+    this.#hasLeader = [...controllers.values()].some(({ kind }) => kind === 'described')
+    this.#migration = this.#migrationViews(view, [...answers.values()])
+    if (this.#migration.some(({ areSettingsPending }) => areSettingsPending)) this.setup.trigger()
+    const hasNobodyToAsk = this.#mode === 'zookeeper' && this.#configured.size === 0
+    if (controllers.size === 0 && broker === undefined && !hasNobodyToAsk) return undefined
+    const formerControllers = this.#formerControllers(answers)
+    return {
+      controllers,
+      formerControllers,
+      broker,
+      fenced,
+      metadataVersion: this.#metadataVersion,
+      ...(this.#migration.length > 0 && { migration: this.#migration }),
+      ...(this.#hasDroppedControllers && { hasDroppedControllers: true }),
+    }
+  }
+
+  async #lookForMigration(view: View): Promise<void> {
+    if (this.#configured.size === 0 && (await this.#found.look(view))) this.setup.trigger()
+  }
+
+  #migrationViews(view: View, answers: readonly QuorumAnswer[]): readonly ControllerMigration[] {
+    const addresses = [...(this.#counted.size > 0 ? this.#counted : this.#voters)]
+    if (addresses.length === 0) return []
+    const ids = listedControllers(view)
+    this.#settings.learnIds(ids, answers)
+    return addresses.map((address) => {
+      const state = this.#probers.get(address)?.state
+      const id = ids.get(address)
+      if (state?.up !== true) return { address, id }
+      const { features, clusterId, answer, settings } = state.view
+      const isPending = settings === undefined && this.#settings.idsToAsk(address, state.view).length > 0
+      return {
+        address,
+        id,
+        isReady: features?.zkMigrationReady,
+        metadataVersion: loadedMetadataVersion(features),
+        clusterId,
+        isLeader: answer.kind === 'described',
+        ...(typeof settings === 'object' && { settings }),
+        ...(isPending && { areSettingsPending: true as const }),
+      }
+    })
+  }
+
+  /** Starts probing the voters. Their addresses come from the DescribeQuorum response with the highest leader epoch. */
+  #trackVoters(answers: readonly QuorumAnswer[]): void {
+    const described = answers.flatMap((answer) => (answer.kind === 'described' ? [answer.quorum] : []))
+    const [newest] = described.sort((a, b) => b.leaderEpoch - a.leaderEpoch)
+    if (newest?.addresses === undefined || this.#configured.size === 0) return
+    const { voters, addresses } = newest
+    const listed = new Map(
+      voters.flatMap(({ id }) => addresses.get(id) ?? []).map((address) => [addressText(address), address]),
+    )
+    // Ignore the list if voters share an address, such as localhost: that address reaches at most one of them.
+    if (listed.size !== voters.length || listed.size > maxVoters) return
+    // Validate the hosts, because the exporter will send them its credentials and client certificate.
+    const allowsLoopback = this.setup.controllers.some(({ host }) => isLoopback(host))
+    if (![...listed.values()].every(({ host }) => isConnectableHost(host) && (allowsLoopback || !isLoopback(host))))
+      return
+    const now = this.setup.clock().mono
+    const areKnown = listed.size === this.#voters.size && [...listed.keys()].every((text) => this.#voters.has(text))
+    if (areKnown || now - this.#votersSince < minVoterChangeIntervalMs) return
+    this.#votersSince = now
+    this.#probeOnly(new Set(listed.keys()))
+  }
+
+  /** Probes these voters, besides the configured controllers. */
+  #probeOnly(listed: ReadonlySet<string>): void {
+    this.#hasDroppedControllers = listed.size === 0 && (this.#hasDroppedControllers || this.#voters.size > 0)
+    this.#voters = listed
+    if (listed.size === 0) this.#migration = []
+    for (const [text, prober] of this.#probers) {
+      if (listed.has(text) || this.#configured.has(text)) continue
+      prober.close()
+      this.#probers.delete(text)
+      this.#haveAnswered.delete(text)
+      this.#confirmed.delete(text)
+    }
+    for (const text of listed) {
+      if (this.#probers.has(text)) continue
+      this.#probers.set(text, this.#prober(parseAddressText(text)))
+      // This voter is known to belong to the watched cluster, because that cluster's quorum or brokers listed it.
+      this.#confirmed.add(text)
+      this.setup.trigger()
+    }
+  }
+
+  /**
+   * The addresses of the controllers that are included in the fact. At first these are the configured controllers. Once
+   * a majority of the quorum's listed voters has responded, the listed voters are used instead.
+   */
+  get #counted(): ReadonlySet<string> {
+    const reached = [...this.#voters].filter((text) => this.#haveAnswered.has(text)).length
+    return reached * 2 > this.#voters.size ? this.#voters : this.#configured
+  }
+
+  /**
+   * The configured controllers that have left the quorum: they do not respond, and are not listed as voters. While any
+   * voter is unresponsive, the result is empty. The unresponsive configured address could then be an alias of that
+   * voter.
+   */
+  #formerControllers(answers: ReadonlyMap<string, QuorumAnswer>): readonly string[] {
+    const isSilent = (text: string): boolean => (answers.get(text)?.kind ?? 'silent') === 'silent'
+    if (this.#voters.size === 0 || [...this.#voters].some(isSilent)) return []
+    return [...this.#configured].filter((text) => !this.#voters.has(text) && answers.get(text)?.kind === 'silent')
+  }
+
+  override close(): void {
+    for (const prober of this.#probers.values()) prober.close()
+    this.#throughBrokers.close()
+    super.close()
+  }
+
+  /**
+   * Probes all controllers. A slow probe continues after the poll has ended, and triggers another poll if it finds a
+   * change.
+   */
+  async #probe(signal: AbortSignal): Promise<void> {
+    const counted = this.#counted
+    const now = this.setup.clock().mono
+    const isRetryDue = this.#configured.size > 0 || now - this.#retriedAt >= rejectedRetryMs
+    if (isRetryDue) this.#retriedAt = now
+    const isRejected = (text: string, { state }: Prober<ControllerView>): boolean =>
+      !this.#haveAnswered.has(text) &&
+      state?.up === false &&
+      ['tls', 'auth', 'protocol', 'closed'].includes(state.failure.reason)
+    const due = [...this.#probers].filter(([text, prober]) => isRetryDue || !isRejected(text, prober))
+    const probes = due.map(([text, prober]) => [text, prober.probe()] as const)
+    const awaited = probes.flatMap(([text, probe]) =>
+      counted.has(text) || (this.#probers.get(text)?.state === undefined && this.#configured.size === 0) ? [probe] : [],
+    )
+    await deadline(Promise.all(awaited), this.pace.alertMs, signal)
+  }
+
+  async #queryBrokers(view: View, signal: AbortSignal): Promise<Pick<KraftQuorum, 'broker' | 'fenced'>> {
+    if (this.#mode !== 'kraft') return {}
+    const brokers = answeringBrokers(view)
+    // Prefer the broker that supplied the topology, because it has the newest metadata.
+    const topologyBroker = view.topology?.value.respondedFrom[0]
+    const target = brokers.find(({ text }) => text === topologyBroker) ?? brokers[0]
+    // This pool is separate from the connections for DescribeQuorum, which hang without a quorum. A broker can respond
+    // to the requests for fenced brokers and the metadata version even then.
+    if (target !== undefined) this.pool.retainOnly([target.address])
+    const mustAsk = this.#probers.size === 0 || !this.#hasLeader || this.#unconfirmed.size > 0
+    const [broker, fenced] = await Promise.all([
+      mustAsk ? this.#throughBrokers.ask(brokers, this.pace.alertMs, signal) : undefined,
+      target && this.#readFenced(target),
+      target && this.#readVersion(target),
+    ])
+    return { broker, fenced }
+  }
+
+  /** Resolves with undefined if the broker does not respond, or is older than Kafka 4.0. */
+  async #readFenced({ address }: AnsweringBroker): Promise<ReadonlySet<number> | undefined> {
+    const call = (versions: ApiVersions) => describeClusterCall(versions, 'brokers', 2)
+    const described = await this.pool.request(address, call, this.pace.alertMs, 'optional')
+    return described.ok ? described.value.fenced : undefined
+  }
+
+  async #readVersion({ address }: AnsweringBroker): Promise<void> {
+    const { clock } = this.setup
+    if (clock().mono - this.#versionReadAt < featuresIntervalMs) return
+    const features = await this.pool.request(address, featuresCall, this.pace.alertMs)
+    const level = features.ok ? features.value.finalized.get(metadataVersionFeature) : undefined
+    if (level === undefined) return
+    this.#metadataVersion = metadataVersionName(level)
+    this.#versionReadAt = clock().mono
+  }
+
+  /**
+   * Excludes controllers of another cluster, because their epochs could make this cluster's epoch look outdated.
+   *
+   * A controller reports its cluster id only from Kafka 3.7 on, and only to principals with the Alter ACL on the
+   * cluster. Without the id, the controller's DescribeQuorum response is compared with the response that a broker
+   * returns.
+   */
+  #withoutForeign(
+    answers: ReadonlyMap<string, QuorumAnswer>,
+    broker: QuorumAnswer | undefined,
+  ): ReadonlyMap<string, QuorumAnswer> {
+    const byBrokers = broker?.kind === 'described' ? broker.quorum : undefined
+    const kept = new Map(answers)
+    for (const [text, answer] of answers) {
+      const state = this.#probers.get(text)?.state
+      const reportsClusterId = state?.up === true && state.view.clusterId !== undefined
+      if (reportsClusterId) this.#unconfirmed.delete(text)
+      if (answer.kind !== 'described' || reportsClusterId || this.#confirmed.has(text)) continue
+      const trust = this.#compareWithBrokers(text, answer.quorum, byBrokers)
+      if (trust === 'foreign') kept.set(text, { kind: 'refused', detail: foreignQuorum })
+      else if (trust === 'undecided') kept.delete(text)
+    }
+    return kept
+  }
+
+  /**
+   * Decides whether a controller belongs to the watched cluster. If no broker responds to DescribeQuorum within
+   * `confirmMs`, the controller is trusted for now, and is compared again in later polls.
+   */
+  #compareWithBrokers(
+    text: string,
+    quorum: QuorumDescription,
+    byBrokers: QuorumDescription | undefined,
+  ): 'trusted' | 'foreign' | 'undecided' {
+    if (byBrokers !== undefined && isSameQuorum(quorum, byBrokers)) {
+      this.#confirmed.add(text)
+      this.#unconfirmed.delete(text)
+      return 'trusted'
+    }
+    const now = this.setup.clock().mono
+    const { since, isForeign: wasForeign } = this.#unconfirmed.get(text) ?? { since: now, isForeign: false }
+    const hasWaited = now - since >= confirmMs
+    const isForeign = wasForeign || (byBrokers !== undefined && hasWaited)
+    this.#unconfirmed.set(text, { since, isForeign })
+    if (isForeign) return 'foreign'
+    return hasWaited ? 'trusted' : 'undecided'
+  }
+
+  /** The outcome for each controller whose probe has finished at least once. */
+  #answers({ liveness, lastTopology }: View): ReadonlyMap<string, QuorumAnswer> {
+    // A controller of another cluster does not become this cluster's when the last broker exits.
+    const cluster = (liveness && prevailingCluster(liveness.value)) ?? lastTopology?.clusterId
+    const answers = new Map<string, QuorumAnswer>()
+    for (const [text, prober] of this.#probers) {
+      const answer = this.#answer(text, prober, cluster)
+      if (answer !== undefined) answers.set(text, answer)
+    }
+    return answers
+  }
+
+  #answer(text: string, { state, unansweredSince }: Prober<ControllerView>, cluster: string | undefined) {
+    if (state === undefined) return undefined
+    if (!state.up) {
+      const { failure } = state
+      // The address closed the connection and has never responded. Do not report the controller as down, because it may
+      // be running with a listener that requires TLS.
+      if (failure.reason === 'closed' && !this.#haveAnswered.has(text)) {
+        return { kind: 'refused', detail: failure.detail } as const
+      }
+      return answerOfFailure(failure, unansweredSince ?? this.setup.clock().mono)
+    }
+    const { answer, clusterId } = state.view
+    if (cluster !== undefined && clusterId !== undefined && clusterId !== cluster) {
+      return { kind: 'refused', detail: `it is a controller of cluster ${clusterId}`, isOtherCluster: true } as const
+    }
+    this.#haveAnswered.add(text)
+    return answer
+  }
+
+  #prober(address: Address): Prober<ControllerView> {
+    const { pace, alert, counters } = this.setup
+    const text = addressText(address)
+    const identities: Identities = new WeakMap()
+    return new Prober(address, {
+      ...this.setup,
+      probe: async (connection, deadlineMs) => {
+        const until = performance.now() + deadlineMs
+        const probed = await probeController(connection, deadlineMs, identities)
+        const remainingMs = Math.max(1, until - performance.now())
+        return probed.ok ? success(await this.#settings.addTo(probed.value, text, connection, remainingMs)) : probed
+      },
+      same: sameControllerView,
+      // A lost quorum must be detected within 8 s. This timeout is short enough that two failed probes and one poll
+      // interval at calm pace fit into that time.
+      deadlineMs: pace.alertMs,
+      changed: () => {
+        alert()
+        const pollEnd = this.#pollEnd
+        setTimeout(() => pollEnd.abort(), otherControllersGraceMs).unref()
+      },
+      sent: (api) => counters.sent(api),
+      // Count failures only for the addresses in `#counted`. The exporter may have no route to the other listed voters.
+      failed: (failure) => {
+        if (this.#counted.has(text)) counters.failed(text, failure)
+      },
+    })
+  }
+}
+
+function isSameQuorum(a: QuorumDescription, b: QuorumDescription): boolean {
+  const isNear = Math.abs(a.highWatermark - b.highWatermark) <= maxHighWatermarkGap
+  return a.leaderId === b.leaderId && a.leaderEpoch === b.leaderEpoch && isNear
+}

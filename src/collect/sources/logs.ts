@@ -1,0 +1,263 @@
+/**
+ * The source `logs`: reads what was appended to the followed log files, counts the events and keeps the newest events.
+ * While there is a backlog, it polls repeatedly, using at most half of the event loop's time.
+ */
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
+import type { EventClass, LogEvent } from '../../model/facts/log-event.ts'
+import type { Clock } from '../../model/time/instant.ts'
+import type { Logs } from '../../model/facts/logs.ts'
+import type { FactName } from '../../model/view.ts'
+import type { Poll, Counters, Pace, Source } from './source.ts'
+import type { Follower, FollowerEvents, LinesSink, LogStream } from '../logs/follow/follower.ts'
+import { LogTriggers } from '../logs/parse/triggers.ts'
+import type { LogParser, ParserOptions, ParserSink } from '../logs/parse/parser.ts'
+import { fittingZone, ZoneMismatchDetector } from '../logs/parse/zone-mismatch.ts'
+import { Repeats } from '../logs/parse/repeats.ts'
+import { Tallies, type Countable } from '../logs/parse/tallies.ts'
+
+export interface LogsOptions {
+  readonly createFollower: (counters: FollowerEvents) => Follower
+  readonly createParser: (options: ParserOptions) => LogParser
+  /** The events that the rules can find in the followed logs. */
+  readonly countable: readonly Countable[]
+  readonly timeZone: string | undefined
+  readonly clock: Clock
+  /** The configured path of the positions file. */
+  readonly positions: string | undefined
+  /** Triggers a source when a log line indicates a change that the source should check. */
+  readonly alert: (name: FactName) => void
+  /** Requests an immediate poll. */
+  readonly trigger: () => void
+  readonly counters: Counters
+  /** Writes a warning to the exporter's log. */
+  readonly warn: FollowerEvents['warn']
+  readonly pace: Pace
+}
+
+/** The number of bytes to parse before yielding to the event loop. That delays a scrape by a few milliseconds. */
+const sliceBytes = 64 * 1024
+/**
+ * Each slice begins by checking every file, which is costly with many files. To compensate, slices get larger with the
+ * number of files: by `sliceBytes` for each `filesPerSlice` files. Within a slice, each file read still yields to the
+ * event loop.
+ */
+const filesPerSlice = 8
+const maxSlices = 16
+/** Limits the maps that are keyed by file name. */
+const maxTrackedKeys = 1_000
+/**
+ * For these event classes, the newest event of each type is kept for every file. So the cause of a broker's exit stays
+ * known, even if other brokers log many events afterwards.
+ */
+const retainedClasses: ReadonlySet<EventClass> = new Set(['lifecycle', 'disk', 'fatal'])
+
+/** A poll ends after this long even if there is more to read, so that what it has read becomes visible. */
+const maxReadMs = 250
+/**
+ * After this long a poll checks no further files, so that a hung disk does not hold back the events from other files.
+ */
+const diskTimeoutMs = 2_000
+
+export class LogsSource implements Source<Logs> {
+  readonly apis: readonly string[] = []
+  readonly pace: Pace
+  readonly #options: LogsOptions
+  readonly #follower: Follower
+  readonly #tallies: Tallies
+  readonly #triggers = new LogTriggers()
+  readonly #retained = new Map<string, LogEvent>()
+  #newest: { readonly from: readonly LogEvent[]; readonly all: readonly LogEvent[] } = { from: [], all: [] }
+  /** Kafka and ZooKeeper are tracked separately, because their lines interleave and may be in different time zones. */
+  readonly #zoneDoubts = { kafka: new ZoneMismatchDetector(), zookeeper: new ZoneMismatchDetector() }
+  readonly #parsers = new Map<number, { readonly parser: LogParser; readonly path: string }>()
+  /** Path -> why no line of that file can be parsed. */
+  #unreadable: ReadonlyMap<string, string> = new Map()
+  readonly #repeats = new Map<string, Repeats>()
+  readonly #lines: LinesSink
+  readonly #parsed: ParserSink
+  #polling: Promise<unknown> = Promise.resolve()
+  /** An exception from a parser. It is rethrown only after the reading, so that the other files are still read. */
+  #defect: Error | undefined
+  #last: Logs | undefined
+
+  constructor(options: LogsOptions) {
+    this.#options = options
+    this.pace = options.pace
+    this.#follower = options.createFollower({
+      failed: (path, failure) => {
+        options.counters.failed(path, failure)
+        if (path === options.positions) {
+          options.warn('positions are not written: a restart does not know how far the logs were read', {
+            detail: failure.detail,
+          })
+        }
+      },
+      warn: options.warn,
+    })
+    this.#tallies = new Tallies(options.countable)
+    this.#parsed = {
+      line: ({ component, level }) => {
+        if (level !== undefined) this.#tallies.line(component, level)
+      },
+      event: (event: LogEvent) => this.#event(event),
+    }
+    this.#lines = {
+      lines: (stream, text) => this.#parse(() => this.#parserOf(stream).take(text, this.#parsed)),
+      quiet: (stream) => this.#parse(() => this.#parsers.get(stream.id)?.parser.flush(this.#parsed)),
+      ended: (stream) => {
+        this.#parse(() => this.#parsers.get(stream.id)?.parser.flush(this.#parsed))
+        this.#parsers.delete(stream.id)
+      },
+    }
+  }
+
+  /**
+   * Always returns a fact: an unreadable file is reported in that file's entry. Returns the same object while nothing
+   * changes.
+   */
+  async observe(poll: Poll): Promise<Logs> {
+    if (this.#last !== undefined && this.#follower.isUntouched()) return this.#last
+    const last = this.#last
+    this.#last = undefined
+    const reading = this.#read(poll.signal)
+    this.#polling = reading.catch(() => undefined)
+    if (await reading) this.#options.trigger()
+    const defect = this.#defect
+    this.#defect = undefined
+    if (defect !== undefined) throw defect
+    this.#findUnreadableFiles()
+    const files = this.#follower.files().map((file) => {
+      const failure = file.up ? this.#unreadable.get(file.path) : undefined
+      return failure === undefined ? file : { ...file, up: false, failure }
+    })
+    const { counts, totalEvents } = this.#tallies
+    const isSame = last?.events === counts.events && isDeepStrictEqual(last.files, files)
+    this.#last = isSame ? last : { files, ...counts, newest: this.#withRetained(), totalEvents }
+    return this.#last
+  }
+
+  async committed(): Promise<void> {
+    const waiting = [...this.#parsers].filter(([, { parser }]) => parser.isWaiting)
+    await this.#follower.committed(new Set(waiting.map(([id]) => id)))
+  }
+
+  /**
+   * Closes without advancing the saved file positions. The store has not accepted the lines that were read last, so the
+   * exporter must read them again after a restart.
+   */
+  async close(): Promise<void> {
+    await this.#polling
+    await this.#follower.close()
+  }
+
+  /** Resolves with true if there is more to read. */
+  async #read(signal: AbortSignal): Promise<boolean> {
+    const until = performance.now() + maxReadMs
+    const slices = Math.min(maxSlices, Math.ceil((1 + this.#follower.files().length) / filesPerSlice))
+    const timeout = new AbortController()
+    // Avoid `AbortSignal.timeout`: `AbortSignal.any` holds it only weakly, so it may be garbage-collected before it
+    // fires.
+    const timer = setTimeout(() => timeout.abort(), diskTimeoutMs).unref()
+    const end = AbortSignal.any([signal, timeout.signal])
+    try {
+      for (;;) {
+        const more = await this.#follower.read(slices * sliceBytes, end, this.#lines)
+        if (!more || end.aborted || performance.now() >= until) return more
+        // Let pending HTTP requests and probes run between slices.
+        await yieldToEventLoop()
+      }
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+
+  #parserOf(stream: LogStream): LogParser {
+    const known = this.#parsers.get(stream.id)
+    if (known !== undefined) return known.parser
+    const { createParser, timeZone } = this.#options
+    const { path: file, component } = stream
+    const parser = createParser({ file, component, timeZone, repeats: this.#repeatsOf(file) })
+    this.#parsers.set(stream.id, { parser, path: file })
+    return parser
+  }
+
+  /**
+   * Reports a file as down if it has no readable timestamps or no recognized line. Otherwise its counters would
+   * silently stay at 0.
+   */
+  #findUnreadableFiles(): void {
+    const unreadable = new Map<string, string>()
+    for (const { parser, path } of this.#parsers.values()) {
+      const reason = parser.unreadableReason(false)
+      if (reason === undefined) continue
+      const detail = `nothing can be read in it: ${reason}`
+      unreadable.set(path, detail)
+      if (!this.#unreadable.has(path)) this.#options.counters.failed(path, { reason: 'protocol', detail })
+    }
+    this.#unreadable = unreadable
+  }
+
+  /**
+   * Returns the filter that detects repeated log lines. A log file and its rotated files share one filter. If there are
+   * too many filters, the least recently used one is evicted. The limit is needed because a glob over dated file names
+   * keeps matching new paths.
+   */
+  #repeatsOf(path: string): Repeats {
+    const known = this.#repeats.get(path) ?? new Repeats()
+    this.#repeats.delete(path)
+    this.#repeats.set(path, known)
+    const [oldest] = this.#repeats.keys()
+    if (this.#repeats.size > maxTrackedKeys && oldest !== undefined) this.#repeats.delete(oldest)
+    return known
+  }
+
+  #event(event: LogEvent): void {
+    const now = this.#options.clock()
+    this.#tallies.event(event, now.wall)
+    if (event.severity !== 'noise') this.#retain(event)
+    const doubt = this.#zoneDoubts[event.component === 'zookeeper' ? 'zookeeper' : 'kafka']
+    const minutesOff = event.at === undefined ? undefined : doubt.take(event.at, now.wall)
+    if (minutesOff !== undefined) {
+      const { timeZone } = this.#options
+      const fields = { file: event.file, minutes: minutesOff, ...fittingZone(timeZone, minutesOff, now.wall) }
+      this.#options.warn('the times of the logs are those of another time zone: set --logs.time-zone', fields)
+    }
+    for (const name of this.#triggers.triggeredBy(event, now)) this.#options.alert(name)
+  }
+
+  #retain(event: LogEvent): void {
+    const { file, class: kind, fields } = event
+    // Keep the first event that shows which broker writes this file.
+    const identityKey = `${file} ${fields.self}`
+    if (fields.self !== undefined && !this.#retained.has(identityKey)) this.#retained.set(identityKey, event)
+    if (retainedClasses.has(kind)) {
+      const key = `${file} ${event.event}`
+      this.#retained.delete(key)
+      this.#retained.set(key, event)
+    }
+    const [oldest] = this.#retained.keys()
+    if (this.#retained.size > maxTrackedKeys && oldest !== undefined) this.#retained.delete(oldest)
+  }
+
+  #withRetained(): readonly LogEvent[] {
+    const { newest: from, totalEvents } = this.#tallies
+    if (totalEvents === from.length) return from
+    if (from !== this.#newest.from) {
+      const known = new Set(from)
+      const older = [...new Set(this.#retained.values())].filter((event) => !known.has(event))
+      this.#newest = { from, all: [...older, ...from] }
+    }
+    return this.#newest.all
+  }
+
+  #parse(work: () => void): void {
+    const startedAt = performance.now()
+    try {
+      work()
+    } catch (error) {
+      this.#defect ??= error instanceof Error ? error : new Error(String(error))
+    }
+    this.#options.counters.busy(performance.now() - startedAt)
+  }
+}

@@ -1,0 +1,98 @@
+/** Reads the settings that KRaft controllers take over from the brokers. Controllers describe theirs from Kafka 3.7 on (KIP-919). */
+import type { Connection } from '../../kafka/connection.ts'
+import { describeConfigsCall, type DescribedResource } from '../../kafka/describe-configs.ts'
+import { currentConfigsMs } from '../../../model/facts/configs.ts'
+import {
+  controllerDefaults,
+  hiddenValue,
+  settingKeys,
+  type ControllerSettings,
+  type SettingKey,
+} from '../../../model/facts/controller-settings.ts'
+import type { Clock } from '../../../model/time/instant.ts'
+import type { QuorumAnswer } from '../../../model/facts/kraft.ts'
+import type { ControllerView } from '../controller-probe.ts'
+import type { ListedControllers } from './controllers.ts'
+
+const secrets: readonly SettingKey[] = [
+  'delegation.token.secret.key',
+  'delegation.token.master.key',
+  'password.encoder.secret',
+]
+/** Numbers, booleans, class names and ciphers. Users paste these values into a config file. */
+const plainValue = /^[\w.$/-]{0,200}$/
+const maxVoters = 15
+
+export function settingsIn(resource: DescribedResource): ControllerSettings {
+  const settings = new Map<SettingKey, string>()
+  for (const key of settingKeys) {
+    const value = resource.clusterDefaultKeys.has(key) ? undefined : valueIn(resource, key)
+    if (value !== undefined) settings.set(key, value)
+  }
+  return settings
+}
+
+function valueIn({ values, sensitiveKeys, staticBrokerKeys }: DescribedResource, key: SettingKey): string | undefined {
+  // Kafka lists a password as sensitive even if it is not set.
+  if (sensitiveKeys.has(key) || secrets.includes(key)) return staticBrokerKeys.has(key) ? hiddenValue : ''
+  const value = values.get(key)
+  if (value === undefined) return controllerDefaults[key] === '' ? '' : undefined
+  return plainValue.test(value) ? value : hiddenValue
+}
+
+interface Reading {
+  readonly settings: ControllerSettings | 'unreadable'
+  readonly at: number
+}
+
+/** Asks on the connection of a controller's probe, so that no value outlives a restart. */
+export class SettingsOfControllers {
+  readonly #clock: Clock
+  readonly #readings = new WeakMap<Connection, Reading>()
+  /** The controllers of a cluster that is not migrating get no request. */
+  #hasSeenFlag = false
+  #listed: ListedControllers = new Map()
+  #voters: readonly number[] = []
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  learnIds(listed: ListedControllers, answers: readonly QuorumAnswer[]): void {
+    this.#listed = listed
+    const described = answers.find((answer) => answer.kind === 'described')
+    if (described !== undefined) this.#voters = described.quorum.voters.slice(0, maxVoters).map(({ id }) => id)
+  }
+
+  /** A controller describes only its own node id, and rejects the others in the same request. */
+  idsToAsk(address: string, { answer, features }: ControllerView): readonly number[] {
+    if (!this.#hasSeenFlag || features === undefined) return []
+    const id = answer.kind === 'described' ? answer.quorum.leaderId : this.#listed.get(address)
+    return id === undefined ? this.#voters : [id]
+  }
+
+  async addTo(
+    view: ControllerView,
+    address: string,
+    connection: Connection,
+    deadlineMs: number,
+  ): Promise<ControllerView> {
+    const hasFlag = view.features?.zkMigrationReady === true
+    this.#hasSeenFlag ||= hasFlag
+    const at = this.#clock().mono
+    const last = this.#readings.get(connection)
+    // Some values are dynamic, and the exporter's ACLs reach a controller only with the copy of the metadata.
+    if (last !== undefined && (!hasFlag || at - last.at < currentConfigsMs)) return { ...view, settings: last.settings }
+    const ids = this.idsToAsk(address, view)
+    if (ids.length === 0) return view
+    const call = describeConfigsCall(connection.versions, 'broker', ids.map(String), settingKeys)
+    const response = call && (await connection.request(call, deadlineMs))
+    const own =
+      response?.ok === true
+        ? response.value.find(({ errorCode, values }) => errorCode === 0 && values.size > 0)
+        : undefined
+    const settings = own === undefined ? 'unreadable' : settingsIn(own)
+    this.#readings.set(connection, { settings, at })
+    return { ...view, settings }
+  }
+}

@@ -1,0 +1,399 @@
+/**
+ * The source `offsets`: the log start offset, high watermark and log end offset of every partition. It sends three
+ * ListOffsets requests to each responding leader, all in parallel, and a second later one more for the partitions whose
+ * high watermark was below the log end offset. If a leader does not respond, its last known offsets are kept with their
+ * age.
+ *
+ * The sources `groups` and `transactions` reuse the helpers in this file.
+ */
+import { errorCodes, type ApiVersions, type Call } from '../kafka/api.ts'
+import {
+  earliest,
+  latest,
+  listOffsetsCall,
+  listOffsetsVersion,
+  replicaLogEnd,
+  type ListedOffsets,
+  type Position,
+} from '../kafka/list-offsets.ts'
+import type { Pool } from '../kafka/pool.ts'
+import { addressText, type Address } from '../../model/helpers/address.ts'
+import { groupBy } from '../../model/helpers/group-by.ts'
+import { sameInts } from '../../model/helpers/int-lists.ts'
+import {
+  findRow,
+  isBehind,
+  mapRows,
+  noLeader,
+  pendingHighWatermark,
+  topicsByName,
+  withNamedLeaders,
+  type Commits,
+  type Layout,
+  type Offsets,
+  type Partitions,
+} from '../../model/facts/topology.ts'
+import { failed, type Result } from '../../model/helpers/result.ts'
+import { paceForSize } from '../../model/sources.ts'
+import { hasRealIsr, namesFalseLeaders } from '../../model/facts/service.ts'
+import { nextSlice } from '../net/event-loop.ts'
+import { requestMarginMs, timed, type Poll, type Counters, type Source } from './source.ts'
+import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
+import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
+import { LogEndSupport } from './log-end-support.ts'
+
+/** A request for more partitions is split, so that decoding a response does not block the event loop for long. */
+const rowsPerRequest = 50_000
+/** A request for fewer partitions is encoded faster than it could wait for a slice. */
+const minRowsForSlice = 200
+/** A sanity limit, because a malformed Metadata response may list a different leader for every partition. */
+const maxLeaders = 10_000
+/** Healthy followers copy a record within milliseconds, so few partitions are still behind after this time. */
+const secondLookDelayMs = 1_000
+/** The second look is left to the next poll if the poll's deadline leaves less than this for its response. */
+const minSecondLookMs = 500
+
+/** Uses the global timer, as the poll's deadline does, so that both follow the same clock. */
+const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
+
+interface OffsetsSetup extends TimedBrokerSetup {
+  /** Called when a broker returns NOT_LEADER_OR_FOLLOWER, which means that the topology is outdated. */
+  readonly topologyIsStale: () => void
+  /** Waits before the second look. Default: a timer. */
+  readonly wait?: (ms: number) => Promise<void>
+}
+
+/**
+ * The errors of a new leader that does not know its high watermark yet: OFFSET_NOT_AVAILABLE, or LEADER_NOT_AVAILABLE
+ * before ListOffsets v5. After these errors the last known high watermark stays valid, because consumers cannot read
+ * past it until the leader is ready.
+ */
+const highWatermarkPendingErrors: ReadonlySet<number> = new Set([
+  errorCodes.offsetNotAvailable,
+  errorCodes.leaderNotAvailable,
+])
+
+/** The broker has no working log as the partition's leader: its disk has failed, or the log has another topic id. */
+const notServingErrors: ReadonlySet<number> = new Set([errorCodes.notLeaderOrFollower, errorCodes.storageError])
+
+export class OffsetsSource extends BrokerSource<OffsetsSetup> implements Source<Offsets> {
+  readonly apis = ['ApiVersions', 'ListOffsets']
+  #requests: OffsetsRequests | undefined
+  readonly #logEndSupport = new LogEndSupport()
+
+  async observe({ view }: Poll): Promise<Offsets | undefined> {
+    const topology = view.topology?.value
+    if (topology === undefined) return undefined
+    const { service } = view
+    // Keep asking the named leader of a partition that the engine takes as offline, or its recovery would go unnoticed.
+    const partitions = withNamedLeaders(topology)
+    const { clock, counters, pace } = this.setup
+    this.pace = paceForSize(pace, partitions.leader.length)
+    const { requests } = (this.#requests = timed(counters, () => offsetsRequests(this.#requests, partitions)))
+    // Skip leaders that fail their probes: a request would only time out, and a reused address may belong to another
+    // cluster.
+    const answering = new Map(answeringBrokers(view).map(({ id, address }) => [id, address]))
+    const toSend = requests.flatMap((request) => {
+      const address = answering.get(request.leader)
+      return address === undefined ? [] : [{ request, address }]
+    })
+    this.pool.retainOnly(toSend.map(({ address }) => address))
+    const last = view.offsets?.value
+    const refusedSince = namesFalseLeaders(service) ? lastRefusals(last, partitions.layout) : undefined
+    const known = {
+      ...timed(counters, () => lastKnown(last, partitions.layout)),
+      ...(refusedSince && { refusedSince }),
+    }
+    const readsLogEnds = hasRealIsr(service) && this.#logEndSupport.shouldAsk(clock().mono)
+    const columns = readsLogEnds ? { ...known, commits: noCommits(partitions.layout) } : known
+    const answered = await Promise.all(
+      toSend.map(({ request, address }) => this.#readFromLeader(columns, partitions, request, address)),
+    )
+    const areLogEndsRefused = readsLogEnds && this.#logEndSupport.endPoll(clock().mono)
+    if (requests.length > 0 && !answered.includes(true)) return undefined
+    return areLogEndsRefused ? known : columns
+  }
+
+  /** Reads the offsets of one leader's partitions into `columns`. Resolves with whether the leader responded. */
+  async #readFromLeader(
+    columns: Omit<Offsets, 'refusedSince'> & { readonly refusedSince?: Map<number, number> },
+    partitions: Partitions,
+    request: OffsetsRequest,
+    address: Address,
+  ): Promise<boolean> {
+    const { clock, counters } = this.setup
+    const deadlineMs = this.pace.deadlineMs - requestMarginMs
+    const { commits } = columns
+    const requestedAt = clock().mono
+    // A broker handles the requests of one connection in order. The log end offset comes first, so that records written
+    // in between do not look uncommitted.
+    const [logEnds, ends, starts] = await Promise.all([
+      commits && listOffsets(this.pool, counters, address, request, replicaLogEnd, deadlineMs),
+      listOffsets(this.pool, counters, address, request, latest, deadlineMs),
+      listOffsets(this.pool, counters, address, request, earliest, deadlineMs),
+    ])
+    if (logEnds !== undefined) this.#logEndSupport.record(logEnds, ends)
+    if (!ends.ok || !starts.ok) return false
+
+    const now = clock().mono
+    const { leader } = request
+    const errors = timed(counters, () => {
+      const startErrors = storeOffsets(columns, 'earliest', starts.value, partitions, leader, now)
+      return new Set([...startErrors, ...storeOffsets(columns, 'latest', ends.value, partitions, leader, now)])
+    })
+    if (columns.refusedSince) storeRefusals(columns.refusedSince, ends.value, partitions, leader, now)
+    if (errors.delete(errorCodes.notLeaderOrFollower)) this.setup.topologyIsStale()
+    for (const error of errors) {
+      counters.failed(addressText(address), failed('protocol', `ListOffsets: partitions with error ${error}`).failure)
+    }
+    if (commits === undefined || logEnds?.ok !== true) return true
+
+    const behind = timed(counters, () => {
+      storeHighWatermarks(commits, ends.value, partitions, leader, requestedAt)
+      storeLogEnds(commits, logEnds.value, partitions, leader)
+      return request.rows.filter((row) => isBehind(commits, row))
+    })
+    if (behind.length > 0) {
+      const secondLook = offsetsRequest(leader, partitions.layout, behind)
+      await this.#lookAgain(commits, partitions, secondLook, address, requestedAt + deadlineMs)
+    }
+    return true
+  }
+
+  /** Reads the high watermarks again after a delay. `until` is the deadline in `mono` ms. */
+  async #lookAgain(
+    commits: Commits,
+    partitions: Partitions,
+    request: OffsetsRequest,
+    address: Address,
+    until: number,
+  ): Promise<void> {
+    const { clock, counters, wait = sleep } = this.setup
+    if (until - clock().mono < secondLookDelayMs + minSecondLookMs) return
+    await wait(secondLookDelayMs)
+    const requestedAt = clock().mono
+    if (requestedAt >= until) return
+    const ends = await listOffsets(this.pool, counters, address, request, latest, until - requestedAt)
+    if (ends.ok)
+      timed(counters, () => storeHighWatermarks(commits, ends.value, partitions, request.leader, requestedAt))
+  }
+}
+
+/** The errors that consumers get too. Others, such as a missing ACL, prove neither an outage nor its end. */
+const outageErrors: ReadonlySet<number> = new Set([
+  errorCodes.notLeaderOrFollower,
+  errorCodes.leaderNotAvailable,
+  errorCodes.storageError,
+  errorCodes.requestTimedOut,
+])
+
+function lastRefusals(last: Offsets | undefined, layout: Layout): Map<number, number> {
+  if (last?.refusedSince === undefined || last.refusedSince.size === 0) return new Map()
+  const rowsNow = mapRows(layout, last.layout)
+  const refusals = new Map([...last.refusedSince].map(([row, since]) => [rowsNow[row] ?? -1, since]))
+  refusals.delete(-1)
+  return refusals
+}
+
+function storeRefusals(
+  refusedSince: Map<number, number>,
+  listed: ListedOffsets,
+  partitions: Partitions,
+  leader: number,
+  now: number,
+): void {
+  forEachLedRow(listed, partitions, leader, (row, i) => {
+    const error = listed.errors[i] ?? 0
+    if (error === 0) refusedSince.delete(row)
+    else if (outageErrors.has(error) && !refusedSince.has(row)) refusedSince.set(row, now)
+  })
+}
+
+function noCommits({ partition: { length } }: Layout): Commits {
+  const unknown = (): Float64Array => new Float64Array(length).fill(Number.NaN)
+  return { logEnd: unknown(), highWatermark: unknown(), requestedAt: unknown(), refused: new Set() }
+}
+
+function storeHighWatermarks(
+  commits: Commits,
+  listed: ListedOffsets,
+  partitions: Partitions,
+  leader: number,
+  requestedAt: number,
+): void {
+  forEachLedRow(listed, partitions, leader, (row, i) => {
+    const isPending = highWatermarkPendingErrors.has(listed.errors[i] ?? 0)
+    const highWatermark = isPending ? pendingHighWatermark : (listed.offsets[i] ?? Number.NaN)
+    commits.highWatermark[row] = highWatermark
+    commits.requestedAt[row] = requestedAt
+    if (Number.isNaN(highWatermark)) commits.logEnd[row] = Number.NaN
+    if (notServingErrors.has(listed.errors[i] ?? 0)) commits.refused?.add(row)
+  })
+}
+
+/** Followers report a log end offset too. Only a broker that also reported the high watermark is still the leader. */
+function storeLogEnds(commits: Commits, listed: ListedOffsets, partitions: Partitions, leader: number): void {
+  forEachLedRow(listed, partitions, leader, (row, i) => {
+    if (!Number.isNaN(commits.highWatermark[row])) commits.logEnd[row] = listed.offsets[i] ?? Number.NaN
+  })
+}
+
+/** Visits the partitions of a response that `leader` leads, with their row and their index in the response. */
+function forEachLedRow(
+  listed: ListedOffsets,
+  { layout, leader: leaders }: Pick<Partitions, 'layout' | 'leader'>,
+  leader: number,
+  visit: (row: number, index: number) => void,
+): void {
+  const known = topicsByName(layout)
+  for (const { topic: name, first, end } of listed.topics) {
+    const topic = known.get(name)
+    if (topic === undefined) continue
+    for (let i = first; i < end; i++) {
+      const row = findRow(layout, topic, listed.partitions[i] ?? -1)
+      if (row >= 0 && leaders[row] === leader) visit(row, i)
+    }
+  }
+}
+
+/** Sends one ListOffsets request to a leader. */
+export async function listOffsets(
+  pool: Pool,
+  counters: Counters,
+  address: Address,
+  request: OffsetsRequest,
+  position: Position,
+  deadlineMs: number,
+): Promise<Result<ListedOffsets>> {
+  // Yield to the event loop first: encoding takes a millisecond or two, and there may be a hundred requests.
+  if (request.rows.length >= minRowsForSlice) await nextSlice(counters)
+  return pool.request(
+    address,
+    (versions) => {
+      const call = timed(counters, () => request.call(versions, position))
+      return call && { ...call, decode: (reply) => timed(counters, () => call.decode(reply)) }
+    },
+    deadlineMs,
+  )
+}
+
+/**
+ * Reads the offsets at `position` from all responding leaders into `columns.latest`. Resolves with whether any leader
+ * responded.
+ */
+export async function readFromLeaders(
+  pool: Pool,
+  { counters, clock, pace }: TimedBrokerSetup,
+  { requests, leader: leaders }: OffsetsRequests,
+  position: Position,
+  brokers: readonly AnsweringBroker[],
+  columns: Offsets,
+): Promise<boolean> {
+  const answered = await Promise.all(
+    requests.map(async (request) => {
+      const { leader } = request
+      const broker = brokers.find(({ id }) => id === leader)
+      if (broker === undefined) return false
+      const ends = await listOffsets(pool, counters, broker.address, request, position, pace.deadlineMs / 4)
+      if (ends.ok)
+        timed(counters, () => storeOffsets(columns, 'latest', ends.value, { leader: leaders }, leader, clock().mono))
+      return ends.ok
+    }),
+  )
+  return answered.includes(true)
+}
+
+/** Creates the offset arrays for the partitions in `layout`, filled with each partition's last known offsets. */
+export function lastKnown(last: Offsets | undefined, layout: Layout): Omit<Offsets, 'refusedSince'> {
+  const { length } = layout.partition
+  const columns: Offsets = {
+    layout,
+    latest: new Float64Array(length).fill(Number.NaN),
+    earliest: new Float64Array(length).fill(Number.NaN),
+    answeredBy: new Int32Array(length).fill(-1),
+    // -Infinity marks a partition whose offsets were never read. It is older than any age limit.
+    observedAt: new Float64Array(length).fill(-Infinity),
+    leaderEpoch: new Int32Array(length).fill(-1),
+  }
+  if (last === undefined) return columns
+  const rows = last.layout === layout ? undefined : mapRows(last.layout, layout)
+  for (const name of ['latest', 'earliest', 'answeredBy', 'observedAt'] as const) {
+    const [from, to] = [last[name], columns[name]]
+    if (rows === undefined) to.set(from)
+    else for (let row = 0; row < length; row++) to[row] = from[rows[row] ?? -1] ?? to[row] ?? 0
+  }
+  return columns
+}
+
+/**
+ * Stores a leader's response in `columns[column]`, and returns the partitions' error codes. A partition with an error
+ * keeps its earlier offsets, but they are marked as unconfirmed.
+ */
+export function storeOffsets(
+  columns: Offsets,
+  column: 'latest' | 'earliest',
+  listed: ListedOffsets,
+  { leader: leaders }: Pick<Partitions, 'leader'>,
+  leader: number,
+  mono: number,
+): ReadonlySet<number> {
+  const { layout, answeredBy, observedAt } = columns
+  const values = columns[column]
+  const epochs = column === 'latest' ? columns.leaderEpoch : undefined
+  const errors = new Set<number>()
+  forEachLedRow(listed, { layout, leader: leaders }, leader, (row, i) => {
+    const error = listed.errors[i] ?? 0
+    if (epochs !== undefined) epochs[row] = error === 0 ? (listed.leaderEpochs?.[i] ?? -1) : -1
+    if (error === 0) values[row] = listed.offsets[i] ?? Number.NaN
+    else if (!highWatermarkPendingErrors.has(error)) {
+      errors.add(error)
+      answeredBy[row] = -1
+      return
+    }
+    answeredBy[row] = leader
+    observedAt[row] = mono
+  })
+  return errors
+}
+
+interface OffsetsRequest {
+  readonly leader: number
+  readonly rows: Int32Array
+  /** Returns undefined if the broker supports no ListOffsets version from v1 to v6. */
+  readonly call: (versions: ApiVersions, position: Position) => Call<ListedOffsets> | undefined
+}
+
+/** One request to one leader. It is encoded when it is first sent, and reused in later polls. */
+function offsetsRequest(leader: number, layout: Layout, rows: Int32Array): OffsetsRequest {
+  const calls = new Map<number, Call<ListedOffsets>>()
+  const callOf = (versions: ApiVersions, position: Position): Call<ListedOffsets> | undefined => {
+    const known = calls.get(position)
+    if (known !== undefined && known.version === listOffsetsVersion(versions)) return known
+    const call = listOffsetsCall(versions, layout, rows, position)
+    if (call !== undefined) calls.set(position, call)
+    return call
+  }
+  return { leader, rows, call: callOf }
+}
+
+/** The requests to all leaders, and the partitions and leaders that the requests were built for. */
+export interface OffsetsRequests {
+  readonly layout: Layout
+  readonly leader: Int32Array
+  readonly requests: readonly OffsetsRequest[]
+}
+
+/** Returns `last` itself as long as no leader has changed. */
+export function offsetsRequests(
+  last: OffsetsRequests | undefined,
+  { layout, leader }: Pick<Partitions, 'layout' | 'leader'>,
+): OffsetsRequests {
+  if (last?.layout === layout && sameInts(last.leader, leader)) return last
+  const led = [...groupBy(leader.keys(), (row) => leader[row] ?? noLeader)].filter(([id]) => id >= 0)
+  const requests = led.slice(0, maxLeaders).flatMap(([id, rows]) =>
+    Array.from({ length: Math.ceil(rows.length / rowsPerRequest) }, (_, i) => {
+      return offsetsRequest(id, layout, Int32Array.from(rows.slice(i * rowsPerRequest, (i + 1) * rowsPerRequest)))
+    }),
+  )
+  return { layout, leader, requests }
+}

@@ -1,0 +1,267 @@
+/**
+ * Schedules the polls of one source. Polls run at the calm or alert pace, and immediately after a trigger. Polls never
+ * overlap: a trigger during a poll causes one more poll afterwards. If a poll misses its deadline, its result is
+ * dropped, and the next poll waits until the late poll has finished.
+ */
+import type { Clock, Instant } from '../../model/time/instant.ts'
+import type { PollFailure } from '../../model/source-status.ts'
+import type { View } from '../../model/view.ts'
+import { deadline } from '../net/deadline.ts'
+import type { Poll, Source } from './source.ts'
+
+/** The result of one poll. */
+export interface Report<Fact = unknown> {
+  readonly startedAt: Instant
+  readonly tookMs: number
+  /** The fact, or undefined if no target gave a usable response. */
+  readonly fact: Fact | undefined
+  readonly failure: PollFailure | undefined
+}
+
+export interface RunnerDeps<Fact> {
+  readonly clock: Clock
+  readonly view: () => View
+  readonly mode: () => 'calm' | 'alert'
+  /** How long the source has blocked the event loop since the last call. */
+  readonly takeBusyMs: () => number
+  /** Whether the process is writing a scrape. */
+  readonly isScraped?: () => boolean
+  /** Returns a promise if the report has to wait for a slice. */
+  readonly sliceToReport?: () => Promise<void> | undefined
+  readonly report: (report: Report<Fact>) => void
+  /** Called with an unexpected exception, such as one from `report`. */
+  readonly onUnexpectedError: (error: unknown) => void
+}
+
+/** The minimum time between the starts of two polls. */
+const minGapMs = 50
+/** See `Pace.busyShare`. */
+const defaultBusyShare = 10
+/** At alert pace, a bulk source's polls and their judgements take at most a fiftieth of the time. */
+const bulkShare = 50
+/** Polls that `refresh` requests start at least this far apart, regardless of the number of callers. */
+const minRefreshGapMs = 1_000
+/** How long `stop` waits for the source to close, for example to write the positions file. */
+const closeTimeoutMs = 2_000
+/**
+ * At calm pace, polls are moved forward to a multiple of this time since the start. The sources of a cluster then wake
+ * the process together, and waking up costs more CPU than most polls do.
+ */
+const beatMs = 500
+/** The first poll after the alert pace is moved forward to a multiple of this, the calm interval of most sources. */
+const longBeatMs = 5_000
+/** A timer fires a few milliseconds early or late. */
+const timerSlackMs = 10
+
+/** A poll that callers of `refresh` share. */
+class SharedPoll {
+  /** When the poll began, in `mono` ms. Undefined if it has not begun. */
+  startedAt: number | undefined
+  settle: (hasFact: boolean) => void = () => undefined
+  readonly result = new Promise<boolean>((resolve) => (this.settle = resolve))
+}
+
+/** Creates its signal only for a source that asks for it, because a signal costs more than a poll that sends nothing. */
+class RunningPoll implements Poll {
+  readonly view: View
+  readonly refreshAt: number | undefined
+  #controller: AbortController | undefined
+  #onAbort: ((outcome: undefined) => void) | undefined
+
+  constructor(view: View, refreshAt: number | undefined) {
+    this.view = view
+    this.refreshAt = refreshAt
+  }
+
+  get signal(): AbortSignal {
+    return (this.#controller ??= new AbortController()).signal
+  }
+
+  /** Resolves with the result of `work`, or with undefined as soon as the poll is aborted. */
+  unlessAborted<T>(work: Promise<T>): Promise<T | undefined> {
+    return new Promise((resolve, reject) => {
+      this.#onAbort = resolve
+      work.then(resolve, reject)
+    })
+  }
+
+  abort(): void {
+    this.#controller ??= new AbortController()
+    this.#controller.abort()
+    this.#onAbort?.(undefined)
+  }
+}
+
+export class Runner<Fact> {
+  readonly #source: Source<Fact>
+  readonly #deps: RunnerDeps<Fact>
+  #timer: NodeJS.Timeout | undefined
+  #current: RunningPoll | undefined
+  #firstBeatAt = 0
+  #wasAlert = false
+  #startedAt = -Infinity
+  /** The minimum time from the start of the last poll to the start of the next, even after a trigger. */
+  #cooldownMs = minGapMs
+  /** For a bulk source, how long a poll and its judgement block the event loop. Otherwise 0. */
+  #bulkCostMs = 0
+  #lastCostMs = Infinity
+  /** Since when the next poll has been waiting for a scrape. */
+  #waitingSince: number | undefined
+  /** When the next poll is scheduled, on the clock of `performance.now`. */
+  #dueAt = 0
+  #isPolling = false
+  #isTriggered = false
+  #stopped = true
+  /** The last poll that was started for `refresh`. `#nextRefresh` is the upcoming poll that callers are waiting for. */
+  #lastRefresh: SharedPoll | undefined
+  #nextRefresh: SharedPoll | undefined
+
+  constructor(source: Source<Fact>, deps: RunnerDeps<Fact>) {
+    this.#source = source
+    this.#deps = deps
+  }
+
+  /** Give the runners of one cluster the same `firstBeatAt` (on the clock of `performance.now`). See `beatMs`. */
+  start(firstBeatAt = performance.now()): void {
+    this.#stopped = false
+    this.#firstBeatAt = firstBeatAt
+    this.#scheduleNext(performance.now())
+  }
+
+  trigger(): void {
+    if (this.#isPolling) this.#isTriggered = true
+    else this.#scheduleNext(this.#startedAt + this.#cooldownMs)
+  }
+
+  /**
+   * Waits for a poll that re-reads everything and began at or after `since` (`mono` ms). Resolves with whether that
+   * poll produced a fact.
+   */
+  refresh(since: number): Promise<boolean> {
+    if (this.#stopped) return Promise.resolve(false)
+    const last = this.#lastRefresh
+    if (last?.startedAt !== undefined && last.startedAt >= since) return last.result
+    if (this.#nextRefresh === undefined) {
+      this.#nextRefresh = new SharedPoll()
+      if (!this.#isPolling) this.#scheduleNext(this.#dueAt)
+    }
+    return this.#nextRefresh.result
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true
+    this.#lastRefresh?.settle(false)
+    this.#nextRefresh?.settle(false)
+    clearTimeout(this.#timer)
+    this.#current?.abort()
+    try {
+      const closed = this.#source.close?.()
+      if (closed !== undefined) await deadline(closed, closeTimeoutMs)
+    } catch (error) {
+      this.#deps.onUnexpectedError(error)
+    }
+  }
+
+  /**
+   * Schedules the next poll for `dueAt` (on the clock of `performance.now`), or earlier if a caller of `refresh` is
+   * waiting.
+   */
+  #scheduleNext(dueAt: number): void {
+    clearTimeout(this.#timer)
+    if (this.#stopped) return
+    // If a caller of `refresh` is waiting, shorten the usual pause between polls. After a large failover, that pause
+    // could last longer than the may-stop request can wait.
+    const cooledDownAt = this.#startedAt + Math.min(this.#cooldownMs, minRefreshGapMs)
+    const refreshAt = Math.max(cooledDownAt, performance.now() + this.#refreshWaitMs())
+    this.#dueAt = this.#nextRefresh === undefined ? dueAt : Math.min(dueAt, refreshAt)
+    this.#timer = setTimeout(() => this.#pollAfterScrape(), Math.max(0, this.#dueAt - performance.now()))
+  }
+
+  /** A poll waits in proportion to its cost, and never beyond the calm pace, on which the verdicts rely. */
+  #pollAfterScrape(): void {
+    const retryAt = performance.now() + minGapMs
+    this.#waitingSince ??= performance.now()
+    const waitMs = this.#bulkCostMs * defaultBusyShare
+    const mayWait = retryAt <= Math.min(this.#waitingSince + waitMs, this.#startedAt + this.#source.pace.calmMs)
+    if (mayWait && this.#nextRefresh === undefined && this.#deps.isScraped?.() === true) this.#scheduleNext(retryAt)
+    else void this.#poll()
+  }
+
+  #refreshWaitMs(): number {
+    const last = this.#lastRefresh?.startedAt
+    return last === undefined ? 0 : Math.max(0, last + minRefreshGapMs - this.#deps.clock().mono)
+  }
+
+  /** Returns the poll that callers of `refresh` are waiting for, if the rate limit lets it begin now. */
+  #takeRefresh(now: number): SharedPoll | undefined {
+    const shared = this.#nextRefresh
+    // Allow some slack, because a timer may fire slightly early.
+    if (shared === undefined || this.#refreshWaitMs() > minGapMs) return undefined
+    shared.startedAt = now
+    this.#lastRefresh = shared
+    this.#nextRefresh = undefined
+    return shared
+  }
+
+  async #poll(): Promise<void> {
+    const { clock, report, view } = this.#deps
+    this.#isPolling = true
+    this.#isTriggered = false
+    this.#waitingSince = undefined
+    this.#startedAt = performance.now()
+    const startedAt = clock()
+    const shared = this.#takeRefresh(startedAt.mono)
+    const poll = (this.#current = new RunningPoll(view(), shared?.startedAt))
+    // Start inside a promise, so that a synchronous exception from the source also becomes a rejection.
+    const polling = new Promise<Fact | undefined>((resolve) => resolve(this.#source.observe(poll))).then(
+      (fact) => ({ fact, failure: undefined }),
+      (error: unknown) => ({ fact: undefined, failure: { reason: 'internal' as const, detail: String(error) } }),
+    )
+    // Read only now, because a source adapts its deadline to the cluster's size as the poll begins.
+    const { pace } = this.#source
+    const outcome = await deadline(poll.unlessAborted(polling), pace.deadlineMs)
+    if (outcome === undefined) poll.abort()
+    const slice = this.#deps.sliceToReport?.()
+    if (slice !== undefined) await slice
+    if (this.#stopped) return
+    const detail = `no result within ${pace.deadlineMs} ms`
+    const late = { fact: undefined, failure: { reason: 'deadline' as const, detail } }
+    const reportedAt = performance.now()
+    let judgedMs = 0
+    try {
+      report({ startedAt, tookMs: clock().mono - startedAt.mono, ...(outcome ?? late) })
+      judgedMs = performance.now() - reportedAt
+      const committed = outcome?.fact === undefined ? undefined : this.#source.committed?.()
+      if (committed !== undefined) await deadline(committed, pace.deadlineMs)
+    } catch (error) {
+      // A bug in a verdict or a listener must not stop the polling.
+      this.#deps.onUnexpectedError(error)
+    }
+    shared?.settle(outcome?.fact !== undefined)
+    if (outcome === undefined) await polling
+    // Its view would keep old facts in memory until the next poll.
+    this.#current = undefined
+    this.#isPolling = false
+    this.#scheduleNext(this.#nextPollAt(judgedMs))
+  }
+
+  /** When the next poll starts, on the clock of `performance.now`. */
+  #nextPollAt(judgedMs: number): number {
+    const { alertMs, calmMs, deadlineMs, maxAgeMs, busyShare = defaultBusyShare, isBulk } = this.#source.pace
+    const busyMs = this.#deps.takeBusyMs()
+    // One slow poll may be a garbage collection.
+    this.#bulkCostMs = isBulk === true ? Math.min(this.#lastCostMs, busyMs + judgedMs) : 0
+    this.#lastCostMs = busyMs + judgedMs
+    // After an expensive poll, the next one must still be able to finish before the fact goes stale.
+    this.#cooldownMs = Math.max(minGapMs, Math.min(busyMs * busyShare, maxAgeMs - deadlineMs))
+    const cooledDownAt = this.#startedAt + this.#cooldownMs
+    if (this.#isTriggered) return cooledDownAt
+    const beat = this.#wasAlert && calmMs >= longBeatMs ? longBeatMs : beatMs
+    this.#wasAlert = this.#deps.mode() === 'alert'
+    const affordableMs = Math.min(this.#bulkCostMs * bulkShare, calmMs)
+    if (this.#wasAlert) return Math.max(this.#startedAt + Math.max(alertMs, affordableMs), cooledDownAt)
+    const dueAt = this.#startedAt + calmMs
+    const beats = Math.floor((dueAt + timerSlackMs - this.#firstBeatAt) / beat)
+    return Math.max(calmMs < beatMs ? dueAt : this.#firstBeatAt + beats * beat, cooledDownAt)
+  }
+}

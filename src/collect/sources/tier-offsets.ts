@@ -1,0 +1,46 @@
+/** Asks leaders where their local and remote logs begin and end. They answer from memory, without reading remote storage. */
+import { listOffsetsCall, type Position } from '../kafka/list-offsets.ts'
+import type { Pool } from '../kafka/pool.ts'
+import { groupBy } from '../../model/helpers/group-by.ts'
+import { findRow, topicsByName, type Partitions } from '../../model/facts/topology.ts'
+import type { AnsweringBroker } from './answering-brokers.ts'
+
+/** Keeps each request small. Further rows stay unknown. */
+const maxRowsPerLeader = 10_000
+
+/** Row -> offset, or -1 if there is no such offset. A row is missing if its leader fails or is too old for `position`. */
+export async function tierOffsets(
+  pool: Pick<Pool, 'request'>,
+  brokers: readonly AnsweringBroker[],
+  { layout, leader }: Partitions,
+  rows: Iterable<number>,
+  position: Position,
+  deadlineMs: number,
+): Promise<ReadonlyMap<number, number>> {
+  const byLeader = groupBy(new Set(rows), (row) => leader[row])
+  const found = new Map<number, number>()
+  await Promise.all(
+    brokers.map(async ({ id, address }) => {
+      const led = Int32Array.from(byLeader.get(id)?.slice(0, maxRowsPerLeader) ?? []).sort()
+      if (led.length === 0) return
+      const answer = await pool.request(
+        address,
+        (versions) => listOffsetsCall(versions, layout, led, position),
+        deadlineMs,
+        'optional',
+      )
+      if (!answer.ok) return
+      const { topics, partitions, offsets, errors } = answer.value
+      for (const { topic: name, first, end } of topics) {
+        const topic = topicsByName(layout).get(name)
+        if (topic === undefined) continue
+        for (let i = first; i < end; i++) {
+          const row = findRow(layout, topic, partitions[i] ?? -1)
+          const offset = offsets[i] ?? Number.NaN
+          if (leader[row] === id && errors[i] === 0) found.set(row, Number.isNaN(offset) ? -1 : offset)
+        }
+      }
+    }),
+  )
+  return found
+}

@@ -1,0 +1,73 @@
+/** What all incidents of one analysis are built from. */
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import type { Evidence } from '../../../model/records/incident.ts'
+import type { LogFileFacts, TimedEvent } from '../parsed-logs.ts'
+import type { Proof, Timeline } from '../timeline/types.ts'
+import type { IncidentParts } from './grouping.ts'
+
+/** Converts a log line to the form in which the report shows it. */
+export type Cite = (proof: Proof) => Evidence
+
+export interface Context {
+  readonly timeline: Timeline
+  /** In time order. */
+  readonly events: readonly TimedEvent[]
+  /** The time of the last line in any log. */
+  readonly logsEndAt: number
+  /** False if input was skipped or not understood. */
+  readonly isInputComplete: boolean
+  /** Kafka's own topics and the canary's. They never stand for what clients suffered. */
+  readonly isInternal: (topic: string) => boolean
+  readonly cite: Cite
+}
+
+/** The canary's topic is the given one, or one that the exporter's log names. Without either, its name has to show it. */
+export function internalTopicsOf(
+  events: readonly TimedEvent[],
+  canaryTopic: string | undefined,
+): Context['isInternal'] {
+  const logged = events.filter(({ event }) => event === 'exporter_canary_fails').map(({ facts }) => facts?.['topic'])
+  const canaries = new Set([canaryTopic, ...logged].filter((topic) => topic !== undefined))
+  return (topic) => topic.startsWith('__') || (canaries.size > 0 ? canaries.has(topic) : /canary/i.test(topic))
+}
+
+/** A healthy server logs little, so a log counts as complete for this long after its last line. */
+const quietMs = 60_000
+
+/** The time for which some logs of one server, or of one quorum, are evidence. */
+export interface Coverage {
+  readonly from: number
+  readonly lastAt: number
+  readonly until: number
+}
+
+export function coverageOf(files: readonly LogFileFacts[]): Coverage {
+  const from = files.reduce((first, { firstAt = first }) => Math.min(first, firstAt), Infinity)
+  const lastAt = files.reduce((last, file) => Math.max(last, file.lastAt ?? last), -Infinity)
+  return { from, lastAt, until: lastAt + quietMs }
+}
+
+/**
+ * Whether the input has every broker's server log, with INFO lines, for the whole incident. Only then does the absence
+ * of a line mean anything. The log of a broker that never returned ends with its loss.
+ */
+export function hasAllBrokerLogs(
+  { timeline: { brokers, files }, isInputComplete }: Context,
+  { from, until = from, failovers }: Pick<IncidentParts, 'from' | 'until'> & Pick<Timeline, 'failovers'>,
+): boolean {
+  const serverLogs = groupBy(
+    files.filter(({ hasInfo, logsConnections }) => hasInfo && logsConnections),
+    ({ node }) => node,
+  )
+  const neverReturned = new Set(
+    failovers
+      .flatMap(({ losses }) => losses)
+      .filter(({ actor, backAt }) => actor.role !== 'zookeeper' && backAt === undefined)
+      .map(({ actor }) => actor.id),
+  )
+  const isCovered = (id: number): boolean => {
+    const log = coverageOf(serverLogs.get(id) ?? [])
+    return log.from <= from && (neverReturned.has(id) || (log.lastAt >= from && log.until >= until))
+  }
+  return isInputComplete && brokers.length > 0 && brokers.every(isCovered)
+}

@@ -1,0 +1,119 @@
+/** Finds what ended the impact on clients or, if there was none, the incident. */
+import { ongoing, togetherMs, unionOf } from '../../../answers/incidents/story.ts'
+import type { Ending, Span } from '../../../model/records/incident.ts'
+import type { TimedEvent } from '../parsed-logs.ts'
+import { followMs, openEnd } from '../timeline/timing.ts'
+import type { Loss, PhaseName } from '../timeline/types.ts'
+import { named } from '../wording.ts'
+import type { IncidentParts } from './grouping.ts'
+import { kindOf, serverLossesOf, serversText } from './servers.ts'
+
+interface Facts {
+  readonly parts: IncidentParts
+  readonly lines: readonly TimedEvent[]
+  readonly brokers: readonly number[]
+  /** Partitions may have been under min ISR without a line that says so. */
+  readonly isMinIsrUnknown: boolean
+}
+
+/** Undefined if the rule does not explain an end at `at`. */
+type Rule = (at: number, facts: Facts) => Omit<Ending, 'at'> | undefined
+
+export function endingOf(impact: Span | undefined, facts: Facts): Ending {
+  const at = (impact ?? facts.parts).until
+  if (at === undefined) return ongoing
+  const rules =
+    impact === undefined ? [allBack, quorumBack] : [uncleanElection, failover, brokerBack, quorumBack, shrink]
+  const found = rules.reduce<ReturnType<Rule>>((ending, rule) => ending ?? rule(at, facts), undefined)
+  return { at, ...(found ?? { kind: 'unknown', text: '' }) }
+}
+
+const isNear = (a: number, b: number): boolean => Math.abs(a - b) <= followMs
+
+/** After a server or the quorum is back, elections and catching up take up to this long. */
+const recoveryMs = 60_000
+
+const isJustBefore = (at: number, time = openEnd): boolean => time >= at - recoveryMs && time <= at + togetherMs
+
+const brokerLossesOf = ({ parts, brokers }: Facts): Loss[] =>
+  parts.failovers.flatMap(serverLossesOf).filter(({ actor }) => kindOf(actor, brokers) === 'broker')
+
+const backOf = (losses: readonly Loss[], { brokers }: Facts): ReturnType<Rule> =>
+  losses.length === 0 ? undefined : { kind: 'server_back', text: `${serversText(losses, brokers)} came back` }
+
+const allBack: Rule = (_, facts) =>
+  backOf(
+    facts.parts.failovers.flatMap(serverLossesOf).filter(({ backAt }) => backAt !== undefined),
+    facts,
+  )
+
+const brokerBack: Rule = (at, facts) => {
+  const since = unionOf([...facts.parts.unavailable, ...facts.parts.totalOutages]).at(-1)?.from ?? at
+  return backOf(
+    brokerLossesOf(facts).filter(({ backAt = openEnd }) => backAt >= since - togetherMs && isJustBefore(at, backAt)),
+    facts,
+  )
+}
+
+const quorumBack: Rule = (at, { parts }) => {
+  if (parts.quorumGaps.some(({ until }) => isJustBefore(at, until)))
+    return { kind: 'quorum_back', text: 'the quorum came back' }
+  return undefined
+}
+
+const uncleanElection: Rule = (at, { lines, parts }) =>
+  lines.some(
+    (line) =>
+      line.event.endsWith('_unclean_election') &&
+      isNear(line.at, at) &&
+      parts.unavailable.some(({ partition, until }) => until === at && partition === line.fields.partition),
+  )
+    ? { kind: 'unclean_election', text: 'an unclean leader election chose a replica that was not in sync' }
+    : undefined
+
+const removals: ReadonlySet<PhaseName> = new Set([
+  'fenced',
+  'session expired',
+  'session closed',
+  'removed by the controller',
+  'leaders elected',
+  'ISR shrunk',
+  'partitions available',
+])
+
+/** Kafka went on without a broker that was still down. */
+const failover: Rule = (at, facts) => {
+  const { parts, brokers, isMinIsrUnknown } = facts
+  const losses = brokerLossesOf(facts)
+  const down = losses.filter(({ from, backAt = openEnd }) => from < at && backAt > at)
+  const removed = parts.failovers
+    .filter(({ phases }) =>
+      phases.some((phase) => removals.has(phase.name) && (isNear(phase.at, at) || isNear(phase.until, at))),
+    )
+    .flatMap((one) => one.losses.filter((loss) => down.includes(loss)))
+  // A failover that had to wait for the return of a broker or the quorum is the effect of that return.
+  const hasWaited =
+    parts.totalOutages.some(({ until }) => isJustBefore(at, until)) ||
+    losses.some(({ backAt = openEnd }) => Math.abs(backAt - at) <= togetherMs) ||
+    quorumBack(at, facts) !== undefined
+  if (removed.length === 0 || hasWaited) return undefined
+  if (down.length > 1 && isMinIsrUnknown)
+    return {
+      kind: 'unknown',
+      text: `partitions may have stayed under min ISR while ${serversText(down, brokers)} were down`,
+    }
+  const servers = serversText(removed, brokers)
+  const isRepair = removed.every(({ actor }) => parts.directoryFailures.some(({ broker }) => broker === actor.id))
+  return isRepair
+    ? { kind: 'server_stopped', text: `${servers} stopped` }
+    : { kind: 'failover', text: `Kafka failed over from ${servers}` }
+}
+
+/** Leaders went on without a follower that was running. */
+const shrink: Rule = (at, { lines }) => {
+  const removed = lines
+    .filter((line) => line.event === 'kafka_isr_shrink' && line.at === at)
+    .flatMap(({ fields: { isr = [], isrBefore = [] } }) => isrBefore.filter((id) => !isr.includes(id)))
+  if (removed.length === 0) return undefined
+  return { kind: 'failover', text: `Kafka removed ${named('broker', [...new Set(removed)])} from the ISR` }
+}

@@ -1,0 +1,214 @@
+/** Finds what caused an incident, the first cause first, and leaves out consequences and repairs. */
+import type { Cause } from '../../../answers/incidents/cause-kinds.ts'
+import { degradedLabels } from '../../../answers/incidents/loss-text.ts'
+import { togetherMs, type StoryFacts } from '../../../answers/incidents/story.ts'
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import { capitalize, truncate } from '../../../model/text/text.ts'
+import type { TimedEvent } from '../parsed-logs.ts'
+import { between } from '../timeline/by-time.ts'
+import { isOf } from '../timeline/exporter.ts'
+import { followMs, openEnd } from '../timeline/timing.ts'
+import type { DirectoryFailure, Failover, Loss, PhaseName, QuorumLoss } from '../timeline/types.ts'
+import { named } from '../wording.ts'
+import { isMaintenance, recoveryOf, type IncidentParts } from './grouping.ts'
+import { causes as lossKinds, kindOf, serverLossesOf, serversText } from './servers.ts'
+
+export const systemOf = ({ system }: QuorumLoss): string => (system === 'kraft' ? 'KRaft' : 'ZooKeeper')
+
+/** Kafka logs a silent failure only after a timeout, so its symptoms may be logged this much earlier. */
+const detectionMs = 60_000
+
+export function causesOf(
+  parts: IncidentParts,
+  lines: readonly TimedEvent[],
+  brokers: readonly number[],
+): Pick<StoryFacts, 'causes' | 'symptom' | 'plannedTitle'> {
+  const symptom = firstSymptomOf(parts)
+  const failovers = parts.failovers
+    .filter((failover) => !isConsequence(failover, parts) && !isBystander(failover, parts))
+    .map((failover): Failover => ({
+      ...failover,
+      losses: failover.losses.filter((loss) => !isFencedByHungController(loss, failover, lines)),
+    }))
+  const faults = [...failovers.filter(({ how }) => how !== 'stop'), ...parts.directoryFailures]
+  const isExplained =
+    faults.some(({ from }) => from <= symptom.at + detectionMs) ||
+    failovers.some(({ from }) => from <= symptom.at + togetherMs)
+  const harmful = new Set(failovers.filter((failover) => failover.how === 'stop' && hasAddedHarm(failover, parts)))
+  const isCause = (failover: Failover): boolean =>
+    failover.how !== 'stop' || (isExplained && (faults.length + harmful.size === 0 || harmful.has(failover)))
+  const causes = joined([
+    ...parts.directoryFailures.map(directoryCause),
+    ...togetherIn(failovers.filter(isCause)).flatMap((together) => lossCauses(together, brokers)),
+  ])
+  const degraded = degradedCauseIn(
+    lines,
+    Math.min(...[...failovers, ...parts.directoryFailures].map(({ from }) => from)) - followMs,
+  )
+  if (degraded !== undefined) {
+    const isOfOthers = ({ servers }: Cause): boolean =>
+      servers.some(({ kind, id }) => kind !== 'broker' || id !== degraded.servers[0]?.id)
+    return { causes: [degraded, ...causes.filter(isOfOthers)], symptom: symptom.text }
+  }
+  if (isExplained) return { causes, symptom: symptom.text, plannedTitle: plannedTitleOf(parts, brokers) }
+  return { causes: [], symptom: causes[0] === undefined ? symptom.text : `${symptom.text} before ${causes[0].text}` }
+}
+
+function firstSymptomOf({
+  quorumGaps: [quorum],
+  zookeeperGaps: [zookeeper],
+  fetchStalls: [stall],
+  unavailable: [period],
+}: IncidentParts): { at: number; text: string } {
+  const symptoms = [
+    quorum && { at: quorum.from, text: `${systemOf(quorum)} lost its quorum` },
+    zookeeper && { at: zookeeper.from, text: `${named('Broker', zookeeper.brokers)} lost ZooKeeper` },
+    stall && { at: stall.from, text: 'Replication stalled' },
+    period && { at: period.from, text: period.isOffline ? 'Partitions were offline' : 'Partitions took no writes' },
+  ]
+  return (
+    symptoms.filter((symptom) => symptom !== undefined).sort((a, b) => a.at - b.at)[0] ?? {
+      at: openEnd,
+      text: 'Servers were down',
+    }
+  )
+}
+
+/** The exit of a broker with a failed directory, or a broker that merely lost its session for want of a quorum. */
+function isConsequence(
+  { from, how, nodes, scope }: Failover,
+  { directoryFailures, quorumGaps }: IncidentParts,
+): boolean {
+  const isDuring = ({ from: start, until = openEnd }: DirectoryFailure | QuorumLoss): boolean =>
+    start <= from && from <= until
+  if (scope === 'zookeeper' || nodes.length === 0) return false
+  if (nodes.every((id) => directoryFailures.some((failure) => failure.broker === id && isDuring(failure)))) return true
+  return scope === 'broker' && (how === 'silent' || how === 'unknown') && quorumGaps.some(isDuring)
+}
+
+/** While ZooKeeper keeps its quorum, the loss of one of its servers does not explain what a broker's exit cost. */
+const isBystander = (
+  { scope }: Failover,
+  { failovers, unavailable, quorumGaps, zookeeperGaps }: IncidentParts,
+): boolean =>
+  scope === 'zookeeper' &&
+  unavailable.length > 0 &&
+  quorumGaps.length + zookeeperGaps.length === 0 &&
+  failovers.some(({ how }) => how === 'stop' || how === 'crash')
+
+/** A controller that resumes after a pause fences the healthy brokers whose heartbeats it has missed. */
+function isFencedByHungController({ actor, how }: Loss, { losses }: Failover, lines: readonly TimedEvent[]): boolean {
+  if (how !== 'cut') return false
+  return losses
+    .filter((other) => other.how === 'silent' || other.how === 'frozen')
+    .some(({ actor: { id }, from, backAt = from }) =>
+      between(lines, from, backAt + followMs).some(
+        ({ event, fields }) => event === 'kraft_broker_fenced' && fields.peer === actor.id && fields.self === id,
+      ),
+    )
+}
+
+/** The first broker that the exporter found degraded, if that was before any server was lost. */
+function degradedCauseIn(lines: readonly TimedEvent[], before: number): Cause | undefined {
+  const line = lines.find((other) => isOf(other, 'broker_degraded') && other.at < before)
+  const { broker: id, reason = '' } = line?.facts ?? {}
+  if (line === undefined || id === undefined || !Object.hasOwn(degradedLabels, reason)) return undefined
+  const kind = reason as keyof typeof degradedLabels
+  return { kind, at: line.at, servers: [{ kind: 'broker', id }], text: `broker ${id} was ${degradedLabels[kind]}` }
+}
+
+const handovers: ReadonlySet<PhaseName> = new Set([
+  'leaders elected',
+  'ISR shrunk',
+  'leaderless',
+  'fetchers moved',
+  'partitions unavailable',
+])
+
+/** Beside another cause, a clean stop is a cause only if harm began while a server that had been healthy was missing. */
+function hasAddedHarm(stop: Failover, { failovers, unavailable, quorumGaps, totalOutages }: IncidentParts): boolean {
+  const isRepair = failovers.some(
+    ({ how, from, nodes, scope }) =>
+      how !== 'stop' && from < stop.from && scope === stop.scope && stop.nodes.every((id) => nodes.includes(id)),
+  )
+  // A broker that was drained before its decommissioning held no replica.
+  const isDrained =
+    stop.until === undefined &&
+    quorumGaps.length + totalOutages.length === 0 &&
+    !stop.phases.some(({ name, afterMs }) => handovers.has(name) && afterMs <= followMs)
+  const until = recoveryOf(stop) ?? openEnd
+  return (
+    !isRepair &&
+    !isDrained &&
+    [unavailable, quorumGaps, totalOutages].some((harms) =>
+      harms.some(({ from }) => from >= stop.from && from <= until),
+    )
+  )
+}
+
+const directoryCause = ({ broker, isFull, from }: DirectoryFailure): Cause => ({
+  kind: isFull ? 'disk_full' : 'disk_failed',
+  at: from,
+  servers: [{ kind: 'broker', id: String(broker) }],
+  text: `a log directory of broker ${broker} ${isFull ? 'filled up' : 'failed'}`,
+})
+
+function togetherIn(failovers: readonly Failover[]): Failover[][] {
+  const groups: Failover[][] = []
+  for (const failover of failovers) {
+    const last = groups.at(-1)
+    if (last?.[0] !== undefined && failover.from - last[0].from < togetherMs) last.push(failover)
+    else groups.push([failover])
+  }
+  return groups
+}
+
+function lossCauses(failovers: readonly Failover[], brokers: readonly number[]): Cause[] {
+  const losses = failovers.flatMap((failover) =>
+    serverLossesOf(failover).map((loss) => ({
+      ...loss,
+      verb: verbOf(loss, failover),
+      isStartUnseen: failover.isFromFirstLine,
+    })),
+  )
+  return [...groupBy(losses, ({ verb }) => verb)].map(([verb, same]) => ({
+    kind: lossKinds[same[0]?.how ?? 'unknown'].kind,
+    at: Math.min(...same.map(({ from }) => from)),
+    servers: same.map(({ actor }) => ({ kind: kindOf(actor, brokers), id: String(actor.id ?? actor.name) })),
+    text: `${serversText(same, brokers)} ${same.length > 1 ? verb.replace(/^was /, 'were ') : verb}`,
+    isStartUnseen: same.every(({ isStartUnseen }) => isStartUnseen),
+  }))
+}
+
+function verbOf({ how, detail }: Loss, { alone }: Failover): string {
+  if (alone.length > 1 && (how === 'cut' || how === 'silent')) return 'could not reach each other'
+  return detail === undefined ? lossKinds[how].verb : truncate(detail, 160)
+}
+
+/** In time order. A cause that recurs, as in a crash loop, is listed once. */
+function joined(causes: Cause[]): Cause[] {
+  return [
+    ...groupBy(
+      causes.sort((a, b) => a.at - b.at),
+      ({ text }) => text,
+    ).values(),
+  ].flatMap((same) =>
+    same
+      .slice(0, 1)
+      .map((first): Cause =>
+        same.length === 1 ? first : { ...first, text: `${first.text} (${same.length} times)`, isRepeated: true },
+      ),
+  )
+}
+
+function plannedTitleOf(parts: IncidentParts, brokers: readonly number[]): string | undefined {
+  const { failovers } = parts
+  const servers = serversText(failovers.flatMap(serverLossesOf), brokers)
+  const isOnlyBroker = parts.totalOutages.length > 0 && brokers.length === 1
+  if (isOnlyBroker && parts.directoryFailures.length === 0 && failovers.every(({ how }) => how === 'stop'))
+    return `${capitalize(servers)} stopped cleanly, and these logs show no other broker to serve clients`
+  if (!isMaintenance(parts)) return undefined
+  const isOneAtATime = failovers.every(({ from }, index) => index === 0 || from > (failovers[index - 1]?.until ?? from))
+  if (failovers.length > 1 && isOneAtATime) return `Rolling restart of ${servers}`
+  return failovers.every(({ until }) => until !== undefined) ? `Restart of ${servers}` : undefined
+}

@@ -1,0 +1,162 @@
+/** Builds the rows of the charts. Time for which the input has no log stays empty, which means unknown. */
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import type { Lane, Segment } from '../../../model/records/incident.ts'
+import { count } from '../../../model/text/text.ts'
+import type { LogFileFacts } from '../parsed-logs.ts'
+import type { Actor, Timeline } from '../timeline/types.ts'
+import { named } from '../wording.ts'
+import { coverageOf, hasAllBrokerLogs, type Context } from './context.ts'
+import type { IncidentParts } from './grouping.ts'
+import { spellsOf } from './impact.ts'
+import { causes, serverLossesOf, serverName } from './servers.ts'
+
+interface Window {
+  readonly from: number
+  readonly until: number
+}
+
+/** The lanes extend this fraction of the incident's duration before and after it. */
+const margin = 0.05
+
+/** Lays the problems over an `ok` background for the `covered` time. Of two that overlap, the earlier one is shown. */
+function segmentsOf(problems: readonly Segment[], window: Window, covered: Window | undefined): Segment[] {
+  const segments: Segment[] = []
+  let at = window.from
+  const fillUntil = (end: number): void => {
+    if (covered === undefined) return
+    const from = Math.max(at, covered.from)
+    const until = Math.min(end, covered.until)
+    if (from < until) segments.push({ from, until, state: 'ok', label: '' })
+  }
+  for (const problem of problems.toSorted((a, b) => a.from - b.from)) {
+    const from = Math.max(at, problem.from)
+    const until = Math.min(window.until, problem.until ?? window.until)
+    if (from >= until) continue
+    fillUntil(from)
+    segments.push({ ...problem, from, until })
+    at = until
+  }
+  fillUntil(window.until)
+  return segments
+}
+
+function writersOf({ roles, node, myid }: LogFileFacts): Actor[] {
+  return roles.flatMap((role) => {
+    const id = role === 'zookeeper' ? myid : node
+    if (id === undefined || role === 'client' || role === 'exporter') return []
+    return { role: role === 'kraft' ? 'node' : role, id, name: String(id) }
+  })
+}
+
+function serverLanes({ timeline: { files, failovers, brokers, directoryFailures } }: Context, window: Window): Lane[] {
+  const logs = files.flatMap((file) => writersOf(file).map((actor) => ({ actor, file })))
+  const logsByName = groupBy(logs, ({ actor }) => serverName(actor, brokers))
+  const losses = failovers
+    .filter(({ from, until = window.until }) => from <= window.until && until >= window.from)
+    .flatMap(serverLossesOf)
+  const lossesByName = groupBy(losses, ({ actor }) => serverName(actor, brokers))
+  const names = [...new Set([...logsByName.keys(), ...lossesByName.keys()])]
+  return names
+    .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+    .map((name) => {
+      const problems = (lossesByName.get(name) ?? []).map(({ from, backAt, how, detail }): Segment => {
+        return {
+          from,
+          until: backAt,
+          state: how === 'stop' && detail === undefined ? 'maintenance' : 'critical',
+          label: causes[how].label,
+        }
+      })
+      for (const { broker, from, until } of directoryFailures)
+        if (name === `broker ${broker}`)
+          problems.push({ from, until, state: 'critical', label: 'log directory offline' })
+      const covered = coverageOf((logsByName.get(name) ?? []).map(({ file }) => file))
+      return { kind: 'server', name, segments: segmentsOf(problems, window, covered) }
+    })
+}
+
+function quorumLane({ timeline }: Context, window: Window): Lane {
+  const problems = [
+    ...timeline.quorumGaps.map(({ from, until, kind }): Segment => {
+      return kind === 'lost'
+        ? { from, until, state: 'critical', label: 'lost' }
+        : { from, until, state: 'warning', label: 'election' }
+    }),
+    ...timeline.zookeeperGaps.map(({ from, until, brokers }): Segment => {
+      return { from, until, state: 'critical', label: `unreachable from ${named('broker', brokers)}` }
+    }),
+  ]
+  const memberLogs = timeline.files.filter(({ roles }) => roles.includes('zookeeper') || roles.includes('kraft'))
+  return {
+    kind: 'quorum',
+    name: 'quorum',
+    segments: segmentsOf(problems, window, coverageOf(memberLogs)),
+  }
+}
+
+function writesLane(
+  { unavailable, totalOutages }: Pick<Timeline, 'unavailable' | 'totalOutages'>,
+  logsEndAt: number,
+  window: Window,
+  covered: Window | undefined,
+): Lane {
+  const problems = [
+    ...spellsOf(unavailable, logsEndAt).map((spell) => ({
+      ...spell,
+      label: count(spell.partitions, 'partition'),
+    })),
+    ...totalOutages.map((outage) => ({ ...outage, label: 'all partitions' })),
+  ].map(({ from, until, label }): Segment => ({ from, until, state: 'critical', label }))
+  return { kind: 'writes', name: 'writes', segments: segmentsOf(problems, window, covered) }
+}
+
+function leadersLane(
+  { timeline: { leaderless }, logsEndAt }: Context,
+  window: Window,
+  covered: Window | undefined,
+): Lane {
+  const periods = leaderless.map((period) => ({ ...period, topic: undefined, partitions: 1 }))
+  const problems = spellsOf(periods, logsEndAt).map(({ from, until, partitions }): Segment => {
+    return { from, until, state: 'critical', label: `${count(partitions, 'partition')} without a leader` }
+  })
+  return { kind: 'writes', name: 'leaders', segments: segmentsOf(problems, window, covered) }
+}
+
+/** The part of the window in which the absence of a line means that partitions were available. */
+function partitionCoverageOf(context: Context, { until }: Window): Window | undefined {
+  const { brokers, files, failovers, hasPartitions } = context.timeline
+  const serverLogs = groupBy(
+    files.filter(({ logsConnections }) => logsConnections),
+    ({ node }) => node,
+  )
+  const from = Math.max(...brokers.map((id) => coverageOf(serverLogs.get(id) ?? []).from))
+  return hasPartitions && hasAllBrokerLogs(context, { from, until, failovers }) ? { from, until } : undefined
+}
+
+export interface Overview {
+  readonly lanes: readonly Lane[]
+  readonly window: Window
+}
+
+/** The chart of all that the logs cover between `from` and `to`. Undefined if they cover none of it. */
+export function overviewOf(context: Context, from: number, to: number): Overview | undefined {
+  const { timeline, logsEndAt } = context
+  const window = { from: Math.max(from, timeline.from ?? Infinity), until: Math.min(to, logsEndAt) }
+  if (window.from >= window.until) return undefined
+  const covered = partitionCoverageOf(context, window)
+  const leaders = timeline.leaderless.length === 0 ? [] : [leadersLane(context, window, covered)]
+  const writes = writesLane(timeline, logsEndAt, window, covered)
+  return { window, lanes: [...serverLanes(context, window), quorumLane(context, window), ...leaders, writes] }
+}
+
+export function lanesOf(parts: IncidentParts, context: Context): Lane[] {
+  const { timeline, logsEndAt } = context
+  const { from, until = logsEndAt } = parts
+  const marginMs = (until - from) * margin
+  const window = {
+    from: Math.max(timeline.from ?? from, from - marginMs),
+    until: Math.min(logsEndAt, until + marginMs),
+  }
+  const covered = timeline.hasPartitions && hasAllBrokerLogs(context, parts) ? window : undefined
+  return [...serverLanes(context, window), quorumLane(context, window), writesLane(parts, logsEndAt, window, covered)]
+}

@@ -1,0 +1,142 @@
+/** Describes the servers of an incident: each loss with its cause and steps. */
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import type { CauseKind } from '../../../answers/incidents/cause-kinds.ts'
+import type { Event, ServerEpisode } from '../../../model/records/incident.ts'
+import { capitalize, list } from '../../../model/text/text.ts'
+import { keyDurationsText } from '../report/durations.ts'
+import { actorName } from '../timeline/actors.ts'
+import type { Actor, DirectoryFailure, Failover, How, Loss, Phase, PhaseName } from '../timeline/types.ts'
+import { duration, isLong } from '../wording.ts'
+import type { Context } from './context.ts'
+
+/** `cause` is the value in the JSON, which is the running exporter's where it has one. `label` is for the chart. */
+export const causes: Readonly<
+  Record<How, { readonly cause: string; readonly kind: CauseKind; readonly label: string; readonly verb: string }>
+> = {
+  stop: { cause: 'clean_stop', kind: 'clean_stop', label: 'stopped', verb: 'stopped cleanly' },
+  crash: { cause: 'crash', kind: 'crash', label: 'crashed', verb: 'crashed' },
+  ended: { cause: 'exited', kind: 'down', label: 'exited', verb: 'exited' },
+  frozen: { cause: 'paused', kind: 'hung', label: 'paused', verb: 'hung' },
+  cut: { cause: 'unreachable', kind: 'unreachable', label: 'cut off', verb: 'could not reach the other nodes' },
+  silent: { cause: 'unreachable', kind: 'unreachable', label: 'unreachable', verb: 'became unreachable' },
+  unknown: { cause: 'unknown', kind: 'down', label: 'lost', verb: 'failed for an unknown reason' },
+}
+
+export const serverLossesOf = ({ losses }: Failover): Loss[] => losses.filter(({ actor }) => actor.role !== 'client')
+
+export function kindOf({ role, id }: Actor, brokers: readonly number[]): ServerEpisode['kind'] {
+  if (role === 'zookeeper') return 'zookeeper'
+  return role === 'broker' || (id !== undefined && brokers.includes(id)) ? 'broker' : 'controller'
+}
+
+const nouns = { broker: 'broker', controller: 'controller', zookeeper: 'ZooKeeper server' } as const
+
+/** A combined KRaft node is called a broker, as in the running exporter. */
+export const serverName = (actor: Actor, brokers: readonly number[]): string =>
+  actor.id === undefined ? actorName(actor) : `${nouns[kindOf(actor, brokers)]} ${actor.id}`
+
+/** The timeline calls every KRaft process a node. An incident has one name for each server, that of `serverName`. */
+export function withServerNames(text: string, { losses }: Failover, brokers: readonly number[]): string {
+  // With ZooKeeper, a node is a host with two processes.
+  if (losses.some(({ actor }) => actor.role === 'zookeeper')) return text
+  return text.replace(/\b([Nn])ode(s? \d+(?:(?:, | and )\d+)*)/g, (whole, initial: string, ids: string) => {
+    const [noun, other] = new Set(
+      ids.match(/\d+/g)?.map((id) => (brokers.includes(Number(id)) ? 'broker' : 'controller')),
+    )
+    if (noun === undefined || other !== undefined) return whole
+    return `${initial === 'N' ? capitalize(noun) : noun}${ids}`
+  })
+}
+
+/** What the logs cannot show about a failover, with the servers that this applies to. */
+export function notesOf(failover: Failover, { timeline: { brokers } }: Context): string[] {
+  return failover.notes.map((note) => `${capitalize(serversText(serverLossesOf(failover), brokers))}: ${note}.`)
+}
+
+/** The incident's events have these for every lost quorum, whether or not a server was lost. */
+const quorumPhases: ReadonlySet<PhaseName> = new Set(['ZooKeeper quorum lost', 'KRaft quorum lost'])
+const clusterPhases: ReadonlySet<PhaseName> = new Set([
+  'ZooKeeper leader elected',
+  'controller elected',
+  'partitions unavailable',
+  'partitions available',
+])
+
+function eventOf(phase: Phase, failover: Failover, { cite, timeline }: Context): Event {
+  const length = isLong(phase) ? `, over ${duration(phase.until - phase.at)}` : ''
+  return {
+    at: phase.at,
+    text: `${withServerNames(phase.text, failover, timeline.brokers)}${length}`,
+    evidence: phase.proof.map(cite),
+  }
+}
+
+/** The steps of a failover that are about the whole cluster. */
+export function clusterEventsOf(failover: Failover, context: Context): Event[] {
+  const { phases, order } = failover
+  const events = phases.filter(({ name }) => clusterPhases.has(name)).map((phase) => eventOf(phase, failover, context))
+  if (order === undefined) return events
+  const at = Math.max(order.zookeeperAt, order.kafkaAt)
+  return [...events, { at, text: order.text, evidence: order.proof.map(context.cite) }]
+}
+
+export function episodesOf(failover: Failover, context: Context): ServerEpisode[] {
+  const { brokers } = context.timeline
+  const losses = serverLossesOf(failover)
+  // A step covers all processes of the failover at once, so it is listed with one of them.
+  const main = losses.find(({ actor }) => actor.role !== 'zookeeper') ?? losses[0]
+  const zookeeper = losses.find(({ actor }) => actor.role === 'zookeeper') ?? main
+  const phases = failover.phases.filter(({ name }) => !clusterPhases.has(name) && !quorumPhases.has(name))
+  const byLoss = groupBy(phases, ({ name }) => (name.includes('ZooKeeper') ? zookeeper : main))
+  const durations = keyDurationsText(failover)
+  const lastAt = phases.reduce((last, { until }) => Math.max(last, until), failover.from)
+  const summary = durations === '' ? [] : [{ at: lastAt, text: `In summary: ${durations}` }]
+  return losses.map((loss) => ({
+    kind: kindOf(loss.actor, brokers),
+    id: String(loss.actor.id ?? loss.actor.name),
+    name: serverName(loss.actor, brokers),
+    from: loss.from,
+    until: loss.backAt,
+    cause: causes[loss.how].cause,
+    causeText: loss.causeText,
+    evidence: loss.because.flatMap(({ proof }) => proof.map(context.cite)),
+    phases: [
+      ...(byLoss.get(loss) ?? []).map((phase) => eventOf(phase, failover, context)),
+      ...(loss === main ? summary : []),
+    ],
+  }))
+}
+
+/** `brokers 1 and 2 and ZooKeeper server 1` */
+export function serversText(losses: readonly Loss[], brokers: readonly number[]): string {
+  const byKind = groupBy(
+    losses.filter(({ actor }) => actor.id !== undefined),
+    ({ actor }) => kindOf(actor, brokers),
+  )
+  const parts = [...byKind].map(([kind, ofKind]) => {
+    const ids = [...new Set(ofKind.map(({ actor }) => String(actor.id)))]
+    ids.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+    return `${nouns[kind]}${ids.length === 1 ? '' : 's'} ${list(ids)}`
+  })
+  const withoutId = new Set(losses.flatMap(({ actor }) => (actor.id === undefined ? actorName(actor) : [])))
+  return list([...parts, ...withoutId])
+}
+
+export function directoryEpisodeOf(
+  { broker, path, isFull, from, until, proof }: DirectoryFailure,
+  { cite }: Context,
+): ServerEpisode {
+  const text = `${path === undefined ? 'A log directory' : `Log directory ${path}`} went offline${isFull ? ': disk full' : ''}`
+  const evidence = proof.map(cite)
+  return {
+    kind: 'broker',
+    id: String(broker),
+    name: `broker ${broker}`,
+    from,
+    until,
+    cause: isFull ? 'disk_full' : 'disk_failed',
+    causeText: `had a ${isFull ? 'full' : 'failed'} log directory`,
+    evidence,
+    phases: [{ at: from, text, evidence }],
+  }
+}

@@ -1,0 +1,67 @@
+/** Puts the periods from logs into the form in which the exporter weighs its own, so that both choose the same moment. */
+import { costOf, lengthOf, type Run } from '../../../answers/incidents/record.ts'
+import { worstRun } from '../../../answers/incidents/worst.ts'
+import { lastUntil } from '../timeline/by-time.ts'
+import type { TotalOutage, Unavailability } from '../timeline/types.ts'
+import { spellsOf, type Spell } from './impact.ts'
+
+/** The comparison takes quadratic time. */
+const maxSpells = 20
+/** Kafka logs one change partition by partition, so a spell is sampled in this many slices. */
+const slices = 50
+
+function stretchesOf(spell: Spell): Run[] {
+  const runs: Run[] = []
+  for (let slice = 0; slice < slices; slice++) {
+    const step = lastUntil(spell.steps, spell.from + (lengthOf(spell) * (slice + 0.5)) / slices)
+    const last = runs.at(-1)
+    if (step === undefined || step.partitions === last?.max) continue
+    const from = last === undefined ? spell.from : step.from
+    if (last !== undefined) runs[runs.length - 1] = { ...last, until: from }
+    runs.push({ severity: 'unwritable', from, until: spell.until, min: step.partitions, max: step.partitions })
+  }
+  return runs
+}
+
+export function worstRunOf(
+  periods: readonly Unavailability[],
+  total: TotalOutage | undefined,
+  logsEndAt: number,
+): Run | undefined {
+  const costliest = (some: readonly Unavailability[], limit: number): Spell[] =>
+    spellsOf(some, logsEndAt)
+      .sort((a, b) => costOf(b, b.partitions) - costOf(a, a.partitions))
+      .slice(0, limit)
+      .sort((a, b) => a.from - b.from)
+  const runs = costliest(
+    periods.filter(({ isOffline }) => isOffline),
+    1,
+  ).map((spell): Run => {
+    const min = Math.min(...stretchesOf(spell).map((run) => run.min))
+    return { severity: 'unreadable', from: spell.from, until: spell.until, min, max: spell.partitions }
+  })
+  if (total !== undefined)
+    runs.unshift({ severity: 'all_brokers_down', from: total.from, until: total.until ?? logsEndAt, min: 1, max: 1 })
+  const stretches = costliest(periods, maxSpells).flatMap(stretchesOf)
+  return worstRun({ runs, stretches, topics: [], moreTopics: 0, moreGroups: 0, events: [] })
+}
+
+export function allStretchesOf(periods: readonly Unavailability[], logsEndAt: number): readonly Run[] {
+  return spellsOf(periods, logsEndAt).flatMap(({ steps }) =>
+    steps.map(({ from, until, partitions }): Run => ({
+      severity: 'unwritable',
+      from,
+      until,
+      min: partitions,
+      max: partitions,
+    })),
+  )
+}
+
+/** For how long the run had its highest number of partitions. */
+export function peakMsOf({ from, until, max }: Run, periods: readonly Unavailability[], logsEndAt: number): number {
+  return spellsOf(periods, logsEndAt)
+    .flatMap(({ steps }) => steps)
+    .filter(({ partitions }) => partitions >= max)
+    .reduce((sum, step) => sum + Math.max(0, Math.min(until, step.until) - Math.max(from, step.from)), 0)
+}

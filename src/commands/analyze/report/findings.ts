@@ -1,0 +1,52 @@
+/** Lists what the reports show besides the incidents. */
+import { count } from '../../../model/text/text.ts'
+import { isOfServer } from '../incidents/grouping.ts'
+import type { Proof } from '../timeline/types.ts'
+import { bytesText } from '../wording.ts'
+import { ownerOf, type Report } from './report.ts'
+
+export interface Finding {
+  readonly at: number
+  readonly text: string
+  readonly proof: readonly Proof[]
+}
+
+/** Resource errors and sessions of unknown owners. If no node was lost, also the most severe lines. In time order. */
+export function otherFindingsOf({ timeline, severeLines }: Report): Finding[] {
+  const sessions = timeline.failovers
+    .filter((failover) => !isOfServer(failover))
+    .map(({ from, title, losses }) => ({
+      at: from,
+      text: title,
+      proof: losses.flatMap(({ because }) => because.flatMap(({ proof }) => proof)),
+    }))
+  const lines = timeline.failovers.length > 0 ? [] : severeLines.lines
+  const severe = lines.map((line) => ({ at: line.at, text: line.meaning, proof: [line] }))
+  return [...timeline.resourceErrors, ...sessions, ...severe].sort((a, b) => a.at - b.at)
+}
+
+/** The number of severe lines that `otherFindingsOf` leaves out. */
+export const moreFindingsOf = ({ timeline, severeLines }: Report): number =>
+  timeline.failovers.length > 0 ? 0 : severeLines.more
+
+export const fileColumns = ['file', 'written by', 'version', 'lines', 'from', 'to']
+
+export function fileRowsOf({ timeline, names, clock }: Report): string[][] {
+  const timeOf = (at: number | undefined): string => (at === undefined ? '' : clock.full(at))
+  return timeline.files.map((file) => [
+    names.of(file.file),
+    ownerOf(file),
+    file.version ?? 'unknown',
+    String(file.lines),
+    timeOf(file.firstAt),
+    timeOf(file.lastAt),
+  ])
+}
+
+export const inputText = ({ range, timeline, reading }: Report): string =>
+  `${range}, from ${count(timeline.files.length, 'log file')}, ${bytesText(reading.bytes)}`
+
+export const notesOf = ({ timeline, names, readingNotes }: Report): string[] => [
+  ...timeline.notes.map((note) => names.in(note)),
+  ...readingNotes,
+]

@@ -1,0 +1,222 @@
+/** Works out when each broker served no clients, how long the cluster waited for it, and when all brokers were down. */
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import type { ParsedLogs, TimedEvent } from '../parsed-logs.ts'
+import type { Actors } from './actors.ts'
+import { between } from './by-time.ts'
+import type { ExplainedAbsence } from './causes.ts'
+import { earlyFetchOf, type EarlyFetch } from './early-fetch.ts'
+import type { Leadership } from './leadership.ts'
+import type { ObservationKind } from './observations.ts'
+import { openEnd, sameEventMs } from './timing.ts'
+import type { Proof, TotalOutage } from './types.ts'
+
+/** A period in which a broker served no clients. Its times are `openEnd` if the logs end first. */
+export interface BrokerDown {
+  readonly id: number
+  readonly from: number
+  readonly until: number
+  /** Before `from` if the logs show only a restart. The broker exited at some time between the two. */
+  readonly earliestFrom: number
+  /** When the controller removed the broker from the ISRs and moved its leaderships. At most `until`. */
+  readonly removedAt: number
+  /** Set if the broker may have replicated again before `removedAt`, while it was still in the ISRs. */
+  readonly earlyFetch: EarlyFetch | undefined
+  /** False if the failure may have begun before `from` or ended after `until`, or `removedAt` is an assumption. */
+  readonly isExact: boolean
+  /** The broker kept running without its peers, so clients may still have read from it. */
+  readonly isCutOff: boolean
+  readonly proof: readonly Proof[]
+}
+
+export interface BrokerDowntime {
+  /** In the order of their start. */
+  readonly all: readonly BrokerDown[]
+  readonly byBroker: ReadonlyMap<number, readonly BrokerDown[]>
+  readonly totalOutages: readonly TotalOutage[]
+}
+
+/** Events that only a broker logs, and a separate KRaft controller does not. */
+const brokerEvent =
+  /^(?:kafka_(?:starting|stopped|fetch|isr_|leader_starts|follower_starts|group_)|kraft_(?:local|heartbeat)_)/
+/** Events whose `peer` is a broker. */
+const brokerPeerEvent = /^(?:kafka_(?:broker_|fetch_|replica_removed)|kraft_(?:broker_|controlled_shutdown_))/
+/** Events that only a KRaft controller logs. */
+const controllerEvent = /^kraft_(?:controller_|raft_(?:leader|candidate|prospective))/
+
+/** The ids of all brokers that wrote a log or are mentioned in one, ascending. */
+export function brokersIn({ files, events }: ParsedLogs, actors: Actors, { states }: Leadership): number[] {
+  const brokers = new Set<number | undefined>()
+  const controllers = new Set<number | undefined>()
+  for (const event of events) {
+    const { event: name, fields, facts } = event
+    if (brokerEvent.test(name)) brokers.add(actors.writerOf(event))
+    if (controllerEvent.test(name)) controllers.add(actors.writerOf(event))
+    if (brokerPeerEvent.test(name)) brokers.add(fields.peer)
+    if (name === 'kafka_fetcher_added') brokers.add(fields.leader)
+    if (name.startsWith('exporter_broker_') && facts?.['broker'] !== undefined) brokers.add(Number(facts['broker']))
+  }
+  for (const ofPartition of states.values()) {
+    for (const { leader, isr = [] } of ofPartition) for (const id of [leader, ...isr]) brokers.add(id)
+  }
+  for (const { node } of files) if (!controllers.has(node)) brokers.add(node)
+  return [...brokers].flatMap((id) => (id !== undefined && id >= 0 ? id : [])).sort((a, b) => a - b)
+}
+
+interface Context {
+  readonly record: ParsedLogs
+  readonly actors: Actors
+  readonly brokers: readonly number[]
+}
+
+export function brokerDowntimeOf(absences: readonly ExplainedAbsence[], context: Context): BrokerDowntime {
+  const { record, brokers } = context
+  const hasAllLogs = brokers.every((id) => record.files.some(({ node }) => node === id))
+  const ofBrokers = absences
+    .filter(
+      ({ actor: { role, id } }) => (role === 'broker' || role === 'node') && id !== undefined && brokers.includes(id),
+    )
+    // Failed connections alone show neither that a broker was down nor for how long.
+    .filter(({ isConfirmed, cause }) => isConfirmed || cause.how !== 'unknown')
+    .sort((a, b) => a.from - b.from)
+  const byBroker = new Map<number, BrokerDown[]>()
+  for (const [id = -1, ofBroker] of groupBy(ofBrokers, ({ actor }) => actor.id)) {
+    const downs = ofBroker.map((absence, index): BrokerDown => {
+      const isEndUnknown = hasOnlyTimedOut(absence)
+      const latestEnd = endOf(absence, ofBroker[index + 1])
+      const until = isEndUnknown ? Math.min(latestEnd, lastTimeoutOf(absence)) : latestEnd
+      const { from, earliestFrom, isExact } = startOf(absence, context)
+      const loggedRemoval = removalOf(absence)
+      const assumedRemoval = hasAllLogs ? until : from + maxSessionTimeoutMs
+      const removedAt = Math.min(loggedRemoval ?? assumedRemoval, until)
+      return {
+        id,
+        from,
+        until,
+        earliestFrom,
+        removedAt,
+        earlyFetch: earlyFetchOf(absence, { from, removedAt }, record.events, context.actors),
+        isExact: isExact && !isEndUnknown && (loggedRemoval !== undefined || hasAllLogs),
+        isCutOff: absence.cause.how === 'cut',
+        proof: proofOf(absence),
+      }
+    })
+    byBroker.set(
+      id,
+      downs.filter(({ from, until }) => from < until),
+    )
+  }
+  const all = [...byBroker.values()].flat().sort((a, b) => a.from - b.from)
+  return {
+    all,
+    byBroker,
+    totalOutages: totalOutagesIn(
+      all.filter(({ isCutOff }) => !isCutOff),
+      brokers.length,
+    ),
+  }
+}
+
+/** Without the controller's log, assume that it removed a lost broker after the longest default session timeout. */
+const maxSessionTimeoutMs = 18_000
+
+/** The lines in which a broker that was asked to stop goes on to close its listeners. */
+const handoverEnds: ReadonlySet<string> = new Set([
+  'kafka_controlled_shutdown_ok',
+  'kafka_controlled_shutdown_fail',
+  'kafka_stopped',
+])
+
+function startOf(
+  { actor, from, backAt = openEnd, cause, downtime, isOnlyRestart, observations }: ExplainedAbsence,
+  { record, actors }: Context,
+): Pick<BrokerDown, 'from' | 'earliestFrom' | 'isExact'> {
+  const isOwn = (event: TimedEvent): boolean => event.component !== 'zookeeper' && actors.writerOf(event) === actor.id
+  if (cause.how === 'stop') {
+    const lines = between(record.events, from, downtime?.start?.at ?? backAt)
+    const at = lines.find((event) => handoverEnds.has(event.event) && isOwn(event))?.at ?? from
+    return { from: at, earliestFrom: at, isExact: true }
+  }
+  // A broker that was repeating an error would have gone on, so its last line is the time of its exit.
+  const wasRepeating = (): boolean =>
+    between(record.events, from - maxRepeatingMs, from).some(
+      (event) => event.repeats > 0 && event.lastAt >= from - lastRepeatMs && isOwn(event),
+    )
+  if (isOnlyRestart && !wasRepeating()) return { from: downtime?.start?.at ?? from, earliestFrom: from, isExact: false }
+  const dropped = observations.find(({ kind }) => kind === 'expired' || kind === 'fenced' || kind === 'removed')
+  // Peers notice a crash at once, unless none is connected. The first sign is then the end of the broker's session.
+  const isCrashUnseen = cause.how === 'crash' && dropped !== undefined && Math.abs(dropped.at - from) <= sameEventMs
+  if (cause.how === 'frozen' || (cause.how === 'crash' && !isCrashUnseen))
+    return { from, earliestFrom: from, isExact: true }
+  // Only a timeout reveals any other failure, so the first line about it is late.
+  const timeoutMs = dropped?.event.fields.durationMs ?? minSessionTimeoutMs
+  const at = dropped === undefined ? from : Math.min(from, dropped.at - Math.round(timeoutMs * silentShare))
+  const lastLineAt = isCrashUnseen ? downtime?.lastLine?.at : undefined
+  const earliestFrom = Math.min(from, lastLineAt ?? at)
+  return { from: Math.max(at, earliestFrom), earliestFrom, isExact: false }
+}
+
+/** The shortest default session timeout of any Kafka version, for lines that do not state it. */
+const minSessionTimeoutMs = 6000
+/** A broker sends three heartbeats per session timeout, so it had failed for this share of the timeout at its expiry. */
+const silentShare = 2 / 3
+
+/** Bounds the search for the first line of a series of repeats. */
+const maxRepeatingMs = 3_600_000
+/** Kafka retries a failed connection at least once a second. */
+const lastRepeatMs = 2000
+
+/** If the broker's own log is missing, so may be its return. It is then known to be down only until the last line. */
+function endOf({ backAt, ownLog, outage, until }: ExplainedAbsence, next: ExplainedAbsence | undefined): number {
+  if (backAt !== undefined) return backAt
+  return ownLog === undefined && outage === undefined ? until : (next?.from ?? openEnd)
+}
+
+/** A running broker that timed out, but was never removed, logs no return. It is not known to be down any longer. */
+const hasOnlyTimedOut = (absence: ExplainedAbsence): boolean =>
+  absence.cause.how === 'silent' &&
+  absence.backAt === undefined &&
+  absence.outage === undefined &&
+  absence.ownLog !== undefined &&
+  absence.ownLog.lastAt > lastTimeoutOf(absence) &&
+  removalOf(absence) === undefined
+
+const lastTimeoutOf = ({ from, observations }: ExplainedAbsence): number =>
+  observations.reduce((last, { kind, event }) => (kind === 'timeout' ? Math.max(last, event.lastAt) : last), from)
+
+/** The lines that show the removal, the most direct first. */
+const removalKinds: readonly (readonly ObservationKind[])[] = [
+  ['removed', 'fenced', 'leaving'],
+  ['offline'],
+  ['expired', 'closed'],
+]
+
+function removalOf({ observations, outage, backAt = openEnd }: ExplainedAbsence): number | undefined {
+  const before = observations.filter(({ at }) => at <= backAt)
+  const lines = removalKinds.map((kinds) => before.find(({ kind }) => kinds.includes(kind)))
+  return lines.find((line) => line !== undefined)?.at ?? outage?.clusterNotice?.at
+}
+
+/** The line that is closest to the start of the absence. */
+function proofOf({ from, observations, downtime }: ExplainedAbsence): Proof[] {
+  const first = observations.find(({ at }) => at >= from - sameEventMs)?.event
+  const lines = [first, downtime?.lastLine].filter((line) => line !== undefined)
+  return lines.sort((a, b) => Math.abs(a.at - from) - Math.abs(b.at - from)).slice(0, 1)
+}
+
+/** `downs` must be in the order of their start. */
+function totalOutagesIn(downs: readonly BrokerDown[], brokers: number): TotalOutage[] {
+  const outages: TotalOutage[] = []
+  const newest = new Map<number, BrokerDown>()
+  // Use the earliest possible start, because brokers that crash together may show nothing but their restarts.
+  for (const down of downs.toSorted((a, b) => a.earliestFrom - b.earliestFrom)) {
+    newest.set(down.id, down)
+    if (newest.size < brokers) continue
+    const current = [...newest.values()]
+    const last = current.reduce((a, b) => (b.from > a.from ? b : a))
+    const until = Math.min(...current.map((other) => other.until))
+    if (last.from >= until) continue
+    const { earliestFrom } = down
+    outages.push({ from: last.from, until: until === openEnd ? undefined : until, earliestFrom, proof: last.proof })
+  }
+  return outages
+}

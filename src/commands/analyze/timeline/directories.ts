@@ -1,0 +1,53 @@
+/** Finds the log directories that failed while their broker kept running. */
+import { exitCauseIn, isFatalEvent } from '../../../engine/subjects/brokers/exit-causes.ts'
+import type { TimedEvent } from '../parsed-logs.ts'
+import type { Actors } from './actors.ts'
+import { between } from './by-time.ts'
+import type { ExplainedAbsence } from './causes.ts'
+import { followMs, openEnd, simultaneousMs } from './timing.ts'
+import type { DirectoryFailure } from './types.ts'
+
+/** In the order of their start. A broker has one failure until it restarts, however many of its directories fail. */
+export function directoryFailuresIn(
+  events: readonly TimedEvent[],
+  actors: Actors,
+  absences: readonly ExplainedAbsence[],
+): DirectoryFailure[] {
+  const failures: DirectoryFailure[] = []
+  const knownUntil = new Map<number, number>()
+  for (const line of events) {
+    const { event, at, fields } = line
+    if (event !== 'kafka_logdir_failed' && event !== 'kafka_controller_logdir_failed') continue
+    const broker = event === 'kafka_logdir_failed' ? actors.writerOf(line) : fields.peer
+    if (broker === undefined || at <= (knownUntil.get(broker) ?? -Infinity)) continue
+    const exits = absences.filter(
+      ({ actor, cause }) =>
+        actor.id === broker && actor.role !== 'zookeeper' && cause.how !== 'frozen' && cause.how !== 'cut',
+    )
+    const exit = exits.find(({ from }) => from >= at - simultaneousMs)
+    const own = between(events, at - followMs, at + followMs).filter(
+      (other) => other.component === 'kafka' && actors.writerOf(other) === broker,
+    )
+    // The exit of a broker that lost its last directory is a loss, with the disk as its cause.
+    if (own.some(isFatalEvent)) continue
+    // The controller may report the old directory of a broker that returns with a new disk.
+    const hasReturned = exits.some(({ from, backAt = from }) => from < at && at <= backAt + followMs)
+    const path = own.find((other) => other.event === 'kafka_logdir_failed')?.fields.name
+    if (path === undefined && hasReturned) continue
+    const until = exit && Math.max(at, exit.from)
+    knownUntil.set(broker, until ?? openEnd)
+    failures.push({
+      broker,
+      path,
+      isFull: exitCauseIn(own)?.cause === 'disk_full',
+      from: at,
+      until,
+      partitions: new Set(own.flatMap(offlinePartitionsIn)),
+      proof: [...own.filter((other) => other.event === 'kafka_logdir_error').slice(0, 1), line],
+    })
+  }
+  return failures
+}
+
+const offlinePartitionsIn = ({ text }: TimedEvent): string[] =>
+  /^Logs for partitions (\S+)/.exec(text)?.[1]?.split(',') ?? []

@@ -1,0 +1,61 @@
+/**
+ * Finds the controller elections and ISR changes that are no step of any failover. The lines do not tie them to a lost
+ * server, but they may be late effects of one, or the only trace of a loss that the logs do not show otherwise.
+ */
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import type { TimedEvent } from '../parsed-logs.ts'
+import type { IsrChange } from './leadership.ts'
+import { controllerText, isControllerElection, partitionsText } from './phases.ts'
+import { followMs } from './timing.ts'
+import type { Change, Failover, PhaseName } from './types.ts'
+
+const maxProofLines = 2
+
+const directions = [
+  { side: 'left', step: 'ISR shrunk', verb: 'left' },
+  { side: 'joined', step: 'back in ISR', verb: 'joined' },
+] as const
+
+/** In time order, from the first failover on. Before it, the cluster's start would fill the list. */
+export function otherChangesIn(
+  events: readonly TimedEvent[],
+  isrs: readonly IsrChange[],
+  failovers: readonly Failover[],
+): Change[] {
+  const since = failovers[0]?.from
+  if (since === undefined) return []
+  const stepsOf = (step: PhaseName, some: readonly Failover[]): Failover['phases'] =>
+    some.flatMap(({ phases }) => phases.filter(({ name }) => name === step))
+  const listed = new Set(stepsOf('controller elected', failovers).map(({ at }) => at))
+  const changes = events
+    .filter((event) => isControllerElection(event) && event.at >= since && !listed.has(event.at))
+    .map((event): Change => ({ at: event.at, text: controllerText(event), proof: [event] }))
+  for (const { side, step, verb } of directions) {
+    const moves = isrs.flatMap((change) => (change.at < since ? [] : change[side].map((id) => ({ id, change }))))
+    for (const [id, ofBroker] of groupBy(moves, (move) => move.id)) {
+      const steps = stepsOf(
+        step,
+        failovers.filter(({ nodes }) => nodes.includes(id)),
+      )
+      const others = ofBroker
+        .map(({ change }) => change)
+        .filter(({ at }) => !steps.some((phase) => phase.at <= at && at <= phase.until))
+      for (const { at, run } of runsOf(others)) {
+        const proof = run.slice(0, maxProofLines).map(({ event }) => event)
+        changes.push({ at, text: `broker ${id} ${verb} the ISR of ${partitionsText(run)}`, proof })
+      }
+    }
+  }
+  return changes.sort((a, b) => a.at - b.at)
+}
+
+/** Joins changes that follow each other closely, because one cause changes many partitions. */
+function runsOf(changes: readonly IsrChange[]): { at: number; run: IsrChange[] }[] {
+  const runs: { at: number; run: IsrChange[] }[] = []
+  for (const change of changes) {
+    const run = runs.at(-1)?.run ?? []
+    if (change.at - (run.at(-1)?.at ?? -Infinity) <= followMs) run.push(change)
+    else runs.push({ at: change.at, run: [change] })
+  }
+  return runs
+}

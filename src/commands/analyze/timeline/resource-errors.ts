@@ -1,0 +1,48 @@
+/** Finds the errors that a process logged but survived, such as a full disk or a dead background thread. */
+import { exitCauseText } from '../../../answers/incidents/exit-cause-text.ts'
+import { abandonedWorkText } from '../../../model/text/abandoned-work.ts'
+import { exitCauseIn } from '../../../engine/subjects/brokers/exit-causes.ts'
+import type { TimedEvent } from '../parsed-logs.ts'
+import { actorName, type Actors } from './actors.ts'
+import type { Failover, ResourceError } from './types.ts'
+
+/** The same error from the same process within this time is reported only once. */
+const repeatMs = 3_600_000
+/** An error within this time of a failover is not reported separately. */
+const nearMs = 60_000
+const maxErrors = 20
+
+/** A failover already reports the cause of an exit. */
+function errorIn(event: TimedEvent): { kind: string; text: string; isExitCause: boolean } | undefined {
+  const exit = event.class === 'disk' || event.class === 'fatal' ? exitCauseIn([event]) : undefined
+  if (exit !== undefined) return { kind: exit.cause, text: exitCauseText[exit.cause](exit.detail), isExitCause: true }
+  const text = abandonedWorkText(event)
+  return text === undefined ? undefined : { kind: event.event, text, isExitCause: false }
+}
+
+export function resourceErrorsIn(
+  events: readonly TimedEvent[],
+  actors: Actors,
+  failovers: readonly Failover[],
+): ResourceError[] {
+  const newest = new Map<string, number>()
+  const errors: ResourceError[] = []
+  for (const event of events) {
+    const error = errorIn(event)
+    if (error === undefined || errors.length === maxErrors) continue
+    const id = actors.writerOf(event)
+    const writer = id === undefined ? event.file : actorName(actors.inLine(event, id))
+    const { at } = event
+    const key = `${writer} ${error.kind}`
+    const before = newest.get(key)
+    newest.set(key, at)
+    const isPartOfFailover = failovers.some(
+      ({ from, until = from, nodes }) =>
+        at >= from - nearMs && at <= until + nearMs && (id === undefined || nodes.includes(id)),
+    )
+    const isRepeat = before !== undefined && at - before < repeatMs
+    if ((isPartOfFailover && error.isExitCause) || isRepeat) continue
+    errors.push({ at, text: `${writer}: ${error.text}`, proof: [event] })
+  }
+  return errors
+}

@@ -1,0 +1,138 @@
+/** The findings and the list "Not known" for what a check of a few seconds could not find out. */
+import { list } from '../../model/text/text.ts'
+import { worstFirst, type TypedFinding } from '../../answers/status/finding.ts'
+import { isFailoverPending, quorumDoubts, silentZookeeperServers } from '../../engine/tracking/faults/doubts.ts'
+import { isClusterSeen } from '../../engine/tracking/faults/unknowns.ts'
+import { areAllTopicsHidden, mayTurnOutAlive } from '../../engine/questions/readiness.ts'
+import { factsText, refusedText } from './fact-text.ts'
+import type { Observation } from './observe.ts'
+import { providerAdvice } from '../../answers/advice/managed-steps.ts'
+import { grantAdvice } from '../../model/text/acl-advice.ts'
+
+export function isIncomplete({ late, isCutShort }: Observation): boolean {
+  return late.length > 0 || isCutShort
+}
+
+/** The findings of the status, with those that only `check` has. Worst first. */
+export function finalFindings(findings: readonly TypedFinding[], observation: Observation): readonly TypedFinding[] {
+  // The exporter asks for more time, which a check does not have.
+  const isStarting = ({ kind }: TypedFinding): boolean =>
+    kind === 'starting' || (kind === 'writes_unproven' && observation.isCutShort)
+  // A fault that was found is not hidden behind a late fact.
+  const hasWarning = !observation.isCutShort && findings.some(({ severity }) => severity === 'warning')
+  const lacksFacts = findings.some(isStarting) || (isIncomplete(observation) && !hasWarning)
+  const isOutage = findings.some(({ severity }) => severity === 'critical')
+  const missing = lacksFacts && !isOutage ? [missingFacts(observation)] : []
+  // One bootstrap server that is down is no outage while another may still respond.
+  if (!isClusterSeen(observation.state) && observation.late.length > 0) return [missingFacts(observation)]
+  return worstFirst([
+    // If the time ran out, that explains the other doubts. Otherwise they explain why facts are missing.
+    ...(observation.isCutShort ? missing : []),
+    ...unprovenQuorums(observation),
+    ...findings.filter((finding) => !isStarting(finding)).map(asWarningIfUnwritable),
+    ...(observation.isCutShort ? [] : missing),
+    ...silentServers(observation),
+  ])
+}
+
+/**
+ * The exporter only notes partitions that never accepted writes with acks=all, or it would alert forever. A check has
+ * no history, so for all it knows they stopped a minute ago.
+ */
+function asWarningIfUnwritable(finding: TypedFinding): TypedFinding {
+  return finding.kind === 'never_writable' ? { ...finding, severity: 'warning' } : finding
+}
+
+function unknown(text: string, runbook?: string, advice = ''): TypedFinding {
+  return { kind: 'doubt', severity: 'unknown', text, advice, runbook }
+}
+
+export function missingFacts({ state, late }: Observation): TypedFinding {
+  if (areAllTopicsHidden(state)) {
+    const text = 'Not known whether Kafka is serving: this user may not see any topic.'
+    return unknown(text, 'KafkaHaBlind', grantAdvice('Describe and DescribeConfigs on all topics and on the cluster'))
+  }
+  const what = late.length === 0 ? 'its verdict was certain' : `it had read ${factsText(late)}`
+  return unknown(
+    `The check ran out of time before ${what}.`,
+    undefined,
+    'Run it again with a longer --timeout, such as --timeout=5m.',
+  )
+}
+
+function unprovenQuorums({ state, zookeeperServers, late, isCutShort }: Observation): readonly TypedFinding[] {
+  return quorumDoubts(state, zookeeperServers).flatMap(({ kind, doubt }) => {
+    const isLate = isCutShort || (doubt === 'unasked' && late.length > 0)
+    if (doubt === 'hidden' || isLate) return []
+    if (doubt === 'unasked')
+      return unknown('Not known whether ZooKeeper has a quorum: no broker reported its configs in time.')
+    const onService = (forOperator: string, forUser = providerAdvice): string =>
+      state.judgement.service.isManaged ? forUser : forOperator
+    const caution = 'Until then, do not restart brokers.'
+    if (kind === 'kraft') {
+      const text = 'Not known whether the controllers have a quorum: no leader was confirmed in time.'
+      return unknown(text, 'KafkaQuorumLost', onService(`Check that the controllers are running. ${caution}`))
+    }
+    if (doubt === 'electing') {
+      const text =
+        'Not known whether ZooKeeper has a quorum: it is electing a leader, or too few of its servers are running.'
+      return unknown(
+        text,
+        'KafkaQuorumLost',
+        onService(`Start the ZooKeeper servers that are down, and check again. ${caution}`),
+      )
+    }
+    const why =
+      zookeeperServers.length === 0
+        ? 'the brokers name no ZooKeeper address that this host can use'
+        : `no leader of this cluster's ensemble answers at ${list(zookeeperServers)}`
+    return unknown(
+      `Not known whether ZooKeeper has a quorum: ${why}.`,
+      'KafkaQuorumLost',
+      onService(
+        `Check that ZooKeeper is running. ${caution} If it runs, set --zookeeper.server to addresses that this host can reach, or else --assume-quorum.`,
+        "Let this host reach ZooKeeper. Or, if the provider's console shows a healthy cluster, run check once with --assume-quorum.",
+      ),
+    )
+  })
+}
+
+function silentServers({ state }: Observation): readonly TypedFinding[] {
+  const silent = silentZookeeperServers(state)
+  if (silent.length === 0) return []
+  const text = `ZooKeeper has a quorum, but does not answer at ${list(silent)}: one more failure may lose it.`
+  const advice = state.judgement.service.isManaged
+    ? providerAdvice
+    : 'Start ZooKeeper there, or check that this host can reach it.'
+  return [{ kind: 'doubt', severity: 'warning', text, advice, runbook: 'KafkaQuorumNoFailureMargin' }]
+}
+
+/** Sentences for the list "Not known". */
+export function limitsOf(observation: Observation): readonly string[] {
+  const { state, hasSparedBrokers, late, refused } = observation
+  if (!isClusterSeen(state)) return []
+  return [
+    ...hiddenQuorums(observation),
+    hasSparedBrokers &&
+      'Topic configs were not requested. Unless the broker reaches a ZooKeeper quorum, that request blocks one of its threads.',
+    late.length > 0 && `Not read in time: ${factsText(late)}.`,
+    refused.length > 0 && refusedText(refused),
+    mayTurnOutAlive(state) &&
+      'A silent broker still has its session, so only the link from this host may have failed. A longer --timeout distinguishes the two.',
+    isFailoverPending(state) &&
+      'The time of the failure is not known. Countdowns may begin with this check, so a failover can come sooner.',
+    'One check writes nothing and has no history. It misses lost records, flapping, disks that fill up, stalls of idle partitions, and dead brokers without replicas.',
+  ].filter((text) => text !== false)
+}
+
+/** A quorum that `check` cannot ask about has no finding, and the status mentions it only after its first seconds. */
+function hiddenQuorums({ state, zookeeperServers }: Observation): readonly string[] {
+  return quorumDoubts(state, zookeeperServers).flatMap((proof) => {
+    const { isManaged } = state.judgement.service
+    if (proof.doubt !== 'hidden') return []
+    const who = proof.kind === 'zookeeper' ? 'ZooKeeper has' : 'the controllers have'
+    return [
+      `It could not be checked whether ${who} a quorum.${proof.flag === undefined || isManaged ? '' : ` Set ${proof.flag}.`}`,
+    ]
+  })
+}

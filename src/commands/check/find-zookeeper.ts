@@ -1,0 +1,64 @@
+/**
+ * Decides whether `check` may ask for topic configs, and finds ZooKeeper for that purpose.
+ *
+ * Without ZooKeeper's quorum, each such request blocks a thread of a broker (contributing/decisions/0009). The exporter sends one
+ * and remembers that it got no response. `check` remembers nothing, and may be run again and again in an outage. So it
+ * asks only after ZooKeeper itself has shown that it works.
+ */
+import type { Config } from '../../config/config.ts'
+import { parseServerList } from '../../model/facts/configs.ts'
+import { probeResponsesOf } from '../../model/facts/liveness.ts'
+import { isConnectableHost, isLoopback } from '../../collect/net/host.ts'
+import { isZookeeperQuorumLost, type State } from '../../engine/store.ts'
+import { chrootIn } from '../../model/facts/znodes.ts'
+
+export type FoundZookeeper = Pick<Config['zookeeper'], 'servers' | 'chroot'>
+
+/** Whether any broker reads topic configs from ZooKeeper. During a migration, some brokers do and others do not. */
+export function usesZookeeper({ view: { liveness, service } }: State): boolean {
+  return service.hasQuorum && [...probeResponsesOf(liveness?.value).values()].some(({ kraft }) => !kraft)
+}
+
+/** The servers in the brokers' zookeeper.connect, or undefined if no broker has reported a usable list. */
+export function zookeeperOfBrokers({ view: { configs, knownBrokers } }: State): FoundZookeeper | undefined {
+  const found = [...(configs?.value.brokers ?? [])].flatMap(([id, { values }]) => {
+    const setting = values.get('zookeeper.connect') ?? ''
+    const servers = parseServerList(setting)
+    // A remote broker's "localhost" is not this host.
+    const isLocal = isLoopback(knownBrokers.get(id)?.address?.host ?? '')
+    const isUsable = servers.every(({ host }) => isConnectableHost(host) && (isLocal || !isLoopback(host)))
+    const chroot = chrootIn(setting)
+    return isUsable && servers.length > 0 ? [{ servers, chroot }] : []
+  })
+  return found.sort((a, b) => b.servers.length - a.servers.length)[0]
+}
+
+/** `assumesQuorum`: the user vouches for a ZooKeeper that `check` cannot reach. What ZooKeeper says still counts. */
+export function mayBlockBroker(state: State, assumesQuorum: boolean): boolean {
+  const { view, judgement, sources } = state
+  if (!usesZookeeper(state)) return view.liveness === undefined
+  if (isZookeeperQuorumLost(state) || isBrokerCutOff(state)) return true
+  const isWaiting = (name: string): boolean => sources.has(name) && sources.get(name)?.up === undefined
+  if (isWaiting('zookeeper') || isWaiting('znodes')) return true
+  if (judgement.quorums.get('zookeeper')?.available === true && view.znodes?.value.wrongChroot === undefined)
+    return false
+  const servers = [...(view.zookeeper?.value.servers.values() ?? [])]
+  return !assumesQuorum || view.configs === undefined || servers.some(({ state: is }) => is === 'not_serving')
+}
+
+/** A broker that responds, but is not registered, may be cut off from an ensemble that has its quorum. */
+function isBrokerCutOff({ view, judgement }: State): boolean {
+  const registered = view.znodes?.value.brokers
+  if (registered === undefined || view.hasKraftTakenOver) return false
+  return [...judgement.brokers].some(([id, { state }]) => state === 'up' && !registered.has(id))
+}
+
+/**
+ * Whether the brokers' ZooKeeper addresses lead to nothing from here, to another ensemble, or to a load balancer. They
+ * then say nothing about the ensemble, not even its size.
+ */
+export function isMisleading({ view }: State): boolean {
+  const ensemble = view.zookeeper?.value
+  const isSilent = [...(ensemble?.servers.values() ?? [])].every(({ failure }) => failure !== undefined)
+  return isSilent || view.znodes?.value.wrongChroot !== undefined || ensemble?.loadBalancedAddress !== undefined
+}

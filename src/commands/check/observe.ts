@@ -1,0 +1,196 @@
+/**
+ * Watches one cluster for a few seconds, with the exporter's sources and verdicts, and returns the last state. It opens
+ * no port and no file, and runs no source that writes.
+ */
+import { unmatchedLimitText } from '../../answers/advice/limit-text.ts'
+import { RunningSources } from '../../server/running-sources.ts'
+import { clientFilesOf } from '../../config/command-config/java-tools.ts'
+import type { Config } from '../../config/config.ts'
+import { addressText } from '../../model/helpers/address.ts'
+import { systemClock as clock } from '../../model/time/instant.ts'
+import type { FactName } from '../../model/sources.ts'
+import { deadline, unblockedNow } from '../../collect/net/deadline.ts'
+import { Store, type State } from '../../engine/store.ts'
+import { headlineOf } from '../../answers/status/findings.ts'
+import { quorumSuspect } from '../../engine/tracking/faults/unknowns.ts'
+import { unmatchedLimits } from '../../engine/subjects/groups/unmatched-limits.ts'
+import {
+  areBrokersProbed,
+  hasAllFacts,
+  isRefusing,
+  lateFacts,
+  mayTurnOutAlive,
+  unreadTopics,
+  type Baseline,
+} from '../../engine/questions/readiness.ts'
+import {
+  isMisleading,
+  mayBlockBroker,
+  usesZookeeper,
+  zookeeperOfBrokers,
+  type FoundZookeeper,
+} from './find-zookeeper.ts'
+import { Paces } from './paces.ts'
+
+const stepMs = 100
+const retryGrowth = 1.1
+/** On a fast link, every verdict that needs several polls is decided within this time. */
+const settleMs = 8_000
+/** Without --timeout, a check on a fast link stops waiting for late facts if none has arrived for this long. */
+const maxIdleMs = 6_000
+/** Without --timeout, a check ends after this time even if facts are still arriving. */
+const defaultTimeoutMs = 60_000
+/** The shortest silence of all bootstrap servers that counts as an outage. */
+const minSilenceMs = 6_000
+/** A check needs more round trips than this, so a link that takes a larger part of --timeout for one is of no use. */
+const minRoundTrips = 5
+/** Closing matters only for the ZooKeeper session, which otherwise expires by itself. */
+const closeMs = 200
+
+/** The canary writes. Logs and leader epochs tell only what happens next. Consumer lag is expensive, and no verdict. */
+const unusedSources = { canary: false, logs: false, epochs: false, groups: false } as const
+
+export interface ObserveOptions {
+  /** The end of --timeout, on the clock of `performance.now`. Without it, the check ends when facts stop arriving. */
+  readonly until: number | undefined
+  readonly onWait: (facts: readonly FactName[]) => void
+  readonly assumesQuorum: boolean
+  readonly warn: (text: string) => void
+}
+
+export interface Observation {
+  readonly state: State
+  /** The ZooKeeper servers that were asked, as configured or as the brokers list them. */
+  readonly zookeeperServers: readonly string[]
+  /** Topic configs were not requested, because that could have blocked a broker. */
+  readonly hasSparedBrokers: boolean
+  /** See `lateFacts`. */
+  readonly late: readonly FactName[]
+  /** See `isRefusing`. */
+  readonly refused: readonly FactName[]
+  /** The time ran out while a verdict was still open. */
+  readonly isCutShort: boolean
+}
+
+/** Rejects after an internal error, because the state may then lack the fact that caused it. */
+export async function observe(given: Config, options: ObserveOptions): Promise<Observation> {
+  const { until = performance.now() + defaultTimeoutMs, assumesQuorum, warn, onWait } = options
+  const timeoutMs = until - performance.now()
+  const silenceMs = Math.max(minSilenceMs, options.until === undefined ? 0 : timeoutMs / minRoundTrips)
+  const paces = await Paces.measure(given.kafka, silenceMs, timeoutMs)
+  const initial: Config = { ...given, sources: { ...given.sources, ...unusedSources } }
+  const store = new Store({
+    clock,
+    clientFiles: clientFilesOf(given.kafka),
+    bootstrapServers: given.kafka.servers.map(addressText),
+    declaredService: given.kafka.service,
+    brokerRetentionMs: given.kafka.brokerRetentionMs,
+    canaryTopic: given.canary.topic === '' ? undefined : given.canary.topic,
+    groupLimits: given.groups.limits,
+    judgesAlways: true,
+  })
+  const errors: unknown[] = []
+  const mayBlock = (state: State): boolean => mayBlockBroker(state, assumesQuorum)
+  const running = new RunningSources(initial, store, {
+    clock,
+    warn: (message, fields) => warn([message, ...Object.values(fields)].join(': ')),
+    onError: (_, error) => errors.push(error),
+    paceOf: (name) => paces.of(name),
+    onOtherCluster: () => undefined,
+    mayBlockBroker: (state) => mayBlock(state) || isZookeeperNew(state),
+  })
+  store.subscribe((after, before) => running.pollOnChanges(before, after))
+  let found: FoundZookeeper | undefined
+  let baseline: Baseline | undefined
+  const isZookeeperNew = (state: State): boolean =>
+    given.zookeeper.servers.length === 0 &&
+    found === undefined &&
+    usesZookeeper(state) &&
+    zookeeperOfBrokers(state) !== undefined
+
+  const startedAt = unblockedNow()
+  const hasPassed = (ms: number, since: number): boolean => unblockedNow() - since >= ms * paces.link.slowness
+  let arrival = { at: startedAt, late: Infinity, unreadTopics: Infinity }
+  /** The news of an outage does not wait for late facts, which the outage itself may hold up. */
+  const isWaitOver = (state: State, late: readonly FactName[]): boolean => {
+    const owed = { late: late.length, unreadTopics: unreadTopics(state) }
+    const hasArrived = owed.late < arrival.late || owed.unreadTopics < arrival.unreadTopics
+    if (baseline !== undefined && hasArrived) arrival = { at: unblockedNow(), ...owed }
+    if (!hasPassed(settleMs, startedAt) || mayTurnOutAlive(state)) return false
+    if (headlineOf(state).level === 'critical' || quorumSuspect(state).length > 0) return true
+    const mayGiveUp = options.until === undefined || late.every((name) => isRefusing(state, name))
+    return late.length === 0 || (mayGiveUp && hasPassed(maxIdleMs, arrival.at))
+  }
+  let isDone = false
+  let retryAfterMs = 0
+
+  running.start()
+  try {
+    while (performance.now() < until) {
+      await new Promise((resolve) => setTimeout(resolve, stepMs))
+      paces.elapsedMs = unblockedNow() - startedAt
+      store.tick()
+      if (errors.length > 0) throw errors[0]
+      const { state } = store
+      if (isZookeeperNew(state)) {
+        found = zookeeperOfBrokers(state)
+        await running.reconfigure(withZookeeper(initial, found))
+        continue
+      }
+      baseline ??= areBrokersProbed(state) ? state : undefined
+      const progress = { baseline, mayReadTopicConfigs: !mayBlock(state), level: () => headlineOf(state).level }
+      const late = lateFacts(state, progress)
+      isDone = hasAllFacts(state, progress) || isWaitOver(state, late)
+      if (isDone) break
+      onWait(late)
+      if (baseline === undefined || paces.elapsedMs < retryAfterMs) continue
+      // Back off, because a request that fails at once would otherwise be repeated at every step.
+      retryAfterMs = paces.elapsedMs * retryGrowth
+      for (const name of late) running.trigger(name)
+    }
+    const hasSparedBrokers = mayBlock(store.state) && unreadTopics(store.state) > 0
+    // The user did not name these servers, so no finding may blame the user for them.
+    if (found !== undefined && isMisleading(store.state)) await deadline(running.reconfigure(initial), closeMs)
+    const { state } = store
+    const missing = lateFacts(state, { baseline, mayReadTopicConfigs: !hasSparedBrokers })
+    const refused = isDone ? missing.filter((name) => isRefusing(state, name)) : []
+    if (given.sources.groups && given.groups.limits.entries.length > 0) {
+      // The groups are read after the verdict, so that they can neither change it nor delay the news of an outage.
+      const mayRead = isDone && state.judgement.reachable === true && headlineOf(state).level !== 'critical'
+      const readUntil = mayRead ? Math.min(until, performance.now() + maxIdleMs * paces.link.slowness) : 0
+      const withGroups = { ...initial, sources: { ...initial.sources, configs: false, groups: true } }
+      if (mayRead) await deadline(running.reconfigure(withGroups), closeMs)
+      for (const text of await limitWarnings(store, readUntil))
+        warn(`${given.name === undefined ? '' : `clusters.${given.name}: `}group.limits: ${text}`)
+    }
+    return {
+      state,
+      zookeeperServers: (found ?? given.zookeeper).servers.map(addressText),
+      hasSparedBrokers,
+      late: missing.filter((name) => !refused.includes(name)),
+      refused,
+      isCutShort: !isDone,
+    }
+  } finally {
+    await deadline(running.stop(), closeMs)
+  }
+}
+
+async function limitWarnings(store: Store, until: number): Promise<readonly string[]> {
+  while (performance.now() + stepMs < until) {
+    await new Promise((resolve) => setTimeout(resolve, stepMs))
+    store.tick()
+    const unmatched = unmatchedLimits(store.state)
+    if (unmatched !== undefined) return unmatched.map((limit) => `entry ${limit.entry}: ${unmatchedLimitText(limit)}`)
+  }
+  return ['the names were not compared with the cluster, because not all groups were read']
+}
+
+function withZookeeper(config: Config, found: FoundZookeeper | undefined): Config {
+  return {
+    ...config,
+    // Credentials go only to servers that the user has named.
+    zookeeper: { ...config.zookeeper, ...found, kerberosService: undefined, tls: undefined },
+    sources: { ...config.sources, zookeeper: true, sessions: true, znodes: true },
+  }
+}

@@ -1,0 +1,152 @@
+/** Builds the result of `check` from the status and the review of the last state, and decides on the exit code. */
+import type { Config } from '../../config/config.ts'
+import type { State } from '../../engine/store.ts'
+import { exitCodes } from '../../answers/status/exit-codes.ts'
+import { publicFinding, type Finding, type TypedFinding } from '../../answers/status/finding.ts'
+import { fleetStatusOf } from '../../answers/status/fleet.ts'
+import { noticesOf } from '../../answers/status/notice-text.ts'
+import { riskSeverities } from '../../engine/questions/risks/kinds.ts'
+import type { RiskReport } from '../../answers/risks/report.ts'
+import { statusFindings, statusOf } from '../../answers/status/status.ts'
+import type { Status } from '../../answers/status/status-json.ts'
+import { deniedFacts, unreadTopics } from '../../engine/questions/readiness.ts'
+import type { CheckedRisk, CheckResult, FleetCheckResult, PlanOutcome } from './check-json.ts'
+import { finalFindings, isIncomplete, limitsOf, missingFacts } from './doubts.ts'
+import type { Observation } from './observe.ts'
+
+/** The values of --fail-on. Each also fails on everything before it. */
+export const thresholds = ['never', 'critical', 'warning', ...riskSeverities] as const
+
+export type Threshold = (typeof thresholds)[number]
+
+export interface ResultOptions {
+  readonly version: string
+  readonly config: Pick<Config, 'name' | 'labels'>
+  /** Undefined without --fail-on. */
+  readonly failOn: Threshold | undefined
+  readonly plan?: PlanOutcome | undefined
+}
+
+type Headline = Pick<Status, 'level' | 'summary' | 'advice'>
+
+const reaches = (severity: Threshold, threshold: Threshold): boolean =>
+  thresholds.indexOf(severity) <= thresholds.indexOf(threshold)
+
+export function resultOf(observation: Observation, review: RiskReport, options: ResultOptions): CheckResult {
+  const { version, config, failOn, plan } = options
+  const { state } = observation
+  const name = config.labels['kafka_cluster'] ?? config.name
+  const about = { version, name, entry: config.name, changes: [] }
+  const ofStatus = statusFindings(state, about)
+  const status = statusOf(state, about, ofStatus)
+  const findings = finalFindings(ofStatus, observation)
+  const risks = review.risks?.map(({ risk, severity, scope, names, title, effect, fix }): CheckedRisk => {
+    return { risk, severity, scope, names, title, effect, fix }
+  })
+  const headline =
+    doubtHeadline(observation, findings, failOn) ??
+    findingHeadline(findings) ??
+    riskHeadline(review, failOn) ??
+    gapHeadline(state, failOn) ??
+    status
+  return {
+    level: headline.level,
+    summary: headline.summary,
+    advice: headline.advice,
+    exitCode: exitCodeOf(headline.level, findings, options),
+    time: status.time,
+    version,
+    cluster: status.cluster,
+    findings: findings.map(publicFinding),
+    nextSteps: status.nextSteps,
+    nodes: status.nodes,
+    moreNodes: status.moreNodes,
+    partitions: status.partitions,
+    broken: status.broken.map(({ topic, state: is, partitions, count, text }) => {
+      return { topic, state: is, partitions, count, text }
+    }),
+    moreBrokenTopics: status.moreBrokenTopics,
+    margin: status.margin,
+    quorums: status.quorums,
+    migration: status.migration,
+    risks,
+    steps: review.steps,
+    plan,
+    notKnown: [...review.unchecked, ...limitsOf(observation)],
+    late: observation.late,
+    refused: observation.refused,
+    denied: deniedFacts(state),
+  }
+}
+
+/**
+ * If ACLs hide min ISR, the status only warns that writes may be rejected. A gate that tolerates warnings must not pass
+ * on that, or on a warning while facts are late, because it could be an outage.
+ */
+function doubtHeadline(
+  observation: Observation,
+  findings: readonly TypedFinding[],
+  failOn: Threshold | undefined,
+): Headline | undefined {
+  if (failOn !== 'critical' || findings[0]?.severity !== 'warning') return undefined
+  if (isIncomplete(observation)) return findingHeadline([missingFacts(observation)])
+  // The list of findings is limited, so it may have lost this one.
+  const doubt = noticesOf(observation.state, ['min_isr_unread']).find(({ severity }) => severity === 'warning')
+  return doubt && { level: 'unknown', summary: doubt.text, advice: doubt.advice }
+}
+
+function findingHeadline([worst]: readonly Finding[]): Headline | undefined {
+  if (worst === undefined || worst.severity === 'note') return undefined
+  return { level: worst.severity, summary: worst.text, advice: worst.advice }
+}
+
+/** A high risk is always a warning. A lower one is a warning only if --fail-on asks for that. */
+function riskHeadline({ risks = [] }: RiskReport, failOn: Threshold = 'high'): Headline | undefined {
+  const [worst] = risks
+  if (worst === undefined || (worst.severity !== 'high' && !reaches(worst.severity, failOn))) return undefined
+  const loss = worst.oneFailureWould
+  const summary =
+    loss === undefined
+      ? `Serving, but with a ${worst.severity} risk: ${worst.title}.`
+      : `Serving, but one broker failure would ${loss}.`
+  return { level: 'warning', summary, advice: '' }
+}
+
+/** A gate on risks must not pass because the configs that would show them could not be read. */
+function gapHeadline(state: State, failOn: Threshold | undefined): Headline | undefined {
+  if (failOn === undefined || !reaches('high', failOn)) return undefined
+  const { topicConfigs, brokerConfigs, hiddenTopics = 0 } = state.judgement.access
+  const lacksTopics = topicConfigs !== 0 || hiddenTopics > 0 || unreadTopics(state) > 0
+  const lacksBrokers = brokerConfigs !== 0 && reaches('medium', failOn)
+  if (!lacksTopics && !lacksBrokers) return undefined
+  return {
+    level: 'unknown',
+    summary: `Serving, but --fail-on=${failOn} cannot be decided: some configs could not be read.`,
+    advice: '',
+  }
+}
+
+function exitCodeOf(level: Status['level'], findings: readonly Finding[], { failOn, plan }: ResultOptions): number {
+  const isForRisk = !findings.some(({ severity }) => severity === 'warning')
+  const isTolerated =
+    failOn === 'never' || (level === 'warning' && !reaches(isForRisk ? 'high' : 'warning', failOn ?? 'high'))
+  const code = isTolerated ? exitCodes.ok : exitCodes[level]
+  return plan?.state === 'failed' && code !== exitCodes.critical ? exitCodes.unknown : code
+}
+
+export function fleetResultOf(results: readonly CheckResult[], version: string, now: number): FleetCheckResult {
+  const rows = results.map((result) => ({ ...result, name: result.cluster.name ?? '', path: '', result }))
+  const { level, summary, time, clusters: sorted } = fleetStatusOf(rows, version, now)
+  const clusters = sorted.flatMap((row) => rows.find((each) => each === row)?.result ?? [])
+  const [worst] = clusters
+  return {
+    level,
+    summary,
+    advice: level === 'ok' || worst === undefined ? '' : `${worst.cluster.name ?? ''}: ${worst.summary}`,
+    // A tolerated warning must not hide a cluster that is unknown.
+    exitCode: clusters.find(({ exitCode }) => exitCode !== exitCodes.ok)?.exitCode ?? exitCodes.ok,
+    time,
+    version,
+    clusters,
+  }
+}

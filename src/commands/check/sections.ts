@@ -1,0 +1,149 @@
+/** What `check` prints below its verdict: everything, or the part that fits a screen. render.ts lays it out. */
+import { sentence, textOf, unsaid, type Sentence } from '../../answers/advice/sentences.ts'
+import { capitalize, count, fullList, list, truncate } from '../../model/text/text.ts'
+import { adviceSentences, type Finding } from '../../answers/status/finding.ts'
+import { partsOfWhy } from '../../answers/status/status-json.ts'
+import type { CheckedRisk, CheckResult } from './check-json.ts'
+import { refusedText } from './fact-text.ts'
+import { migrationSentences } from '../../answers/status/sections.ts'
+
+export interface Item {
+  readonly text: string
+  /** Further sentences, each on a line of its own. */
+  readonly details?: readonly string[]
+  readonly commands?: readonly string[]
+  readonly properties?: readonly string[]
+}
+
+export interface Section {
+  readonly title: string
+  readonly items: readonly Item[]
+  readonly isNumbered?: boolean
+}
+
+/** The length of a list of topics or servers on one screen. */
+const maxBriefItems = 4
+
+const plain = (text: string): Item => ({ text })
+const hasItems = ({ items }: Section): boolean => items.length > 0
+export const joined = (...sentences: readonly string[]): string => sentences.filter((text) => text !== '').join(' ')
+const problemsOf = ({ findings }: CheckResult) => findings.filter(({ severity }) => severity !== 'note')
+
+export function allSections(result: CheckResult): readonly Section[] {
+  const { findings, nextSteps, risks, steps, notKnown } = result
+  const others = problemsOf(result).filter(({ text }) => text !== result.summary)
+  const notes = findings.filter(({ severity }) => severity === 'note')
+  const explained = (risk: CheckedRisk): Item => ({ text: riskLine(risk), details: [risk.effect, `Fix: ${risk.fix}`] })
+  return [
+    { title: 'Also', items: others.map(({ text, advice }) => plain(joined(text, advice))) },
+    { title: 'Next steps', items: nextSteps.map(({ text, why }) => plain(joined(text, why))), isNumbered: true },
+    ...migrationSections(result),
+    ...affectedSections(result, Infinity),
+    {
+      title: 'Risks',
+      items: risks?.length === 0 ? [plain('None found in what could be read.')] : (risks ?? []).map(explained),
+    },
+    {
+      title: 'Fixes, in this order',
+      items: steps,
+      isNumbered: true,
+    },
+    planSection(result),
+    { title: 'Good to know', items: notes.map(({ text, advice }) => plain(joined(text, advice))) },
+    { title: 'Not known', items: notKnown.map(plain) },
+  ].filter(hasItems)
+}
+
+function migrationSections(result: CheckResult): readonly Section[] {
+  const conditions = result.migrationConditions ?? []
+  return [
+    { title: 'Migration to KRaft', items: migrationSentences(result).map(plain) },
+    {
+      title: 'Conditions for the migration',
+      items: conditions.map(({ text, advice, properties = [] }) => ({ text: joined(text, advice), properties })),
+    },
+  ]
+}
+
+/** Says nothing twice, and in an outage nothing about risks. `width` is the room for the line of a risk. */
+export function briefSections(result: CheckResult, width: number): readonly Section[] {
+  const { level, summary, advice, nextSteps } = result
+  const headline = sentencesOf(result.findings.find(({ text }) => text === summary) ?? { advice })
+  const steps = nextSteps.map(({ text, [partsOfWhy]: parts }) => {
+    const all = [...(parts?.explanations ?? []), ...(parts?.precautions ?? [])]
+    // A command needs the sentences around it, which say when to run it.
+    const hasCommand = all.some(({ withoutCommand }) => withoutCommand !== undefined)
+    return [sentence(text), ...unsaid(hasCommand ? all : (parts?.precautions ?? []), headline)]
+  })
+  const hasNewSteps = unsaid(steps.flat(), headline).length > 0
+  const said = [...headline, ...steps.flat()]
+  const others = problemsOf(result)
+    .filter(({ text }) => text !== summary)
+    .map((other) => joined(other.text, textOf(unsaid(sentencesOf(other), said))))
+  return [
+    { title: 'Also', items: others.map(plain) },
+    { title: 'Next steps', items: hasNewSteps ? steps.map(textOf).map(plain) : [], isNumbered: true },
+    ...migrationSections(result),
+    ...affectedSections(result, maxBriefItems),
+    ...(level === 'critical' ? [] : briefReview(result, width)),
+    planSection(result),
+  ].filter(hasItems)
+}
+
+function sentencesOf(finding: Pick<Finding, 'advice' | typeof adviceSentences>): readonly Sentence[] {
+  return finding[adviceSentences] ?? [sentence(finding.advice)]
+}
+
+function briefReview({ risks = [], steps, late, denied, refused }: CheckResult, width: number): readonly Section[] {
+  const last = steps.findIndex(({ repeatsCheck }) => repeatsCheck)
+  const due = steps
+    .slice(0, last < 0 ? undefined : last + 1)
+    .map((step) => ({ ...step, text: step.summary ?? step.text }))
+  const withheld = fullList(denied.map((name) => name.replaceAll('_', ' ')))
+  return [
+    { title: 'Risks', items: risks.map((risk) => plain(riskLine(risk, width))) },
+    // A late fact could change the fixes and their order.
+    { title: 'Fixes, in this order', items: late.length > 0 ? [] : due, isNumbered: true },
+    {
+      title: 'Not known',
+      items: [
+        denied.length > 0 && `ACLs hide ${withheld}, so risks may be missing.`,
+        refused.length > 0 && refusedText(refused),
+      ]
+        .filter((text) => text !== false)
+        .map(plain),
+    },
+  ]
+}
+
+function affectedSections({ nodes, broken, moreBrokenTopics }: CheckResult, maxItems: number): readonly Section[] {
+  const limited = (lines: readonly string[], noun: string, omitted = 0): readonly Item[] => {
+    const more = Math.max(0, lines.length - maxItems) + omitted
+    return [...lines.slice(0, maxItems), ...(more === 0 ? [] : [`and ${count(more, `more ${noun}`)}`])].map(plain)
+  }
+  const troubled = nodes
+    .flatMap(({ servers }) => servers.filter(({ state }) => state !== 'up'))
+    .map(({ kind, name, address, text }) => {
+      const at = kind === 'broker' && address !== undefined ? ` (${address})` : ''
+      return `${capitalize(name)}${at}: ${text}`
+    })
+  const topics = broken.map(({ topic, partitions, text }) => `${topic} ${partitions}: ${text}`)
+  return [
+    { title: 'Servers that are not up', items: limited(troubled, 'server') },
+    { title: 'Partitions', items: limited(topics, 'topic', moreBrokenTopics) },
+  ]
+}
+
+function planSection({ plan }: CheckResult): Section {
+  const moved = plan?.previousFile === undefined ? '' : `The earlier plan is now ${plan.previousFile}.`
+  return { title: 'Plan', items: plan === undefined ? [] : [plain(joined(plan.text, moved))] }
+}
+
+/** Counts the topics or brokers if their names do not fit. */
+function riskLine({ severity, title, scope, names }: CheckedRisk, width = Infinity): string {
+  const start = `${capitalize(severity)}: ${title}`
+  if (names.length === 0) return `${start}.`
+  const kind = scope === 'broker' ? `broker${names.length === 1 ? '' : 's'} ` : ''
+  const named = `${start}: ${kind}${list(names.map((name) => truncate(name, 250)))}.`
+  return named.length <= width ? named : `${start}: ${count(names.length, scope)}.`
+}

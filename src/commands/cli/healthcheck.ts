@@ -1,0 +1,62 @@
+/**
+ * The container's health check: requests `/-/healthy` where the exporter listens. It asks the running process for the
+ * address, because the configuration on disk may be one that the exporter has rejected or not yet applied.
+ */
+import { readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { addressText } from '../../model/helpers/address.ts'
+import { httpText } from '../../collect/net/http-text.ts'
+import { listenersOf } from './listeners.ts'
+
+const timeoutMs = 4_000
+
+process.exit((await isHealthy()) ? 0 : 1)
+
+async function isHealthy(): Promise<boolean> {
+  const exporter = join(dirname(process.argv[1] ?? ''), 'main.js')
+  // Plain HTTP also does for a port with TLS: only a process that runs its event loop rejects the request.
+  const found = listenersOf(exporter).map((address) => `http://${addressText(address)}`)
+  const origins = found.length > 0 ? found : await configuredOrigins()
+  // All must respond, because a debugger's port does so even while the process hangs.
+  return origins.length > 0 && (await Promise.all(origins.map(responds))).every(Boolean)
+}
+
+/** For a system whose /proc does not show the exporter. Empty if the configuration is invalid. */
+async function configuredOrigins(): Promise<readonly string[]> {
+  const { loadConfig } = await import('../../config/load.ts')
+  const loaded = loadConfig(exporterFlags(), process.env)
+  if (!loaded.ok) {
+    process.stdout.write('no listening exporter was found, and the configuration is invalid\n')
+    return []
+  }
+  const { listen, tls } = loaded.config.web
+  const isWildcard = listen.host === undefined || listen.host === '0.0.0.0' || listen.host === '::'
+  const address = addressText({ host: isWildcard ? '127.0.0.1' : listen.host, port: listen.port })
+  return [`${tls ? 'https' : 'http'}://${address}`]
+}
+
+function responds(origin: string): Promise<boolean> {
+  const signal = AbortSignal.timeout(timeoutMs)
+  // `agent: false` bypasses any HTTP proxy, whose error page would otherwise count as a healthy response.
+  const options = { tls: { rejectUnauthorized: false }, maxBytes: 1_000, signal, agent: false }
+  return httpText(`${origin}/-/healthy`, options).then(
+    // Any response proves that the process is alive, including a 401.
+    () => true,
+    // A server that requires TLS or client certificates resets the connection or sends an alert, which also proves it.
+    (error: unknown) => /^(ECONNRESET|EPROTO|ERR_SSL|HPE_)/.test(String((error as NodeJS.ErrnoException).code)),
+  )
+}
+
+/**
+ * Reads the exporter's flags from the command line of PID 1. In a container, PID 1 is either the exporter or an init
+ * process that has the exporter's command as its last arguments.
+ */
+function exporterFlags(): readonly string[] {
+  try {
+    const command = readFileSync('/proc/1/cmdline', 'utf8').split('\0').slice(0, -1)
+    const program = command.findIndex((word) => word.endsWith('/main.js'))
+    return program < 0 ? [] : command.slice(program + 1)
+  } catch {
+    return []
+  }
+}

@@ -1,0 +1,65 @@
+/**
+ * The `status` command: prints a running exporter's status. It doubles as a Nagios check, which reads the exit code and
+ * the first line.
+ */
+import type { Writable } from 'node:stream'
+import { connectionHelp, connectionOf, defaultUrl, messageOf, parseFlags } from './client.ts'
+import { combinedStatus, fleetText } from './fleet-status.ts'
+import { jsonText, print } from './output.ts'
+import { Target } from './target.ts'
+import { exitCodes } from '../../answers/status/exit-codes.ts'
+import { statusText } from '../../answers/status/text.ts'
+import { withoutControlCharacters } from '../../model/text/text.ts'
+
+const statusHelp = `usage: kafka-ha-exporter status [<flags>] [URL...]
+
+Prints the status page of a running exporter: whether Kafka is serving, and what to do. For several clusters, prints
+one line for each, the worst first.
+
+  URL                  The exporter (default ${defaultUrl}). With several, the worst level counts.
+  --url=URL            The same as URL, for consistency with may-stop.
+  --json               Print the JSON of /api/v1/status instead. The exit code is the same.
+${connectionHelp}
+Exit code, as in Nagios: 0 OK, 1 warning, 2 critical, 3 unknown. Unknown means that the exporter is unreachable or has
+no verdict; Kafka itself may be healthy. With several clusters it is that of the worst: critical, then warning, then
+unknown.
+`
+
+interface Io {
+  readonly out: Writable
+  readonly env: Readonly<Record<string, string | undefined>>
+}
+
+/** Resolves with the exit code after the output is flushed. */
+export async function runStatus(argv: readonly string[], { out, env }: Io): Promise<number> {
+  let text: string
+  let code: number = exitCodes.unknown
+  // Look for --json before parsing the flags, so that a usage error is also printed as JSON.
+  const isJson = argv.includes('--json')
+  try {
+    const { values, positionals } = parseFlags(argv, {
+      url: { type: 'string', multiple: true },
+      json: { type: 'boolean' },
+    })
+    const [address = defaultUrl, ...others] = new Set([...(values.url ?? []), ...positionals])
+    if (values.help === true) {
+      text = statusHelp
+      code = exitCodes.ok
+    } else {
+      const connection = connectionOf(values, env)
+      const status = await (others.length === 0
+        ? new Target(address, connection).status()
+        : combinedStatus([address, ...others].map((each) => new Target(each, connection))))
+      if (isJson) text = jsonText(status)
+      else text = 'clusters' in status ? fleetText(status) : statusText(status)
+      code = exitCodes[status.level]
+    }
+  } catch (error) {
+    const summary = withoutControlCharacters(messageOf(error))
+    text = isJson
+      ? jsonText({ level: 'unknown', summary, advice: '', findings: [] })
+      : `UNKNOWN: ${summary.replaceAll('|', '/')}\n`
+  }
+  await print(out, text)
+  return code
+}

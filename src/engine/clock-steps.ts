@@ -1,0 +1,38 @@
+/** Notices that the system clock was set, and decides how far the times from the state file move with it. */
+import { clockStepMs, type Instant } from '../model/time/instant.ts'
+import type { ClockStep } from '../model/time/time-shift.ts'
+
+/** The time in which no exporter ran. No monotonic clock spans it, so its ends come from the system clock. */
+interface Downtime {
+  readonly writtenAt: number
+  /** The start of this process, by the system clock as it is set now. */
+  readonly startedAt: number
+  /** How far the times from the state file have been moved. */
+  readonly movedMs: number
+}
+
+export class ClockSteps {
+  #downtime: Downtime | undefined
+
+  /** A state file from the future shows that the clock was set back while no exporter ran. */
+  sinceWriting(writtenAt: number, now: Instant): ClockStep | undefined {
+    const byMs = Math.min(0, now.wall - writtenAt)
+    this.#downtime = { writtenAt, startedAt: now.wall, movedMs: byMs }
+    return byMs === 0 ? undefined : { byMs }
+  }
+
+  /**
+   * A step that brings the start of this process closer to the writing of the file corrects a clock that was wrong at
+   * boot. The file's times were right then, so they return to what was written.
+   */
+  between(before: Instant, now: Instant): ClockStep | undefined {
+    const byMs = clockStepMs(before, now)
+    if (byMs === 0) return undefined
+    if (this.#downtime === undefined) return { byMs }
+    const { writtenAt, startedAt, movedMs } = this.#downtime
+    const downMs = startedAt + byMs - writtenAt
+    const isCorrection = downMs >= 0 && downMs < Math.abs(startedAt - writtenAt)
+    this.#downtime = { writtenAt, startedAt: startedAt + byMs, movedMs: isCorrection ? 0 : movedMs + byMs }
+    return isCorrection ? { byMs, restored: { until: writtenAt + movedMs, byMs: -movedMs } } : { byMs }
+  }
+}

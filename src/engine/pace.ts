@@ -1,0 +1,52 @@
+/** Decides how often the sources poll (the pace: calm or alert), and which sources a change triggers immediately. */
+import { factNames, sources, type Change, type FactName } from '../model/sources.ts'
+import type { Topology } from '../model/facts/topology.ts'
+import type { History } from './history.ts'
+
+/**
+ * How long the pace stays at `alert` after a change. This is also the quiet period for the trigger `first_topology`,
+ * which fires when the topology changes after being stable for this long.
+ */
+const alertPaceDurationMs = 60_000
+
+/** The pace depends on changes, not on health: a cluster that stays degraded for days without a change is calm. */
+export function paceMode({ changedAt, sessions, stalls }: History, alertedAt: number, now: number): 'calm' | 'alert' {
+  const { liveness, topology, knownBrokers, quorum } = changedAt
+  const last = Math.max(liveness, topology, knownBrokers, quorum, sessions.changedAt, stalls.changedAt, alertedAt)
+  return now - last < alertPaceDurationMs ? 'alert' : 'calm'
+}
+
+/** The sources that should poll immediately because of what changed between two histories. */
+export function triggered(before: History, after: History): ReadonlySet<FactName> {
+  const changed = (kind: keyof History['changedAt']): boolean => before.changedAt[kind] !== after.changedAt[kind]
+  const due = after.epochHistory?.queries
+  const changes: Readonly<Record<Change, boolean>> = {
+    liveness: changed('liveness'),
+    topology: changed('topology'),
+    first_topology: after.changedAt.topology - before.changedAt.topology >= alertPaceDurationMs,
+    offline_replicas: hasNewOfflineReplicas(before.topology, after.topology),
+    knownBrokers: changed('knownBrokers'),
+    quorum: changed('quorum'),
+    sessions: before.sessions.changedAt !== after.sessions.changedAt,
+    epoch_queries: due !== undefined && due.queries.length > 0 && due !== before.epochHistory?.queries,
+  }
+  const byTable = factNames.filter((name) => sources[name].triggeredBy.some((change) => changes[change]))
+  return new Set([...byTable, ...triggeredByStalls(before, after)])
+}
+
+/** The replicas of a broker that has left the cluster are offline too, so only brokers that stay listed count. */
+export function hasNewOfflineReplicas(before: Topology | undefined, after: Topology | undefined): boolean {
+  if (before === undefined || after === undefined || before.partitions === after.partitions) return false
+  const wasOffline = new Set(before.partitions.offline.values)
+  const isOffline = new Set(after.partitions.offline.values)
+  return after.brokers.some(({ id }) => isOffline.has(id) && !wasOffline.has(id))
+}
+
+/**
+ * A suspected stall is read again at once, until it is confirmed or gone. It does not change the pace of the other
+ * sources, because a pause of one second is common in a busy cluster.
+ */
+function triggeredByStalls({ stalls: before }: History, { stalls: after }: History): readonly FactName[] {
+  if (after.changedAt > before.changedAt) return ['offsets', 'replicas', 'topology']
+  return after.suspectedAt > before.suspectedAt ? ['offsets', 'replicas'] : []
+}

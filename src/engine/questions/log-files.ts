@@ -1,0 +1,26 @@
+/** Decides which of the followed log files the exporter cannot read, or does not keep up with. */
+import type { LogFile, Logs } from '../../model/facts/logs.ts'
+import type { Situation } from '../situation.ts'
+
+/** A smaller lag is normal, because servers keep writing to their logs while the exporter reads them. */
+const minLagBytes = 64 * 1024
+
+export interface FollowedLogs {
+  readonly files: number
+  readonly unread: readonly LogFile[]
+  readonly behind: readonly LogFile[]
+  /** The newest events in these files. */
+  readonly events: Logs['newest']
+}
+
+/** undefined if no logs are followed, or the last poll is too old. */
+export function followedLogs({ view }: Situation): FollowedLogs | undefined {
+  if (view.logs === undefined) return undefined
+  const { files, newest } = view.logs.value
+  return {
+    files: files.length,
+    unread: files.filter(({ up }) => !up),
+    behind: files.filter(({ up, lagBytes }) => up && lagBytes > minLagBytes),
+    events: newest,
+  }
+}

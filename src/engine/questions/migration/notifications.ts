@@ -1,0 +1,43 @@
+/**
+ * Decides whether the active KRaft controller still notifies the brokers in ZooKeeper mode. Any election can end that, by
+ * finalizing the migration, and these brokers show nothing of it. The evidence is the leader's flag, or else its writes.
+ */
+import { freshSince } from '../../../model/refresh.ts'
+import { descriptions, newestDescription } from '../../subjects/quorum/kraft.ts'
+import type { Situation } from '../../situation.ts'
+import { frozenAfterMs } from './memory.ts'
+import { isWriterLeading, migrationOf, type Migration } from './phase.ts'
+
+/** Several missed updates of `/migration`: too few for an alert, but too many for a yes. */
+const pausedAfterMs = 4_000
+
+/** With `takenAt` (`mono` ms), only a write counts that is recent enough for a turn requested at that time. */
+export function notifiesBrokers(migration: Migration, situation: Situation, takenAt: number | undefined): boolean {
+  const { view, history, judgement } = situation
+  const { unchangedMs = 0, advancedAfter = -Infinity } = history.migration.written ?? {}
+  const isCaughtUp = migration.zookeeperLag === 0
+  if (unchangedMs >= pausedAfterMs && !isCaughtUp && judgement.failsOver) return false
+  if (hasLeaderFlag(migration, situation)) return true
+  if (migration.isWriting !== true || isWriterLeading(view, history.migration) === false) return false
+  // With metadata.max.idle.interval.ms=0, a controller has nothing to write.
+  const isIdle = isCaughtUp && unchangedMs >= frozenAfterMs
+  return takenAt === undefined || isIdle || advancedAfter >= freshSince(takenAt)
+}
+
+/** Whether a request for a turn has to read `/migration` twice, to see it advance. */
+export function needsFreshWrite(situation: Situation): boolean {
+  const migration = migrationOf(situation)
+  return migration?.phase === 'hybrid' && !hasLeaderFlag(migration, situation)
+}
+
+function hasLeaderFlag({ controllers }: Migration, { view }: Situation): boolean {
+  if (controllers.some(({ isReady }) => isReady === false)) return false
+  const flagged = controllers.filter(({ isReady }) => isReady)
+  if (flagged.some(({ isLeader }) => isLeader)) return true
+  // Where ACLs hide the leader, it has the flag if every voter has. --kafka.controller may name only some voters.
+  const described = view.quorum && newestDescription(descriptions(view.quorum.value))
+  const listed = [...(view.configs?.value.brokers.values() ?? [])].map(
+    ({ values }) => values.get('controller.quorum.voters')?.split(',').length ?? 0,
+  )
+  return flagged.length >= Math.max(1, controllers.length, described?.voters.length ?? 0, ...listed)
+}

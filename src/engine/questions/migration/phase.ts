@@ -1,0 +1,191 @@
+/** Decides where a migration from ZooKeeper to KRaft stands. The phases are those of Kafka's manual. */
+import { memoize } from '../../../model/helpers/memoize.ts'
+import type { ControllerMigration } from '../../../model/facts/migration.ts'
+import { descriptions, newestDescription } from '../../subjects/quorum/kraft.ts'
+import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
+import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
+import { controllerIdAt } from '../servers/controllers.ts'
+import type { Situation } from '../../situation.ts'
+import {
+  frozenAfterMs,
+  isKraftActive,
+  noMigration,
+  probedControllers,
+  type BrokerMode,
+  type MigrationMemory,
+} from './memory.ts'
+import { isZookeeperWorking } from '../../subjects/quorum/proof.ts'
+
+/** With the value of the active controller's metric ZkMigrationState in each. */
+export const phases = {
+  initial: 'PRE_MIGRATION',
+  metadata_load: 'PRE_MIGRATION',
+  hybrid: 'MIGRATION',
+  dual_write: 'MIGRATION',
+  finalized: 'POST_MIGRATION',
+  rollback: undefined,
+} as const
+
+export type Phase = keyof typeof phases
+
+export interface MigrationController extends ControllerMigration {
+  /** Its node id, or else its address. */
+  readonly name: string
+  /** `isReady` when it last responded. */
+  readonly wasReady: boolean | undefined
+}
+
+export interface Migration {
+  /** undefined if all brokers are in KRaft mode, and nothing shows whether the migration is finalized. */
+  readonly phase: Phase | undefined
+  readonly brokers: Readonly<Record<BrokerMode | 'unknown', readonly number[]>>
+  readonly controllers: readonly MigrationController[]
+  /** The servers that have yet to restart in this phase. */
+  readonly pendingBrokers: readonly number[]
+  readonly pendingControllers: readonly string[]
+  /** In records of the metadata log. The two offsets are read seconds apart, so a few are normal. */
+  readonly zookeeperLag: number | undefined
+  /** Whether the controller's changes reach ZooKeeper. */
+  readonly isWriting: boolean | undefined
+  readonly neededQuorums: readonly QuorumKind[]
+  readonly isRollbackPossible: boolean | undefined
+  readonly readsZnodes: boolean
+  readonly reachesControllers: boolean
+}
+
+type Known = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
+
+/** How long the end of a migration stays on the page. */
+const showFinalizedMs = 600_000
+const showUnknownMs = 86_400_000
+
+/** undefined unless a migration is in progress, or has just ended. */
+export const migrationOf = (known: Known): Migration | undefined =>
+  known.history.migration === noMigration || known.judgement.service.isManaged ? undefined : judgeMigration(known)
+
+const judgeMigration = memoize((known: Known): Migration | undefined => {
+  const { view, history, judgement } = known
+  const memory = history.migration
+  const inMode = (mode: BrokerMode | undefined) =>
+    [...judgement.brokers.keys()].filter((id) => memory.brokers.get(id) === mode).sort((a, b) => a - b)
+  const brokers = {
+    zookeeper: inMode('zookeeper'),
+    migration: inMode('migration'),
+    kraft: inMode('kraft'),
+    unknown: inMode(undefined),
+  }
+  const controllers = probedControllers(view).map((controller): MigrationController => {
+    const { address, id = controllerIdAt(known, address) } = controller
+    return { ...controller, id, name: String(id ?? address), wasReady: memory.controllers.get(address) }
+  })
+  const zookeeperLag = lagOfZookeeper(known)
+  const isWriting = judgeWriting(known, zookeeperLag)
+  const phase = phaseOf(known, { brokers, controllers, isWriting })
+  if (phase === 'none') return undefined
+  const flagged = controllers.filter(({ wasReady }) => wasReady !== false).map(({ name }) => name)
+  const notOnKraft = [...brokers.zookeeper, ...brokers.migration, ...brokers.unknown]
+  const pending = {
+    initial: [...brokers.zookeeper, ...brokers.unknown],
+    metadata_load: [],
+    rollback: brokers.migration,
+  }
+  const isOnZookeeper = phase === 'initial' || phase === 'rollback'
+  const pendingControllers = phase === 'dual_write' || phase === 'finalized' ? flagged : []
+  const needsZookeeper = phase !== 'finalized' || notOnKraft.length + pendingControllers.length > 0
+  // A controller without the flag may have led while the exporter was not looking.
+  const areAllFlagged = controllers.length > 0 && controllers.every(({ wasReady }) => wasReady === true)
+  const isZookeeperProven = isZookeeperWorking(known)
+  const isCopyCurrent = view.znodes === undefined ? areAllFlagged && isZookeeperProven : isWriting
+  const isCopyIntact =
+    memory.hadLeftover !== true && memory.hasLostTopics !== true && view.znodes?.value.controller?.kraft !== false
+  return {
+    phase,
+    brokers,
+    controllers,
+    pendingBrokers: (isOnZookeeper || phase === 'metadata_load' ? pending[phase] : notOnKraft).toSorted(
+      (a, b) => a - b,
+    ),
+    pendingControllers,
+    zookeeperLag: phase === 'hybrid' || phase === 'dual_write' ? zookeeperLag : undefined,
+    isWriting,
+    neededQuorums: isOnZookeeper ? ['zookeeper'] : needsZookeeper ? ['zookeeper', 'kraft'] : ['kraft'],
+    isRollbackPossible:
+      phase === 'finalized'
+        ? false
+        : isOnZookeeper || (isCopyIntact && (phase === 'metadata_load' || isCopyCurrent === true)) || undefined,
+    readsZnodes: view.znodes?.value.migration !== undefined,
+    reachesControllers: controllers.some(({ isReady }) => isReady !== undefined),
+  }
+})
+
+function phaseOf(
+  { at, view, history: { migration: memory } }: Known,
+  { brokers, controllers, isWriting }: Pick<Migration, 'brokers' | 'controllers' | 'isWriting'>,
+): Phase | 'none' | undefined {
+  const znode = view.znodes?.value.migration
+  const offset = znode?.state === 'present' ? znode.offset : undefined
+  const isAnyReady = controllers.some(({ isReady }) => isReady)
+  if (!isKraftActive(view, memory.brokers)) {
+    const isAfterTakeover =
+      (memory.stage === 'rolled_back' && !(isAnyReady && offset === -1)) ||
+      ((offset ?? -1) >= 0 && !isAnyReady && memory.isEnabling !== true)
+    if (brokers.migration.length > 0) return isAfterTakeover ? 'rollback' : 'initial'
+    return isAnyReady && brokers.zookeeper.length > 0 ? 'initial' : 'none'
+  }
+  const hasZookeeperBrokers = brokers.zookeeper.length + brokers.migration.length > 0
+  const quietMs = at.mono - (memory.seenAt ?? -Infinity)
+  if (memory.stage === 'finalized') return hasZookeeperBrokers || quietMs < showFinalizedMs ? 'finalized' : 'none'
+  if (hasZookeeperBrokers) return offset === -1 ? 'metadata_load' : 'hybrid'
+  // No broker's mode is known yet, as at the exporter's start.
+  if (brokers.kraft.length === 0) return 'none'
+  if (
+    isWriting === true ||
+    isWriterLeading(view, memory) === true ||
+    (controllers.some(({ wasReady }) => wasReady) &&
+      (isWriting !== false || controllers.every(({ wasReady }) => wasReady)))
+  )
+    return 'dual_write'
+  return quietMs < showUnknownMs ? undefined : 'none'
+}
+
+/** Whether the controller that last wrote `/migration` still leads. Only an election can finalize the migration. */
+export function isWriterLeading({ quorum }: Known['view'], { written }: MigrationMemory): boolean | undefined {
+  const described = quorum && newestDescription(descriptions(quorum.value))
+  if (described === undefined || written === undefined) return undefined
+  return described.leaderEpoch === written.kraftEpoch
+}
+
+/** With ZooKeeper down, its last offset still holds. */
+function lagOfZookeeper({ view, history }: Known): number | undefined {
+  const { offset = -1, unchangedMs = 0 } = history.migration.written ?? {}
+  const described = view.quorum && newestDescription(descriptions(view.quorum.value))
+  if (described === undefined || offset < 0 || (view.znodes === undefined && !history.quorums.lost.has('zookeeper')))
+    return undefined
+  // An offset that stays beyond the end of the metadata log is from an earlier attempt.
+  if (offset > described.highWatermark && unchangedMs > 0) return undefined
+  return Math.max(0, described.highWatermark - 1 - offset)
+}
+
+function judgeWriting({ view, history }: Known, lag: number | undefined): boolean | undefined {
+  const { written } = history.migration
+  if (written === undefined) return undefined
+  // Without metadata.max.idle.interval.ms, an idle controller appends nothing.
+  if (lag === 0) return true
+  if (written.unchangedMs >= frozenAfterMs) return false
+  // ZooKeeper may be switched off seconds after the election that has finalized the migration.
+  if (view.znodes === undefined && isWriterLeading(view, history.migration) === false) return undefined
+  return written.advancedAfter !== undefined || undefined
+}
+
+/** Whether the quorum's servers have to keep running, for failover or for a migration. */
+export function isQuorumNeeded(known: Known, kind: QuorumKind): boolean {
+  const migration = migrationOf(known)
+  return decidesFailover(known, kind) || (migration?.phase !== undefined && migration.neededQuorums.includes(kind))
+}
+
+/** With its chroot. Brokers in KRaft mode no longer have the setting. */
+export function zookeeperConnectOf({ view }: Known): string | undefined {
+  return [...(view.configs?.value.brokers.values() ?? [])]
+    .map(({ values }) => values.get('zookeeper.connect'))
+    .find(Boolean)
+}

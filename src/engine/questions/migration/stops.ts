@@ -1,0 +1,148 @@
+/** The premise of may-stop that a stop does no harm to a migration. A broker's new config is unknown, so each phase assumes the manual's next step. */
+import { quorumProofs } from '../../subjects/quorum/proof.ts'
+import type { Evidence, Objection, Question } from '../what-if/objections.ts'
+import { frozenAfterMs } from './memory.ts'
+import { notifiesBrokers } from './notifications.ts'
+import { migrationOf, type Migration } from './phase.ts'
+import {
+  hasLeftover,
+  migrationProblems,
+  problemsOfMigration,
+  type MigrationProblem,
+  type MigrationProblemName,
+  type Row,
+} from './problems.ts'
+import { canHarm, compareSettings } from './settings.ts'
+
+/** A fact that decides on the stop, and that the exporter does not see. */
+export type UncheckedFact = 'znode' | 'epoch' | 'flags' | 'zookeeper' | 'finalization'
+
+/** What an objection of this premise is about. */
+export type MigrationObstacle = MigrationProblemName | UncheckedFact | 'loading'
+
+const refused = (migration: MigrationObstacle): Objection => ({ cause: 'migration', migration })
+const unchecked = (migration: MigrationObstacle): Objection => ({ cause: 'migration_unchecked', migration })
+
+/** undefined without a migration. */
+export function keepsMigrationSafe(question: Question): Evidence | undefined {
+  const migration = migrationOf(question.situation)
+  const problems = problemsOfMigration(question.situation)
+  const isAnyRepair = problems.some((problem) => isRepair(problem, question))
+  // The repair of one reason for a stuck migration must not wait for that of another.
+  const blocking = problems.filter(
+    (problem) => forbids(problem, question) && !(isAnyRepair && migrationProblems[problem.name].impact === 'stuck'),
+  )
+  const objections =
+    blocking.length > 0
+      ? blocking.map(({ name }) => (migrationProblems[name].impact === 'unsafe' ? refused(name) : unchecked(name)))
+      : byPhase(migration, problems, question)
+  if (migration === undefined) return objections.length === 0 ? undefined : { objections }
+  return beginsUncompared(migration, question)
+    ? { objections, assumption: 'controller_settings_unread' }
+    : { objections }
+}
+
+/** Whether this restart begins the migration, while a controller may lack a setting that protects data. */
+function beginsUncompared(
+  { phase, brokers: { zookeeper } }: Migration,
+  { situation, running, held }: Question,
+): boolean {
+  if (phase !== 'initial' || !zookeeper.some((id) => running.has(id))) return false
+  if (!zookeeper.every((id) => running.has(id) || held.brokers.has(id))) return false
+  const { isComplete, needed } = compareSettings(situation)
+  return !isComplete && needed.some(({ key }) => canHarm(key))
+}
+
+function isRepair(
+  { brokers = [], controllers = [] }: MigrationProblem,
+  { running, stop, situation }: Question,
+): boolean {
+  if (stop.controllers.size === 0) return running.size === 1 && brokers.some((id) => running.has(id))
+  const named = migrationOf(situation)?.controllers.filter(({ name }) => controllers.includes(name)) ?? []
+  return (
+    running.size === 0 &&
+    [...stop.controllers].every((stopping) =>
+      named.some(({ name, address }) => stopping === name || stopping === address),
+    )
+  )
+}
+
+function forbids(problem: MigrationProblem, question: Question): boolean {
+  const row: Row = migrationProblems[problem.name]
+  const stopping = { brokers: question.running, controllers: question.stop.controllers }
+  return row.forbids.some((kind) => stopping[kind].size > 0) && !isRepair(problem, question)
+}
+
+function byPhase(
+  migration: Migration | undefined,
+  problems: readonly MigrationProblem[],
+  question: Question,
+): readonly Objection[] {
+  const { running, stop } = question
+  if (migration?.phase === 'metadata_load') return [refused('loading')]
+  return [
+    migration && running.size > 0 ? ofBrokers(migration, question) : undefined,
+    migration && stop.controllers.size > 0 ? ofControllers(migration, problems, question) : undefined,
+    stop.zookeepers.size > 0 && migration?.phase === undefined ? ofZookeeper(question) : undefined,
+  ].filter((objection) => objection !== undefined)
+}
+
+function ofBrokers(migration: Migration, { situation, running, held, takenAt }: Question): Objection | undefined {
+  const { phase, brokers, readsZnodes, reachesControllers, isWriting, controllers } = migration
+  const { view, history } = situation
+  // may-stop lists this as the cost of the restart that the next steps recommend.
+  if (phase === 'finalized' && [...brokers.migration, ...brokers.zookeeper].some((id) => running.has(id)))
+    return { cause: 'migration_repair' }
+  if (phase === 'hybrid') {
+    // The controller notifies brokers in ZooKeeper mode only after it has written to ZooKeeper.
+    if (isWriting === false) return unchecked('zookeeper_not_written')
+    return brokers.migration.length === 0 || notifiesBrokers(migration, situation, takenAt)
+      ? undefined
+      : unchecked('flags')
+  }
+  if (phase !== 'initial' && phase !== 'rollback') return undefined
+  const goesForward = brokers.zookeeper.some((id) => running.has(id))
+  if (goesForward && hasLeftover(situation)) return refused('leftover_znode')
+  const znode = view.znodes?.value.migration
+  // Without its memory, the exporter cannot distinguish a rollback from controllers that it does not reach.
+  if (phase === 'rollback' || (!goesForward && !reachesControllers && znode?.state !== 'present')) {
+    const isKnown = view.znodes?.value.controllerEpoch !== undefined && (history.migration.kraftEpoch ?? -1) >= 0
+    return isKnown ? undefined : unchecked('epoch')
+  }
+  // The migration begins by itself once the last broker has registered.
+  if (!brokers.zookeeper.every((id) => running.has(id) || held.brokers.has(id))) return undefined
+  if (goesForward && compareSettings(situation).harmful.length > 0) return unchecked('controller_settings')
+  if (!readsZnodes) return unchecked('znode')
+  return goesForward && znode?.state === 'absent' && controllers.some(({ isReady }) => isReady)
+    ? unchecked('znode_unusable')
+    : undefined
+}
+
+function ofControllers(
+  migration: Migration,
+  problems: readonly MigrationProblem[],
+  question: Question,
+): Objection | undefined {
+  const { phase, controllers } = migration
+  const { situation, stop } = question
+  const isAvailable = situation.judgement.quorums.get('zookeeper')?.available
+  if (phase === undefined && isAvailable !== true && migration.isWriting !== false) return unchecked('zookeeper')
+  if (phase !== 'hybrid' && phase !== 'dual_write') return undefined
+  // An election can make the controller without the flag the leader, which finalizes the migration.
+  const unready = problems.find(({ name }) => name === 'controller_not_ready')
+  if (unready !== undefined) return isRepair(unready, question) ? undefined : refused(unready.name)
+  const hasNoFlag = (stopping: string): boolean =>
+    controllers.some(({ name, address, isReady }) => isReady === false && [name, address].includes(stopping))
+  if ([...stop.controllers].every(hasNoFlag)) return undefined
+  const isProven = quorumProofs(situation).some(({ kind, state }) => kind === 'zookeeper' && state === 'proven')
+  if (isAvailable === false) return refused('zookeeper_lost')
+  return isAvailable === true || isProven ? undefined : unchecked('zookeeper')
+}
+
+/** Right after the exporter's start, it has not seen yet whether the controller still writes to ZooKeeper. */
+function ofZookeeper({ situation: { view, history } }: Question): Objection | undefined {
+  const { stage, written } = history.migration
+  const isOpen =
+    stage === 'taken_over' && view.znodes !== undefined && (written?.unchangedMs ?? Infinity) < frozenAfterMs
+  return isOpen ? unchecked('finalization') : undefined
+}

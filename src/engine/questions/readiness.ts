@@ -1,0 +1,240 @@
+/**
+ * Decides when `check` has its facts. Many verdicts need two polls or a few seconds, so it goes on while one of them is
+ * still open. It stops early only if more time would not change the answer.
+ */
+import { advertisersOf, probeResponsesOf } from '../../model/facts/liveness.ts'
+import { factNames, sources as sourceTable, type FactName } from '../../model/sources.ts'
+import { unseenFailureOf } from '../subjects/brokers/brokers.ts'
+import { metadataFetchOf } from '../subjects/brokers/fetches.ts'
+import type { Severity, Watched } from '../tracking/faults/fault.ts'
+import { isClusterSeen } from '../tracking/faults/unknowns.ts'
+import { areLogEndsWithheld } from '../subjects/partitions/stalled-writes.ts'
+import { quorumProofs } from '../subjects/quorum/proof.ts'
+import { migrationOf } from './migration/phase.ts'
+
+/** A slow link or a busy host causes these failures too, so a later attempt may succeed. */
+const slowFailures: ReadonlySet<string | undefined> = new Set(['timeout', 'hung', 'deadline'])
+
+/** The server has responded, and would respond the same again. */
+const refusals: ReadonlySet<string> = new Set(['auth', 'protocol'])
+
+/** A source that has failed this often has had a poll that began after all brokers were probed. */
+const failuresToGiveUp = 2
+
+/** The state at the moment from which the sources knew all brokers. Earlier polls may have covered only some. */
+export type Baseline = Pick<Watched, 'at' | 'sources'>
+
+export interface Progress {
+  readonly baseline: Baseline | undefined
+  readonly mayReadTopicConfigs: boolean
+  /** The level of the status. */
+  readonly level: () => Severity | 'ok'
+}
+
+/** Whether the metadata has arrived, and each broker in it has been probed. */
+export function areBrokersProbed({ view, judgement }: Watched): boolean {
+  if (judgement.reachable !== true) return false
+  if (view.topology === undefined) return false
+  const unprobed = [...judgement.brokers.values()].some((broker) => broker.state === 'unknown' && !broker.unseen)
+  return !unprobed || judgement.addresses.length > 0
+}
+
+/** The sources that have neither reported nor clearly failed since the baseline. */
+function pendingSources({ view, sources }: Watched, baseline: Baseline): readonly FactName[] {
+  return factNames.filter((name) => {
+    const status = sources.get(name)
+    if (status === undefined || name === 'liveness') return false
+    if ((view[name]?.at.mono ?? -Infinity) >= baseline.at.mono) return false
+    return status.failures < (baseline.sources.get(name)?.failures ?? 0) + failuresToGiveUp
+  })
+}
+
+/** The number of topics whose configs were neither read nor denied. */
+export function unreadTopics({ view, sources }: Watched): number {
+  if (!sources.has('configs')) return 0
+  const configs = view.configs?.value
+  const topics = view.topology?.value.partitions.layout.topics ?? []
+  return topics.filter(({ name }) => !configs?.topics.has(name) && !configs?.deniedTopics.has(name)).length
+}
+
+/**
+ * The sources that still owe a fact which could change the verdict. A fact that the cluster denies or does not offer is
+ * not late, and neither is one that only a server which is down could give.
+ */
+export function lateFacts(state: Watched, progress: Omit<Progress, 'level'>): readonly FactName[] {
+  const { baseline, mayReadTopicConfigs } = progress
+  const { view, history, judgement, sources, bootstrapServers } = state
+  if (!isClusterSeen(state))
+    return bootstrapServers.every((address) => history.liveness?.targets.has(address)) ? [] : ['liveness']
+  if (sources.get('topology')?.overLimit !== undefined) return []
+  if (baseline === undefined) return [view.topology === undefined ? 'topology' : 'liveness']
+  const pending = pendingSources(state, baseline)
+  const running = [...judgement.brokers].flatMap(([id, { state: is }]) => (is === 'up' ? [id] : []))
+  return factNames.filter((name) => {
+    const status = sources.get(name)
+    if (status === undefined || name === 'liveness') return false
+    if (status.up === undefined) return true
+    const reasons = status.errors.map(({ reason }) => reason)
+    if (sourceTable[name].readsFrom === 'ZooKeeper') {
+      // An ensemble without a known quorum is a finding of its own. ZooKeeper refuses by closing the connection.
+      if (view.zookeeper !== undefined && judgement.quorums.get('zookeeper')?.available !== true) return false
+      const isSlow =
+        name === 'znodes' && view.znodes === undefined && reasons.some((reason) => slowFailures.has(reason))
+      return pending.includes(name) || isSlow
+    }
+    if (pending.includes(name)) return true
+    if (running.length === 0) return false
+    if (name === 'offsets') {
+      if (isRefusalOpen(state) && (judgement.leaderless ?? 0) === 0) return true
+      if (judgement.stalls === undefined && areOnlyUnseenUnread(state)) return false
+      const hasAskedLeader = view.offsets !== undefined || reasons.length > 0
+      return hasAskedLeader && judgement.stalls === undefined && !areLogEndsWithheld(state)
+    }
+    const hasAskedForConfigs = name === 'configs' && (status.sent.get('DescribeConfigs') ?? 0) > 0
+    if (hasAskedForConfigs && mayReadTopicConfigs && unreadTopics(state) > 0) return true
+    const isComplete =
+      name === 'configs' || name === 'disks'
+        ? running.every((id) => view[name]?.value.brokers.has(id))
+        : view[name] !== undefined
+    return !isComplete && reasons.some((reason) => !refusals.has(reason))
+  })
+}
+
+/** Whether a source keeps getting errors or closed connections, and no timeout. Proxies and managed services refuse so. */
+export function isRefusing({ sources }: Watched, name: FactName): boolean {
+  const errors = sources.get(name)?.errors ?? []
+  return (
+    sourceTable[name].neededBecause === undefined &&
+    errors.every(({ reason }) => refusals.has(reason) || reason === 'closed') &&
+    errors.some(({ reason, count }) => reason !== 'auth' && count >= failuresToGiveUp)
+  )
+}
+
+export type Denied = 'topics' | 'topic_configs' | 'broker_configs' | 'reassignments'
+
+export function deniedFacts({ judgement: { access } }: Watched): readonly Denied[] {
+  const counts = [
+    ['topics', access.hiddenTopics],
+    ['topic_configs', access.topicConfigs],
+    ['broker_configs', access.brokerConfigs],
+    ['reassignments', access.reassignments],
+  ] as const
+  return counts.flatMap(([name, number = 0]) => (number > 0 ? [name] : []))
+}
+
+/** Kafka lists no topic to a user without ACLs, which looks like an empty cluster. */
+export function areAllTopicsHidden({ view }: Watched): boolean {
+  const topology = view.topology?.value
+  return topology?.partitions.leader.length === 0 && topology.deniedTopics.length > 0
+}
+
+export function hasAllFacts(state: Watched, progress: Progress): boolean {
+  const late = lateFacts(state, progress)
+  if (state.judgement.reachable === false) return late.length === 0 && isAccessFailureFinal(state)
+  if (progress.baseline === undefined || late.length > 0 || isQuorumOpen(state) || mayTurnOutAlive(state)) return false
+  if (mayBeBootstrapServer(state, progress.baseline)) return false
+  const { judgement } = state
+  // Whether the other leaders' writes wait for a broker that does not respond.
+  if ([...judgement.brokers.values()].some(unseenFailureOf) && isStallSuspected(state)) return false
+  // More time neither grants ACLs nor makes advertised addresses reachable.
+  if (areAllTopicsHidden(state)) return true
+  if ([...judgement.brokers.values()].some(({ state: is }) => is === 'unknown')) return true
+  const level = progress.level()
+  if (level === 'critical') return true
+  return level !== 'unknown' && !isStallSuspected(state)
+}
+
+/** Ends after the first rejection, because repeated logins with a wrong password can lock the account. */
+function isAccessFailureFinal(state: Watched): boolean {
+  // In a total outage, ZooKeeper knows which broker has to start first.
+  const isReadingIsrs =
+    state.judgement.quorums.get('zookeeper')?.available === true &&
+    state.view.znodes?.value.brokers?.size === 0 &&
+    state.view.znodes.value.isrs === undefined
+  const haveAllPolled = [...state.sources.values()].every(({ up }) => up !== undefined)
+  return haveAllPolled && !isZookeeperOpen(state) && !isReadingIsrs
+}
+
+function isQuorumOpen(state: Watched): boolean {
+  const isKraftOpen = quorumProofs(state).some(
+    (proof) =>
+      proof.kind === 'kraft' &&
+      proof.state === 'unknown' &&
+      state.sources.has('quorum') &&
+      !proof.isSuspect &&
+      proof.cause !== 'refused' &&
+      proof.cause !== 'no_fetch_times',
+  )
+  return isKraftOpen || areControllersUnprobed(state) || isKraftLeaderBehind(state) || isZookeeperOpen(state)
+}
+
+/** The controllers of a migration are probed only once the brokers' configs have named them. */
+function areControllersUnprobed(state: Watched): boolean {
+  const areNamed = [...(state.view.configs?.value.brokers.values() ?? [])].some(({ values }) => values.size > 0)
+  const controllers = migrationOf(state)?.controllers
+  if (controllers?.some(({ areSettingsPending }) => areSettingsPending) === true) return true
+  return areNamed && controllers?.length === 0 && state.sources.has('quorum')
+}
+
+/** For a few seconds after controllers have died, their leader still counts them, and still leads without a majority. */
+function isKraftLeaderBehind({ view, judgement }: Watched): boolean {
+  const { available, servingVoters, configuredVoters, majority = 0 } = judgement.quorums.get('kraft') ?? {}
+  if (available === false || servingVoters === undefined || configuredVoters === undefined) return false
+  const silent = [...(view.quorum?.value.controllers.values() ?? [])].filter(({ kind }) => kind === 'silent')
+  return servingVoters < majority || servingVoters + silent.length > configuredVoters
+}
+
+/** Servers that respond without a leader are electing one or have lost the quorum. Only time tells which. */
+function isZookeeperOpen({ view, judgement, sources }: Watched): boolean {
+  if (!sources.has('zookeeper') || judgement.quorums.get('zookeeper')?.available !== undefined) return false
+  const ensemble = view.zookeeper?.value
+  if (ensemble === undefined) return true
+  return ensemble.addresses.some((address) => {
+    const failure = ensemble.servers.get(address)?.failure
+    return failure === undefined || slowFailures.has(failure.reason)
+  })
+}
+
+/** A broker has denied leading a partition. Only a later poll tells a leader transfer from an offline partition. */
+function isRefusalOpen({ view }: Watched): boolean {
+  return (view.offsets?.value.refusedSince?.size ?? 0) > 0
+}
+
+/** Records were still uncommitted at the end of the latest poll. Only a later poll tells whether that is a stall. */
+function isStallSuspected({ history }: Watched): boolean {
+  return history.stalls.backlogs.length > 0
+}
+
+/** Whether a silent broker may yet prove to be running. It would then be only this host that cannot reach it. */
+export function mayTurnOutAlive({ view, history, judgement }: Watched): boolean {
+  return [...history.unseen.silences].some(([id, { isProvenAlive, isPortClosed }]) => {
+    if (isProvenAlive) return false
+    // Within seconds, a KRaft broker either fetches the metadata log again or counts as stopped.
+    if (history.coordinator === 'kraft') return metadataFetchOf(view, id) === 'fetching'
+    // A ZooKeeper session is renewed or expires. A process that has exited has closed its connection to ZooKeeper, too.
+    const session = judgement.sessions.get(id)
+    const isDown = judgement.brokers.get(id)?.state === 'down'
+    return isDown && session !== undefined && (!isPortClosed || session.server !== undefined)
+  })
+}
+
+/** Covers the next probe of each address, which asks for the broker's id. */
+const identifyMs = 2_500
+
+/** A broker without an address may be the one that responds at an address which no broker advertises. */
+function mayBeBootstrapServer(
+  { view: { knownBrokers }, history, judgement, at }: Watched,
+  baseline: Baseline,
+): boolean {
+  const isAnyUnprobed = [...judgement.brokers.values()].some(
+    (broker) => broker.state === 'down' && broker.reason === undefined,
+  )
+  if (!isAnyUnprobed || at.mono - baseline.at.mono >= identifyMs) return false
+  return [...probeResponsesOf(history.liveness)].some(
+    ([address, { brokerId }]) => brokerId === undefined && !advertisersOf(knownBrokers).has(address),
+  )
+}
+
+function areOnlyUnseenUnread({ history: { stalls }, judgement }: Watched): boolean {
+  return stalls.unread.length > 0 && stalls.unread.every(({ leader }) => unseenFailureOf(judgement.brokers.get(leader)))
+}

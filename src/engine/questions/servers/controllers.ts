@@ -1,0 +1,82 @@
+/**
+ * Relates the voters of a KRaft quorum, which Kafka knows by node id, to the addresses at which the exporter queries
+ * controllers, and to the brokers that run in the same process (combined nodes).
+ */
+import { addressText, parseAddressText } from '../../../model/helpers/address.ts'
+import type { Situation } from '../../situation.ts'
+import { quorumServers } from './quorum-servers.ts'
+
+type Known = Pick<Situation, 'view' | 'history'>
+
+export interface KraftVoter {
+  readonly id: number
+  /** The `host:port` of its listener, which Kafka reports from 3.9 on. */
+  readonly address: string | undefined
+  /** Without an address, a combined node has the host of its broker. Empty if the host is not known. */
+  readonly host: string
+  /** Node ids are unique, so a voter and a broker with the same id are one process. */
+  readonly isCombined: boolean
+}
+
+/** The last known voters. undefined if the quorum has never been described. */
+export function kraftVoters({ view, history }: Known): readonly KraftVoter[] | undefined {
+  const { voters, last } = history.quorums.kraft ?? {}
+  return voters?.map((id) => {
+    const listener = last?.addresses?.get(id)
+    const broker = view.knownBrokers.get(id)
+    const host = (listener ?? broker?.address)?.host ?? ''
+    return { id, address: listener && addressText(listener), host, isCombined: broker !== undefined }
+  })
+}
+
+/** The ids of the voters, if all of them are combined nodes. */
+export function combinedVoters(known: Known): readonly number[] | undefined {
+  const voters = (known.history.mode === 'kraft' ? kraftVoters(known) : undefined) ?? []
+  return voters.length > 0 && voters.every(({ isCombined }) => isCombined) ? voters.map(({ id }) => id) : undefined
+}
+
+/** Whether one process is the only broker and the only controller. */
+export function isSingleNode(known: Known): boolean {
+  return known.view.knownBrokers.size === 1 && combinedVoters(known)?.length === 1
+}
+
+/**
+ * The node id of the controller that the exporter queries at this address. If neither the quorum nor a broker's
+ * controller.quorum.voters has that address, the host identifies the controller, provided that no other voter and no
+ * other queried address has the same host.
+ */
+export function controllerIdAt(known: Known, address: string): number | undefined {
+  const voters = kraftVoters(known) ?? []
+  const listening = voters.find((voter) => voter.address === address)
+  if (listening !== undefined) return listening.id
+  const { host } = parseAddressText(address)
+  const onHost = voters.filter((voter) => voter.host === host)
+  const queriedOnHost = quorumServers(known, 'kraft').filter((server) => server.host === host)
+  const isUnambiguous = onHost.length === 1 && queriedOnHost.length === 1
+  return (isUnambiguous ? onHost[0] : configuredVoterAt(known, voters, address))?.id
+}
+
+/** Before Kafka 3.9, only controller.quorum.voters (`1@host:9093,...`) relates the voters' ids to their addresses. */
+function configuredVoterAt({ view }: Known, voters: readonly KraftVoter[], address: string): KraftVoter | undefined {
+  const entries = [...(view.configs?.value.brokers.values() ?? [])].flatMap(({ values }) =>
+    (values.get('controller.quorum.voters') ?? '').split(',').map((entry) => entry.trim()),
+  )
+  return voters.find(({ id }) => entries.includes(`${id}@${address}`))
+}
+
+/** Whether the controller at this address is known to run in the process of a broker. */
+export function isCombinedController(known: Known, address: string): boolean {
+  const combined = (kraftVoters(known) ?? []).filter(({ isCombined }) => isCombined)
+  if (combined.length === 0) return false
+  if (combinedVoters(known) !== undefined) return true
+  const nodeId = controllerIdAt(known, address)
+  return combined.some(({ id }) => id === nodeId)
+}
+
+/** What `kafka-storage.sh format` has to be given for a new disk. undefined with ZooKeeper, which needs no formatting. */
+export function storageFormat({
+  history,
+}: Known): { readonly clusterId: string | undefined; readonly isDynamic: boolean } | undefined {
+  if (history.mode !== 'kraft') return undefined
+  return { clusterId: history.topology?.clusterId, isDynamic: history.quorums.kraft?.last?.isDynamic === true }
+}

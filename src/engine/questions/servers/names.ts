@@ -1,0 +1,112 @@
+/** Lists the servers of the cluster with every name that each has, and decides whether that list is complete. */
+import type { SourceStatus } from '../../../model/source-status.ts'
+import type { Server } from '../../subjects/quorum/metadata-mode.ts'
+import type { Situation } from '../../situation.ts'
+import { kraftVoters } from './controllers.ts'
+import { quorumServers } from './quorum-servers.ts'
+import { probedControllers } from '../migration/memory.ts'
+import { parseAddressText } from '../../../model/helpers/address.ts'
+
+type Known = Situation & { readonly sources: ReadonlyMap<string, SourceStatus> }
+
+/** `id` is a node id. A ZooKeeper server, or a controller that is known only by its address, has `host:port` instead. */
+export interface NamedServer extends Pick<Server, 'kind' | 'id' | 'host'> {
+  /** The `myid` of a ZooKeeper server. */
+  readonly myid?: number | undefined
+  readonly rack?: string | undefined
+  /** The `host:port` of a controller. */
+  readonly address?: string | undefined
+}
+
+/** Brokers, then controllers, then ZooKeeper servers. A combined node is listed in both roles. */
+export function serverNames(situation: Situation): readonly NamedServer[] {
+  const brokers = [...situation.judgement.brokers].map(([id, { address, rack }]): NamedServer => {
+    return { kind: 'broker', id: String(id), host: address?.host ?? '', rack }
+  })
+  return [...brokers, ...controllerNames(situation), ...quorumServers(situation, 'zookeeper')]
+}
+
+function controllerNames(situation: Situation): readonly NamedServer[] {
+  // The controllers of a migration that cannot begin have never described a quorum of this cluster.
+  const listed = probedControllers(situation.view).flatMap(({ id, address }) =>
+    id === undefined || situation.history.coordinator !== 'zookeeper'
+      ? []
+      : [{ id, address, host: parseAddressText(address).host, isCombined: false }],
+  )
+  const voters = kraftVoters(situation) ?? listed
+  const byId = voters.map(({ id, host, address }): NamedServer => ({
+    kind: 'controller',
+    id: String(id),
+    host,
+    address,
+  }))
+  if (situation.history.quorums.kraft?.last?.addresses !== undefined) return byId
+  const given = quorumServers(situation, 'kraft').filter(({ host }) => !voters.some((voter) => voter.host === host))
+  const separate = voters.filter(({ isCombined }) => !isCombined).length
+  // The configured controller addresses may outnumber the controllers that are not brokers. At least one address then
+  // belongs to a combined node. Ignore all the addresses in that case, because stopping that node by its address would
+  // be judged as if only a controller stopped, and not its broker.
+  return separate === voters.length || given.length <= separate ? [...byId, ...given] : byId
+}
+
+/** The known hosts of the servers, including those at which the exporter queries controllers. */
+export function serverHosts(situation: Situation): readonly string[] {
+  const servers = [...serverNames(situation), ...quorumServers(situation, 'kraft')]
+  return [...new Set(servers.map(({ host }) => host))].filter((host) => host !== '')
+}
+
+function lacksZooKeeper({ view, sources }: Known): boolean {
+  return sources.has('zookeeper') && view.zookeeper === undefined
+}
+
+/** The addresses of ZooKeeper servers and controllers are known only from a poll. */
+export function lacksQuorumAddresses(known: Known): boolean {
+  const quorum = known.sources.get('quorum')
+  return lacksZooKeeper(known) || (quorum !== undefined && quorum.up === undefined)
+}
+
+/** Whether the first polls have named the servers. Some hosts may never become known: see `areAllHostsKnown`. */
+export function hasFoundServers(known: Known): boolean {
+  if (known.history.topology === undefined || lacksQuorumAddresses(known)) return false
+  return areAllServersKnown(known) || !known.sources.has('quorum') || known.view.quorum !== undefined
+}
+
+/** Whether a broker that has been added would be known. */
+export function areBrokersCurrent({ view }: Situation): boolean {
+  return view.topology !== undefined
+}
+
+function areAllServersKnown(known: Known): boolean {
+  const { history } = known
+  if (history.topology === undefined || lacksZooKeeper(known)) return false
+  return history.mode !== 'kraft' || kraftVoters(known) !== undefined
+}
+
+/** `except` lists node ids whose hosts do not matter. */
+export function areAllHostsKnown(known: Known, except: readonly number[] = []): boolean {
+  if (!areAllServersKnown(known)) return false
+  const servers = serverNames(known)
+  const hidden = servers.filter(({ id, host }) => host === '' && !except.includes(Number(id)))
+  // Before Kafka 3.9, the hosts of separate controllers are known only if --kafka.controller lists them all.
+  const given = servers.filter(({ kind, id }) => kind === 'controller' && id.includes(':'))
+  return hidden.length <= given.length
+}
+
+/**
+ * The brokers that have been down since the exporter started, so that it has never seen their hosts. Empty if any other
+ * host is unknown, too.
+ */
+export function brokersWithoutHost(known: Known): readonly number[] {
+  const ids = [...known.judgement.brokers].flatMap(([id, { address, presence }]) =>
+    address === undefined && presence === 'down' ? [id] : [],
+  )
+  return areAllHostsKnown(known, ids) ? ids : []
+}
+
+/** Whether no further name can appear. A server that is down may report its host, rack or id when it returns. */
+export function areNamesFinal(known: Known): boolean {
+  const voters = [...quorumServers(known, 'zookeeper'), ...quorumServers(known, 'kraft')]
+  return (
+    areAllServersKnown(known) && [...known.judgement.brokers.values(), ...voters].every(({ state }) => state === 'up')
+  )
+}

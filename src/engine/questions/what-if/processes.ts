@@ -1,0 +1,69 @@
+/**
+ * Maps server names to processes. A combined KRaft node is one process with two names, a broker id and a controller id,
+ * and stopping it under either name stops both.
+ */
+import { memoize } from '../../../model/helpers/memoize.ts'
+import { heldServers, mergeStops, stopOf, type Stop } from '../../../model/records/turns.ts'
+import { terminatingServers } from '../servers/pods.ts'
+import type { Situation } from '../../situation.ts'
+
+export const noServers: Stop = { brokers: new Set(), controllers: new Set(), zookeepers: new Set() }
+
+/**
+ * Adds the other name of each combined node to a stop. Node ids are unique, so a voter and a broker with the same id
+ * are one process.
+ */
+export function withAllNames({ history, view }: Situation, stop: Stop): Stop {
+  const combined = (history.quorums.kraft?.voters ?? []).filter(
+    (id) => view.knownBrokers.has(id) && (stop.brokers.has(id) || stop.controllers.has(String(id))),
+  )
+  return {
+    brokers: new Set([...stop.brokers, ...combined]),
+    controllers: new Set([...stop.controllers, ...combined.map(String)]),
+    zookeepers: stop.zookeepers,
+  }
+}
+
+/**
+ * The servers that may stop at any moment, because they have a turn or their pod is terminating. A combined node is
+ * listed both as a broker and as a controller.
+ */
+export const leavingServers = memoize((situation: Situation): Stop => {
+  const terminating = stopOf(terminatingServers(situation).map(({ server }) => server))
+  return withAllNames(situation, mergeStops([heldServers(situation.turns), terminating]))
+})
+
+export function exceptServers(stop: Stop, others: Stop): Stop {
+  const less = <Name>(names: ReadonlySet<Name>, taken: ReadonlySet<Name>): ReadonlySet<Name> =>
+    new Set([...names].filter((name) => !taken.has(name)))
+  return {
+    brokers: less(stop.brokers, others.brokers),
+    controllers: less(stop.controllers, others.controllers),
+    zookeepers: less(stop.zookeepers, others.zookeepers),
+  }
+}
+
+export function isEmpty({ brokers, controllers, zookeepers }: Stop): boolean {
+  return brokers.size + controllers.size + zookeepers.size === 0
+}
+
+/**
+ * Whether a broker may be a KRaft voter. If the voters are not known, any KRaft broker may be one, unless its
+ * `process.roles` is known to be just `broker`.
+ */
+export function mayVote({ history, view }: Situation, id: number): boolean {
+  const voters = history.quorums.kraft?.voters
+  if (voters !== undefined) return voters.includes(id)
+  return history.mode === 'kraft' && view.configs?.value.brokers.get(id)?.values.get('process.roles') !== 'broker'
+}
+
+/** A combined node registers its broker within this time after its controller has joined the quorum. */
+const registersWithinMs = 60_000
+
+/** The new voters that may be combined nodes whose broker has not registered yet. They may be in any rack. */
+export function joiningNodes({ history, view, at }: Situation): readonly number[] {
+  const voters = [...(history.quorums.kraft?.joinedAt ?? [])]
+  if (!voters.some(([id]) => view.knownBrokers.has(id))) return []
+  const isRegistered = (id: number): boolean => view.knownBrokers.get(id)?.address !== undefined
+  return voters.flatMap(([id, joinedAt]) => (!isRegistered(id) && at.mono - joinedAt < registersWithinMs ? [id] : []))
+}

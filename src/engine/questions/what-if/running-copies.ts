@@ -1,0 +1,91 @@
+/**
+ * Protects the best running copy of an offline partition. Kafka does not elect a replica outside the ISR, but that replica
+ * may have every record, and is all that is left if the awaited broker does not come back.
+ */
+import { listHas, listOf } from '../../../model/helpers/int-lists.ts'
+import { memoize } from '../../../model/helpers/memoize.ts'
+import { noLeader, type ReplicaEnds } from '../../../model/facts/topology.ts'
+import { needsReplicas } from '../../subjects/partitions/table.ts'
+import type { GateSituation, Objection } from './objections.ts'
+import { reliability, type Replicas } from './replicas.ts'
+
+/** Partitions of which these brokers may have the only running complete copies. */
+interface Holders {
+  readonly brokers: readonly number[]
+  readonly first: number
+  count: number
+}
+
+/** `held` are the other brokers that may stop at any moment. */
+export function lastRunningCopy(
+  { judgement: { replicas, health }, view, history, sources }: GateSituation,
+  running: ReadonlySet<number>,
+  held: ReadonlySet<number>,
+): Objection | undefined {
+  if (
+    replicas === undefined ||
+    (health?.leaderless ?? 0) + (health?.unreachableLeader ?? 0) === 0 ||
+    !sources.has('replicas')
+  )
+    return undefined
+  const lost = holdersOf(replicas, view.replicas?.value, history.leaderEnds?.committed).filter(
+    ({ brokers }) => brokers.some((id) => running.has(id)) && brokers.every((id) => running.has(id) || held.has(id)),
+  )
+  const [largest] = lost.toSorted((a, b) => b.count - a.count)
+  if (largest === undefined) return undefined
+  const { brokers, first, count } = largest
+  return { cause: 'last_running_copy', brokers, partitions: { first, count } }
+}
+
+const holdersOf = memoize(
+  (
+    { table, levels }: Replicas,
+    ends: ReplicaEnds | undefined,
+    committed: Float64Array | undefined,
+  ): readonly Holders[] => {
+    const endOf = endsByRow(ends?.layout === table.layout ? ends : undefined)
+    const holders = new Map<string, Holders>()
+    table.leader.forEach((leader, row) => {
+      // A dead leader stays in the metadata until its session expires.
+      const isLed = leader !== noLeader && levels[leader] !== reliability.none
+      if (isLed || !needsReplicas(table, row)) return
+      const running = [...listOf(table.replicas, row)].filter(
+        (id) => (levels[id] ?? reliability.none) >= reliability.alive && !listHas(table.offline, row, id),
+      )
+      if (running.some((id) => listHas(table.memory.lastNonEmptyIsr, row, id))) return
+      for (const brokers of bestCopies(running, (id) => endOf(id, row), committed?.[row] ?? Number.NaN)) {
+        const entry = holders.get(brokers.join()) ?? { brokers, first: row, count: 0 }
+        entry.count++
+        holders.set(brokers.join(), entry)
+      }
+    })
+    return [...holders.values()]
+  },
+)
+
+/**
+ * The sets of replicas of which one member must remain. A replica that ends below the last known high watermark is not
+ * complete. One whose end is unknown (NaN) may be the only complete one.
+ */
+function bestCopies(
+  running: readonly number[],
+  endOf: (id: number) => number,
+  committed: number,
+): readonly (readonly number[])[] {
+  const longest = Math.max(...[committed, ...running.map(endOf)].filter((offset) => !Number.isNaN(offset)))
+  const complete = running.filter((id) => endOf(id) >= longest)
+  return complete.length > 0 ? [complete] : running.filter((id) => Number.isNaN(endOf(id))).map((id) => [id])
+}
+
+/** Looks up a replica's log end offset. The rows must be asked for in ascending order. */
+function endsByRow(ends: ReplicaEnds | undefined): (id: number, row: number) => number {
+  const positions = new Map<number, number>()
+  return (id, row) => {
+    const read = ends?.byBroker.get(id)
+    if (read === undefined) return Number.NaN
+    let index = positions.get(id) ?? 0
+    while ((read.rows[index] ?? row) < row) index++
+    positions.set(id, index)
+    return read.rows[index] === row ? (read.logEndOffset[index] ?? Number.NaN) : Number.NaN
+  }
+}

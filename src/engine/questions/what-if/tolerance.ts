@@ -1,0 +1,38 @@
+/** Reduces the margins to one number for the whole cluster, and says why a failure may cost more than they show. */
+import { isImpaired } from '../../subjects/brokers/standing.ts'
+import { countUnwritable } from '../../subjects/partitions/affected.ts'
+import { hidesQuorum, quorumProofs } from '../../subjects/quorum/proof.ts'
+import type { Situation } from '../../situation.ts'
+
+/** The margins assume that Kafka elects a replica that works, and that it fails over unless it is known not to. */
+export interface MarginDoubts {
+  /** The degraded brokers, which Kafka may elect all the same. */
+  readonly impaired: readonly number[]
+  readonly isQuorumUnknown: boolean
+  /** The failure of a broker that is also a KRaft voter would lose the quorum. */
+  readonly losesQuorum: boolean
+}
+
+export function marginDoubts(situation: Situation): MarginDoubts {
+  const { brokers, margins } = situation.judgement
+  return {
+    impaired: [...brokers].flatMap(([id, { degraded }]) => (isImpaired(degraded) ? [id] : [])),
+    isQuorumUnknown: hidesQuorum(situation) || quorumProofs(situation).some(({ state }) => state === 'unknown'),
+    losesQuorum: margins?.voters === 0,
+  }
+}
+
+/**
+ * The number of broker failures that the whole cluster tolerates. Negative if clients are already affected. undefined
+ * unless every part of a positive number is known.
+ */
+export function toleratedFailures(situation: Situation): number | undefined {
+  const { margins } = situation.judgement
+  // The margins need current ISRs and min ISR. An outage is also known without them.
+  if (margins?.acksAll.all === undefined && (countUnwritable(situation) ?? 0) > 0) return -1
+  if (margins?.leader.all === undefined) return undefined
+  const tolerated = Math.min(margins.leader.all, margins.acksAll.all ?? Infinity)
+  if (tolerated <= 0) return tolerated
+  const { impaired, isQuorumUnknown } = marginDoubts(situation)
+  return margins.complete && impaired.length === 0 && !isQuorumUnknown ? tolerated : undefined
+}

@@ -1,0 +1,85 @@
+/**
+ * `Situation` bundles everything that is known at one moment. Advice, alerts and the status page all start from it.
+ * This file also has the small queries on a situation that several of them share.
+ */
+import { addressText } from '../model/helpers/address.ts'
+import type { ClientFiles } from '../model/settings/client-files.ts'
+import type { Instant } from '../model/time/instant.ts'
+import type { PodRestart, ServerPods } from '../model/facts/pods.ts'
+import type { Failure, FailureReason } from '../model/helpers/result.ts'
+import type { Turn } from '../model/records/turns.ts'
+import type { View } from '../model/view.ts'
+import type { ConditionState, ConditionName } from './tracking/faults/conditions.ts'
+import type { FailoverHistory } from './tracking/failovers/failovers.ts'
+import type { History } from './history.ts'
+import type { Judgement } from './judgement.ts'
+import type { BrokerVerdicts } from './subjects/brokers/brokers.ts'
+import type { SourceStatus } from '../model/source-status.ts'
+
+export interface Situation {
+  readonly at: Instant
+  readonly view: View
+  readonly history: History
+  readonly judgement: Judgement
+  readonly conditions: readonly ConditionState[]
+  /** The turns that have not expired, oldest first. `heldTurns` selects those that can block a new may-stop request. */
+  readonly turns: readonly Turn[]
+  /** Undefined unless the exporter watches Kubernetes pods. */
+  readonly pods?: ServerPods | undefined
+  readonly podRestarts?: readonly PodRestart[] | undefined
+  /** The enabled sources by name. Undefined while the store is still judging. */
+  readonly sources?: ReadonlyMap<string, SourceStatus>
+  /** Undefined while the store is still judging. */
+  readonly failovers?: Pick<FailoverHistory, 'runs' | 'records'>
+  readonly clientFiles?: ClientFiles | undefined
+}
+
+/**
+ * Whether a condition has held for a minute, which is longer than a failover takes. If the exporter watches no quorum,
+ * this is the only sign that a failover is stuck.
+ */
+export function hasLastedAMinute({ conditions, at }: Situation, name: ConditionName, broker?: number): boolean {
+  return conditions.some(
+    (entry) =>
+      entry.condition === name &&
+      (broker === undefined || entry.broker === String(broker)) &&
+      entry.holds === true &&
+      at.mono - (entry.since ?? at.mono) >= 60_000,
+  )
+}
+
+/** Why the probe of a broker fails. undefined: the broker is not down, or its address is unknown. */
+export function downReasonOf({ brokers }: { readonly brokers: BrokerVerdicts }, id: number): FailureReason | undefined {
+  const verdict = brokers.get(id)
+  return verdict?.state === 'down' ? verdict.reason : undefined
+}
+
+/**
+ * Whether a probe's connection was refused or closed, as happens after a process exits. This does not prove an exit:
+ * see `presenceOf`.
+ */
+export function isPortClosed(reason: FailureReason | undefined): boolean {
+  return reason === 'refused' || reason === 'closed'
+}
+
+/** The failed probe of a broker's advertised address, if that failure is the reason why the broker is not up. */
+export function brokerFailure({ judgement, view, history }: Situation, id: number): Failure | undefined {
+  const verdict = judgement.brokers.get(id)
+  if (verdict?.state === 'unknown' && verdict.unseen !== undefined) return verdict.unseen
+  const address = view.knownBrokers.get(id)?.address
+  const target = address === undefined ? undefined : history.liveness?.targets.get(addressText(address))
+  if (target?.up !== false) return undefined
+  const isCause =
+    verdict?.state === 'down' ? target.failure.reason === verdict.reason : target.failure.isExporterSide === true
+  return isCause ? target.failure : undefined
+}
+
+/** The peer closed the connection during the TLS handshake: a wrong TLS setting, or a proxy whose brokers are down. */
+export function isClosedInHandshake({ sign }: Failure): boolean {
+  return sign === 'closed_in_handshake'
+}
+
+/** False before the first probe, and if the probes have stalled. The judgement then still has their last result. */
+export function areProbesCurrent({ view }: Situation): boolean {
+  return view.liveness !== undefined
+}

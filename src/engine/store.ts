@@ -1,0 +1,463 @@
+/**
+ * The store: the only shared state. It accepts facts from the sources, runs the verdicts on them, and notifies
+ * listeners of each new state.
+ *
+ * While the cluster is steady (engine/steady.ts), a fact that repeats the last one is not judged at once. The store
+ * keeps each source's newest repeat, and catches up before anything else happens: a new fact, a request, or a fact
+ * going stale. So a change is judged as promptly, and from the same state, as if every repeat had been judged.
+ */
+import type { ClientFiles } from '../model/settings/client-files.ts'
+import type { GroupLimits } from '../model/settings/group-limits.ts'
+import type { Clock, Instant } from '../model/time/instant.ts'
+import type { PodRestart, ServerPods } from '../model/facts/pods.ts'
+import type { SourceStatus } from '../model/source-status.ts'
+import type { ClockStep, WithClockSteps } from '../model/time/time-shift.ts'
+import type { Topology } from '../model/facts/topology.ts'
+import type { Turn } from '../model/records/turns.ts'
+import { emptyView, factNames, type FactName, type Facts, type Observed, type View } from '../model/view.ts'
+import type { ServiceName } from '../model/facts/service.ts'
+import type { Report } from '../collect/sources/runner.ts'
+import { SourceCounters } from '../collect/sources/source-status.ts'
+import { judge, type Judgement } from './judgement.ts'
+import { applyNewFact, firstHistory, forgetSource, type History } from './history.ts'
+import { withMaintenance } from './tracking/faults/maintenance.ts'
+import { nextTurns, serversInMaintenance } from './tracking/turn-phases.ts'
+import { paceMode } from './pace.ts'
+import { repeatsTopology } from './subjects/partitions/topology.ts'
+import { nextPodRestarts } from './questions/servers/pod-restarts.ts'
+import { steadyUntil } from './steady.ts'
+import { maxJudgementGapMs, nextLedger, emptyLedger, type Ledger } from './tracking/ledger/ledger.ts'
+import { isSameCondition, nextConditions, type ConditionState } from './tracking/faults/conditions.ts'
+import { decidesFailover } from './subjects/quorum/metadata-mode.ts'
+import {
+  nextFailovers,
+  noFailovers,
+  shiftFailovers,
+  withoutSource,
+  type FailoverHistory,
+} from './tracking/failovers/failovers.ts'
+import { sourceOfKind } from './tracking/failovers/server-loss.ts'
+import { shiftLedger, shiftSituation } from './time-shift.ts'
+import { ClockSteps } from './clock-steps.ts'
+import { stableAfterMs } from './tracking/failovers/failure-runs.ts'
+
+export interface State extends WithClockSteps {
+  readonly at: Instant
+  readonly view: View
+  readonly history: History
+  readonly judgement: Judgement
+  readonly conditions: readonly ConditionState[]
+  readonly turns: readonly Turn[]
+  readonly pods?: ServerPods | undefined
+  readonly podRestarts?: readonly PodRestart[] | undefined
+  readonly failovers: FailoverHistory
+  readonly ledger: Ledger
+  /** The configured bootstrap servers, as `host:port`. */
+  readonly bootstrapServers: readonly string[]
+  readonly clientFiles?: ClientFiles | undefined
+  /** Source name -> status, in the order in which the sources were added. */
+  readonly sources: ReadonlyMap<string, SourceStatus>
+}
+
+export interface StoreOptions {
+  readonly clock: Clock
+  readonly bootstrapServers: readonly string[]
+  readonly clientFiles?: ClientFiles | undefined
+  /** How long the exporter remembers a broker after the metadata last listed it. */
+  readonly brokerRetentionMs: number
+  readonly declaredService?: ServiceName | undefined
+  /** See `View.canaryTopic`. */
+  readonly canaryTopic?: string | undefined
+  readonly groupLimits?: GroupLimits | undefined
+  /** Postpones no judgement. Tests use this as the reference. */
+  readonly judgesAlways?: boolean
+}
+
+/** Whether ZooKeeper has lost its quorum, and the cluster is not known to run in KRaft mode. */
+export function isZookeeperQuorumLost({ history, judgement }: State): boolean {
+  return history.mode !== 'kraft' && judgement.quorums.get('zookeeper')?.available === false
+}
+
+/** The state that an earlier process saved, ready to be applied to this process's history. */
+export interface Snapshot extends Pick<View, 'knownBrokers'> {
+  readonly conditions: readonly ConditionState[]
+  readonly quorums: History['quorums']['restored']
+  readonly applyTo: (history: History) => History
+}
+
+/** How often a cluster that is not steady is judged at least, because verdicts change with time alone. */
+export const tickMs = 1_000
+
+/** The sources that return the same object while they have nothing new to report. */
+const repeatingSources: ReadonlySet<FactName> = new Set([
+  'liveness',
+  'logs',
+  'coordinators',
+  'replicas',
+  'epochs',
+  'quorum',
+  'elr',
+  'certificates',
+])
+
+/** The history keeps no record of when these sources repeat themselves. */
+const inertSources: ReadonlySet<FactName> = new Set(['logs', 'coordinators', 'epochs', 'elr', 'certificates'])
+
+/** These sources poll several times a second. Their repeats are dropped if they are closer together than this. */
+const frequentSources: ReadonlySet<FactName> = new Set(['liveness', 'logs'])
+const minRepeatIntervalMs = 900
+
+/** If the two clocks drift apart by more than this between two judgements, the system clock was set. */
+const maxClockDriftMs = 100
+/** Every follower reads the steps within seconds. */
+const maxClockSteps = 100
+
+/**
+ * For this long after the start, a restored condition is kept even if no fact confirms it. The source that would
+ * confirm it may not have polled yet. Every source polls within this time.
+ */
+const startupGraceMs = 30_000
+
+type Listener = (after: State, before: State) => void
+
+type Known = Pick<State, 'view' | 'history'>
+
+/** A fact, and the time at which the store received it. */
+interface Arrival {
+  readonly name: FactName
+  readonly observed: Observed<unknown>
+  readonly at: Instant
+}
+
+export class Store {
+  #state: State
+  #alertedAt: number
+  #options: StoreOptions
+  readonly #counters = new Map<FactName, SourceCounters>()
+  readonly #maxAgesMs = new Map<FactName, number>()
+  readonly #listeners: Listener[] = []
+  readonly #clockSteps = new ClockSteps()
+  #snapshot: Snapshot | undefined
+  /** Conditions restored from the state file that have not been confirmed since the start. */
+  #restoredConditions: readonly ConditionState[] = []
+  #startupEndsAt = -Infinity
+  /** Judgements may be postponed before this time (`mono` ms), unless a fact goes stale. */
+  #steadyUntil = -Infinity
+  /** Each source's newest repeat that has not been judged yet, in the order of arrival. */
+  readonly #postponed = new Map<FactName, Arrival>()
+  /** When a judgement was last postponed. Undefined if the state is up to date. */
+  #postponedAt: Instant | undefined
+
+  constructor(options: StoreOptions) {
+    this.#options = options
+    const at = options.clock()
+    const history = firstHistory(at)
+    this.#alertedAt = at.mono
+    const view: View = { ...emptyView, canaryTopic: options.canaryTopic, groupLimits: options.groupLimits }
+    const judgement = judge(view, history, at)
+    const conditions = nextConditions([], view, judgement, at, () => true)
+    const { bootstrapServers, clientFiles } = options
+    this.#state = {
+      at,
+      view,
+      history,
+      judgement,
+      conditions,
+      turns: [],
+      failovers: noFailovers,
+      ledger: emptyLedger,
+      bootstrapServers,
+      clientFiles,
+      sources: new Map(),
+    }
+  }
+
+  /** While the cluster is steady, the timestamps in the state may be 5 s old. `catchUp` and `tick` renew them. */
+  get state(): State {
+    return this.#state
+  }
+
+  get mode(): 'calm' | 'alert' {
+    return paceMode(this.#state.history, this.#alertedAt, this.#options.clock().mono)
+  }
+
+  /**
+   * Restores a snapshot from the state file. Its history is applied only when the first liveness or topology fact
+   * arrives, so that no verdict is based on the file alone. Pass undefined to discard a snapshot, for example if it is
+   * from another cluster.
+   */
+  restoreSnapshot(snapshot: Snapshot | undefined): void {
+    this.catchUp()
+    const { view, history } = this.#state
+    const { knownBrokers = view.knownBrokers, conditions = [], quorums } = snapshot ?? {}
+    this.#snapshot = snapshot
+    this.#restoredConditions = conditions
+    this.#startupEndsAt = this.#options.clock().mono + startupGraceMs
+    this.#state = { ...this.#state, conditions: [] }
+    this.#change(() => ({
+      view: { ...view, knownBrokers },
+      history: { ...history, quorums: { ...history.quorums, restored: quorums } },
+    }))
+  }
+
+  /** Restores the failovers of an earlier process. Their counters start at zero in each process. */
+  restoreFailovers({ records, seen, runs }: Pick<FailoverHistory, 'records' | 'seen' | 'runs'>): void {
+    this.#now()
+    // Remove a server from an ongoing failover if its source is now disabled, because its return would never be
+    // reported.
+    const known = records.map((record) => {
+      const watched = record.members.filter(({ kind }) => this.#counters.has(sourceOfKind[kind]))
+      return record.until === undefined ? { ...record, members: watched } : record
+    })
+    const failovers = { ...noFailovers, records: known.filter(({ members }) => members.length > 0), seen, runs }
+    this.#restore({ failovers })
+  }
+
+  /** Call after the failovers are restored from a file that was written at this time (Unix ms). */
+  continueFrom(writtenAt: number): void {
+    const step = this.#clockSteps.sinceWriting(writtenAt, this.#now())
+    // Earlier steps do not apply to what is restored now.
+    this.#restore({ clockSteps: [] })
+    if (step !== undefined) this.#publish(step)
+  }
+
+  /** Reads the clock. If it was set, moves the state with it first, so that no verdict or listener sees a jump. */
+  #now(): Instant {
+    const now = this.#options.clock()
+    const step = this.#clockSteps.between(this.#state.at, now)
+    if (step === undefined) return now
+    this.catchUp()
+    const { failovers, ledger } = this.#state
+    this.#restore({ ...shiftSituation(this.#state, step), failovers, ledger: shiftLedger(ledger, step) })
+    this.#publish(step)
+    return now
+  }
+
+  #publish(step: ClockStep): void {
+    const { failovers, clockSteps = [] } = this.#state
+    this.#restore({
+      failovers: shiftFailovers(failovers, step),
+      clockSteps: [...clockSteps, step].slice(-maxClockSteps),
+    })
+  }
+
+  /** Merges restored state into the history. Listeners are not notified, because nothing new has happened. */
+  restoreHistory(restored: Partial<History>): void {
+    this.catchUp()
+    this.#restore({ history: { ...this.#state.history, ...restored } })
+  }
+
+  #restore(restored: Partial<State>): void {
+    this.#state = { ...this.#state, ...restored }
+    this.#steadyUntil = -Infinity
+  }
+
+  /** Replaces the turns with a list that answers/turns/turns.ts has computed. */
+  setTurns(turns: readonly Turn[]): void {
+    this.#change((state) => state, turns)
+  }
+
+  setPods(pods: ServerPods | undefined): void {
+    this.#restore({ pods })
+    this.tick()
+  }
+
+  subscribe(listener: Listener): void {
+    this.#listeners.push(listener)
+  }
+
+  /** Registers a source, so that its status appears in `State.sources`. */
+  addSource(name: FactName, maxAgeMs: number): SourceCounters {
+    const counters = new SourceCounters(name, maxAgeMs)
+    this.#counters.set(name, counters)
+    this.#maxAgesMs.set(name, maxAgeMs)
+    this.tick()
+    return counters
+  }
+
+  /** Unregisters a source that a reload has disabled, and drops its fact, which would otherwise never go stale. */
+  removeSource(name: FactName): void {
+    this.catchUp()
+    this.#counters.delete(name)
+    this.#maxAgesMs.delete(name)
+    const { wall } = this.#now()
+    this.#restore({ failovers: withoutSource(this.#state.failovers, name, wall) })
+    this.#change(({ view, history }) => ({
+      view: { ...view, [name]: undefined },
+      history: forgetSource(history, name),
+    }))
+  }
+
+  /** Applies reloaded settings. The history stays. */
+  reconfigure(options: Omit<StoreOptions, 'clock'>): void {
+    this.#options = { ...this.#options, ...options }
+    this.#state = { ...this.#state, bootstrapServers: options.bootstrapServers, clientFiles: options.clientFiles }
+    const { canaryTopic, groupLimits } = options
+    this.#change(({ view: before, history }) => {
+      const view = { ...before, canaryTopic, groupLimits }
+      // The canary's partitions are never an outage, so all partitions are judged anew, also those of stale metadata.
+      const isOutdated = canaryTopic !== before.canaryTopic && history.topology !== undefined
+      return isOutdated ? applyNewFact(history, view, 'topology', this.#now(), this.#options) : { view, history }
+    })
+  }
+
+  /** Switches to alert pace before the cause is known, for example when a socket closes. */
+  alert(): void {
+    this.#alertedAt = this.#options.clock().mono
+  }
+
+  accept<Name extends FactName>(name: Name, report: Report<Facts[Name]>): void {
+    const now = this.#now()
+    const { fact, startedAt } = report
+    const last = this.#postponed.get(name)?.observed ?? this.#state.view[name]
+    const isRepeat = fact !== undefined && fact === last?.value && repeatingSources.has(name)
+    const isTooSoon = isRepeat && frequentSources.has(name) && startedAt.mono - last.at.mono < minRepeatIntervalMs
+    const mayRepeat = isRepeat || (name === 'topology' && fact !== undefined)
+    const canWait =
+      isTooSoon || (mayRepeat && this.#mayPostpone(now) && (isRepeat || this.#isSameTopology(fact as Topology)))
+    try {
+      if (!canWait) this.catchUp()
+    } finally {
+      this.#counters.get(name)?.polled(report, now)
+    }
+    if (isTooSoon) return
+    const { view, history } = this.#state
+    if (fact === undefined) {
+      this.#update({ view, history }, now)
+      return
+    }
+    const arrival: Arrival = { name, observed: { value: fact, at: startedAt }, at: now }
+    if (!canWait) {
+      this.#update(this.#apply({ view, history }, arrival), now)
+      return
+    }
+    // Delete first, to keep the map in the order of arrival.
+    this.#postponed.delete(name)
+    this.#postponed.set(name, arrival)
+    this.#postponedAt = now
+  }
+
+  /** Judges now, without a new fact, because facts go stale as time passes. Call this before answering a request. */
+  tick(): void {
+    this.#change((state) => state)
+  }
+
+  /** Call once a second. Judges unless a fact has just been judged, or the cluster is steady. */
+  tickIfDue(): void {
+    const now = this.#now()
+    if (now.mono - (this.#postponedAt ?? this.#state.at).mono < tickMs) return
+    if (this.#mayPostpone(now)) this.#postponedAt = now
+    else this.tick()
+  }
+
+  /** Catches up first if that extends the time for which the cluster is known to be steady. */
+  #mayPostpone(now: Instant): boolean {
+    if (this.#options.judgesAlways === true || this.mode === 'alert') return false
+    if (now.mono >= this.#steadyUntil) this.catchUp()
+    if (now.mono >= this.#steadyUntil || hasClockMoved(this.#state.at, now)) return false
+    const { view } = this.#state
+    return !factNames.some((name) => this.#isStale(name, this.#postponed.get(name)?.observed ?? view[name], now))
+  }
+
+  #isSameTopology(topology: Topology): boolean {
+    const { view, history } = this.#state
+    return (
+      view.topology !== undefined &&
+      repeatsTopology(view.topology.value, topology, history.mode === 'kraft' || !view.service.hasController)
+    )
+  }
+
+  /** Makes the postponed judgement, if there is one, as of the time at which it was last postponed. */
+  catchUp(): void {
+    const at = this.#postponedAt
+    if (at === undefined) return
+    const arrivals = [...this.#postponed.values()]
+    this.#postponed.clear()
+    this.#postponedAt = undefined
+    let known: Known = this.#state
+    for (const arrival of arrivals) {
+      const { name, observed } = arrival
+      // The last arrival is always applied, because that also drops from the history what has expired.
+      const isInert = inertSources.has(name) && arrival !== arrivals.at(-1)
+      known = isInert
+        ? { view: { ...known.view, [name]: observed }, history: known.history }
+        : this.#apply(known, arrival)
+    }
+    this.#update(known, at)
+  }
+
+  /** Judges now, after a change that no source has reported. */
+  #change(change: (state: State) => Known, turns?: readonly Turn[]): void {
+    this.catchUp()
+    const now = this.#now()
+    this.#update(change(this.#state), now, turns)
+  }
+
+  #apply({ view, history }: Known, { name, observed, at }: Arrival): Known {
+    // If the fact cannot be applied, the state no longer proves anything.
+    this.#steadyUntil = -Infinity
+    const isFromBrokers = name === 'liveness' || name === 'topology'
+    const known = (isFromBrokers ? this.#snapshot?.applyTo(history) : undefined) ?? history
+    if (isFromBrokers) this.#snapshot = undefined
+    return applyNewFact(known, { ...view, [name]: observed }, name, at, this.#options)
+  }
+
+  #update({ view, history }: Known, at: Instant, currentTurns: readonly Turn[] = this.#state.turns): void {
+    const before = this.#state
+    this.#steadyUntil = -Infinity
+    const fresh = this.#withoutStaleFacts(view, at)
+    const sources = new Map([...this.#counters].map(([name, counters]) => [name, counters.status]))
+    const judgement = judge(fresh, history, at)
+    const facts = { at, view: fresh, history, judgement }
+    const turns = nextTurns(currentTurns, facts)
+    const isNeeded = (kind: 'zookeeper' | 'kraft'): boolean => decidesFailover({ history }, kind)
+    const adding = history.partitions?.reassignments.adding.value
+    const measured = nextConditions(
+      [...before.conditions, ...this.#restoredConditions],
+      fresh,
+      judgement,
+      at,
+      isNeeded,
+      adding,
+    )
+    const { pods } = before
+    const podRestarts =
+      pods && nextPodRestarts(before.podRestarts ?? [], { ...facts, conditions: measured, turns, pods })
+    const conditions = withMaintenance(before.conditions, measured, facts, serversInMaintenance({ turns, podRestarts }))
+    const isStarting = at.mono < this.#startupEndsAt
+    this.#restoredConditions = this.#restoredConditions.filter(
+      (restored) => isStarting && !conditions.some((current) => current.holds && isSameCondition(current, restored)),
+    )
+    const situation = { at, view: fresh, history, judgement, conditions, turns, podRestarts }
+    const ledger = nextLedger(before.ledger, before, situation)
+    const failovers = nextFailovers(before.failovers, before, { ...situation, ledger })
+    this.#state = { ...before, ...situation, failovers, ledger, sources }
+    for (const listener of this.#listeners) listener(this.#state, before)
+    // Set last, so that after an exception the next tick judges again.
+    if (this.mode === 'calm' && !isStarting) this.#steadyUntil = postponableUntil(this.#state)
+  }
+
+  #withoutStaleFacts(view: View, now: Instant): View {
+    const stale = factNames.filter((name) => this.#isStale(name, view[name], now))
+    return stale.length === 0 ? view : { ...view, ...Object.fromEntries(stale.map((name) => [name, undefined])) }
+  }
+
+  /** A fact without a registered source has no age limit. */
+  #isStale(name: FactName, fact: Observed<unknown> | undefined, now: Instant): boolean {
+    return fact !== undefined && now.mono - fact.at.mono > (this.#maxAgesMs.get(name) ?? Infinity)
+  }
+}
+
+/** Until when (`mono` ms) the judgements after this state may be postponed. */
+function postponableUntil(state: State): number {
+  const { at, view, failovers, sources } = state
+  const isFailing = (name: FactName): boolean => view[name] !== undefined && (sources.get(name)?.failures ?? 0) > 0
+  if (failovers.records.some(({ until }) => until === undefined) || factNames.some(isFailing)) return -Infinity
+  const runEnds = failovers.runs.map(({ upSince = at.wall }) => at.mono + upSince + stableAfterMs - at.wall)
+  // A longer gap between two judgements would be recorded as a pause of the exporter.
+  return Math.min(steadyUntil(state), at.mono + maxJudgementGapMs, ...runEnds)
+}
+
+function hasClockMoved(before: Instant, now: Instant): boolean {
+  return Math.abs(now.wall - before.wall - (now.mono - before.mono)) > maxClockDriftMs
+}

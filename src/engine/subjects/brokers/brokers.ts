@@ -1,0 +1,374 @@
+/**
+ * Decides which brokers the cluster should have, and whether each of them is up, down or unknown according to the
+ * exporter's probes. presence.ts decides whether a broker that fails its probes is really down.
+ */
+import { addressText } from '../../../model/helpers/address.ts'
+import { clientReplicas, isSpare, replicasOfTopic } from '../../../model/facts/canary-topic.ts'
+import { countIds, listOf } from '../../../model/helpers/int-lists.ts'
+import {
+  probeResponsesOf,
+  sameView,
+  respondingAddresses,
+  type BrokerView,
+  type KnownBroker,
+  type Liveness,
+  type KnownBrokers,
+  type TargetState,
+} from '../../../model/facts/liveness.ts'
+import type { Failure, FailureReason } from '../../../model/helpers/result.ts'
+import { noLeader, type Topology } from '../../../model/facts/topology.ts'
+import { hasRealIsr, plainKafka } from '../../../model/facts/service.ts'
+
+/** Bounds memory if a response is malicious. No real cluster has this many brokers. */
+const maxBrokers = 10_000
+
+/**
+ * A broker without replicas is forgotten this long after it has left the metadata. The delay is long enough to ignore a
+ * brief gap in the metadata. It is shorter than the `broker_down` alert's delay, so a decommissioned broker never
+ * alerts.
+ */
+const retiredAfterMs = 10_000
+
+/** A stateless service may list only some of its brokers in each response. */
+const statelessRetiredAfterMs = 300_000
+
+/** A new broker opens its listeners, and a probe finds that, within this time after its registration. */
+const joiningMs = 5_000
+
+/**
+ * The expected brokers: those that are registered or have replicas. The canary's replicas alone keep no broker
+ * expected, unless other topics use fewer than three brokers.
+ *
+ * If ACLs hide some topics, or there are no topics yet, the exporter cannot see which brokers have replicas. A broker
+ * then stays expected for `retentionMs` after it was last registered.
+ *
+ * If two brokers have used the same address, the currently registered broker keeps it.
+ */
+export function nextKnownBrokers(
+  knownBrokers: KnownBrokers,
+  topology: Topology,
+  now: number,
+  retentionMs: number,
+  canary?: string,
+  service = plainKafka,
+): KnownBrokers {
+  const next = new Map<number, KnownBroker>()
+  const taken = new Set<string>()
+  for (const { id, host, port } of topology.brokers.slice(0, maxBrokers)) {
+    const joinedAt = knownBrokers.size === 0 || knownBrokers.has(id) ? knownBrokers.get(id)?.joinedAt : now
+    next.set(id, { address: { host, port }, lastListedAt: now, ...(joinedAt !== undefined && { joinedAt }) })
+    taken.add(addressText({ host, port }))
+  }
+  const lastAddress = (id: number): KnownBroker['address'] => {
+    const address = knownBrokers.get(id)?.address
+    return address === undefined || taken.has(addressText(address)) ? undefined : address
+  }
+  // On other services an unlisted leader may simply be dead.
+  const hidden = hasRealIsr(service) && !service.isStateless ? hiddenBrokers(topology) : new Set<number>()
+  const ofCanary = [...replicasOfTopic(topology.partitions, canary).keys()].filter(
+    (id) => hidden.has(id) || !isSpare(topology, canary, id),
+  )
+  for (const id of [...clientReplicas(topology.partitions, canary).keys(), ...ofCanary]) {
+    if (!next.has(id) && next.size < maxBrokers)
+      next.set(id, { address: lastAddress(id), lastListedAt: now, ...(hidden.has(id) && { isHidden: true }) })
+  }
+  const showsAll = topology.deniedTopics.length === 0 && topology.partitions.leader.length > 0
+  for (const [id, { lastListedAt, unlistedSince = now }] of knownBrokers) {
+    const isRetired =
+      now - lastListedAt >= retentionMs ||
+      (showsAll && now - unlistedSince >= (service.isStateless ? statelessRetiredAfterMs : retiredAfterMs))
+    if (!next.has(id) && !isRetired && next.size < maxBrokers)
+      next.set(id, { address: lastAddress(id), lastListedAt, unlistedSince })
+  }
+  return next
+}
+
+/** A broker that has failed on shared storage may be replaced under another id, so its alert must end by itself. */
+const failedForMs = 3_600_000
+
+/**
+ * On shared storage a broker loses its partitions whenever it stops. In a scale-in it hands them over first, so a broker
+ * that went down with partitions stays expected.
+ */
+export function withFailed(
+  expected: KnownBrokers,
+  before: KnownBrokers,
+  { brokers, topology }: { readonly brokers: BrokerVerdicts; readonly topology: Topology | undefined },
+  now: number,
+): KnownBrokers {
+  const next = new Map(expected)
+  for (const [id, known] of before) {
+    const hasFailed =
+      brokers.get(id)?.state === 'down' &&
+      (known.hasFailed === true || topology?.partitions.replicas.values.includes(id) === true)
+    if (hasFailed && now - known.lastListedAt < failedForMs) next.set(id, { ...(expected.get(id) ?? known), hasFailed })
+  }
+  return next
+}
+
+/** A stateless broker that has left the metadata and no longer responds was scaled in or replaced, which is no failure. */
+export function withoutScaledIn(knownBrokers: KnownBrokers, liveness: Liveness | undefined): KnownBrokers {
+  const responding = respondingAddresses(knownBrokers, liveness)
+  const kept = [...knownBrokers].filter(([id, { unlistedSince }]) => unlistedSince === undefined || responding.has(id))
+  return kept.length === knownBrokers.size ? knownBrokers : new Map(kept)
+}
+
+/**
+ * Finds brokers that lack the listener that the exporter uses. Kafka omits such brokers from its broker list, but still
+ * shows them in ISRs. So this looks at each partition whose leader is missing from the broker list, and returns the ISR
+ * members that are missing from that list.
+ */
+function hiddenBrokers(topology: Topology): ReadonlySet<number> {
+  const {
+    brokers,
+    partitions: { leader, isr },
+  } = topology
+  const hidden = new Set<number>()
+  const listed = new Set([noLeader, ...brokers.map(({ id }) => id)])
+  if ([...countIds(leader).keys()].every((id) => listed.has(id))) return hidden
+  for (let row = 0; row < leader.length; row++) {
+    if (listed.has(leader[row] ?? noLeader)) continue
+    for (const id of listOf(isr, row)) if (!listed.has(id)) hidden.add(id)
+  }
+  return hidden
+}
+
+/**
+ * Whether an expected broker responds to the exporter. `unknown`: the broker has not been probed yet, or the probe was
+ * inconclusive (see `brokerRules`).
+ */
+export type BrokerVerdict =
+  | { readonly state: 'up' }
+  /** `reason` is undefined if there is no usable address to probe. */
+  | {
+      readonly state: 'down'
+      readonly reason: FailureReason | undefined
+      /**
+       * The time (`mono` ms) at which the port stopped refusing connections, which shows that a new process is
+       * starting.
+       */
+      readonly startingSince?: number
+    }
+  | {
+      readonly state: 'unknown'
+      /** Why the probes fail, if the broker runs nevertheless (unseen.ts). */
+      readonly unseen?: Failure
+      /** Its followers have just copied new records from it, so at least one client reaches it. */
+      readonly receivesRecords?: boolean
+    }
+
+export function unseenFailureOf(verdict: BrokerVerdict | undefined): Failure | undefined {
+  return verdict?.state === 'unknown' ? verdict.unseen : undefined
+}
+
+export function receivesRecords(verdict: BrokerVerdict | undefined): boolean {
+  return verdict?.state === 'unknown' && verdict.receivesRecords === true
+}
+
+/** Whether a broker is known to run, and only the exporter is known to fail on it. A hang would meet clients too. */
+export function runsUnseen(verdict: BrokerVerdict | undefined): boolean {
+  const failure = unseenFailureOf(verdict)
+  return failure !== undefined && failure.reason !== 'hung'
+}
+
+/** The verdict of the probes alone, for the series that say whether a broker responds to this exporter. */
+export function asProbed(verdict: BrokerVerdict): BrokerVerdict {
+  const failure = unseenFailureOf(verdict)
+  return failure === undefined || failure.isExporterSide === true ? verdict : { state: 'down', reason: failure.reason }
+}
+
+export type BrokerVerdicts = ReadonlyMap<number, BrokerVerdict>
+
+/**
+ * Judges each expected broker by the last probes, however old. A broker that has moved to a new address keeps its
+ * previous verdict until it has been probed there.
+ */
+export function judgeBrokers(
+  knownBrokers: KnownBrokers,
+  liveness: Liveness | undefined,
+  before: BrokerVerdicts = new Map(),
+  now = 0,
+): BrokerVerdicts {
+  const ids = [...knownBrokers.keys()].sort((a, b) => a - b)
+  const probes = summarizeProbes(knownBrokers, liveness)
+  const next = (id: number): BrokerVerdict => {
+    const previous = before.get(id)
+    const broker = knownBrokers.get(id)
+    const verdict = judgeBroker(id, broker, probes) ?? previous ?? { state: 'unknown' }
+    // A configured address fails its probes long before its broker exists. That says nothing about the new broker.
+    const isJoining = now - (broker?.joinedAt ?? -Infinity) < joiningMs && (previous?.state ?? 'unknown') === 'unknown'
+    return isJoining && verdict.state === 'down' ? { state: 'unknown' } : withStartTime(verdict, previous, now)
+  }
+  return new Map(ids.map((id) => [id, next(id)]))
+}
+
+/** A broker whose port refused connections, and now accepts them without responding, is starting. */
+function withStartTime(current: BrokerVerdict, previous: BrokerVerdict | undefined, now: number): BrokerVerdict {
+  if (current.state !== 'down' || current.reason !== 'hung' || previous?.state !== 'down') return current
+  const startingSince = previous.reason === 'refused' ? now : previous.startingSince
+  return startingSince === undefined ? current : { ...current, startingSince }
+}
+
+/**
+ * Whether the probe results have changed. A different failure reason alone is ignored, because a dead host can fail in
+ * a different way on every probe.
+ */
+export function livenessChanged(before: Liveness | undefined, after: Liveness | undefined): boolean {
+  if (after === undefined || after === before) return false
+  if (before?.targets.size !== after.targets.size) return true
+  return [...after.targets].some(([address, state]) => targetChanged(before.targets.get(address), state))
+}
+
+function targetChanged(before: TargetState | undefined, after: TargetState): boolean {
+  if (before?.up !== after.up) return true
+  return (
+    before.up &&
+    after.up &&
+    (before.returnedAt !== after.returnedAt ||
+      before.view.brokerId !== after.view.brokerId ||
+      !sameView(before.view, after.view))
+  )
+}
+
+/** Whether the set of expected brokers, or the address of one of them, has changed. */
+export function knownBrokersChanged(before: KnownBrokers, after: KnownBrokers): boolean {
+  if (before.size !== after.size) return true
+  return [...after].some(([id, { address }]) => {
+    const previous = before.get(id)?.address
+    return (previous && addressText(previous)) !== (address && addressText(address))
+  })
+}
+
+/** Whether any broker's state has changed. A change of only the failure reason does not count. */
+export function statesChanged(before: BrokerVerdicts, after: BrokerVerdicts): boolean {
+  return before.size !== after.size || [...after].some(([id, { state }]) => before.get(id)?.state !== state)
+}
+
+/** What the probes of all addresses show when taken together. */
+export interface ProbeSummary {
+  readonly liveness: Liveness | undefined
+  /** Address -> the response from a broker of this cluster. */
+  readonly answers: ReadonlyMap<string, BrokerView>
+  /** Broker id -> the address at which the broker responds. */
+  readonly answering: ReadonlyMap<number, string>
+  /** Whether any broker has ever responded at its advertised address, which shows that the listener is reachable. */
+  readonly isListenerUsed: boolean
+  /** The brokers that at least one responding broker lists. */
+  readonly registered: ReadonlySet<number>
+}
+
+export function summarizeProbes(knownBrokers: KnownBrokers, liveness: Liveness | undefined): ProbeSummary {
+  const answers = probeResponsesOf(liveness)
+  const answering = respondingAddresses(knownBrokers, liveness)
+  const isListenerUsed = [...knownBrokers].some(([id, { address }]) => {
+    const advertised = address && addressText(address)
+    return (
+      advertised !== undefined && (answering.get(id) === advertised || liveness?.lastAddresses?.get(id) === advertised)
+    )
+  })
+  const registered = new Set([...answers.values()].flatMap(({ brokerIds }) => brokerIds))
+  return { liveness, answers, answering, isListenerUsed, registered }
+}
+
+/** The probes that concern one broker. */
+interface BrokerProbes {
+  readonly id: number
+  readonly advertised: string
+  /** The probe of the advertised address. undefined: that address has not been probed yet. */
+  readonly target: TargetState | undefined
+  /** The address at which the broker last responded. It can differ from `advertised`, as with a port forward. */
+  readonly lastAddress: string | undefined
+}
+
+/** Returns undefined if the rule does not apply. */
+type BrokerRule = (broker: BrokerProbes, summary: ProbeSummary) => BrokerVerdict | undefined
+
+/** A broker is up if it responds at any address, unless its advertised address used to work and now fails. */
+const responds: BrokerRule = ({ id, advertised, target, lastAddress }, { answering }) => {
+  const respondsAt = answering.get(id)
+  if (respondsAt === undefined) return undefined
+  return respondsAt === advertised || lastAddress !== advertised || target?.up === true ? { state: 'up' } : undefined
+}
+
+/** A failure on the exporter's side, such as a missing Kerberos ticket, says nothing about the broker. */
+const exporterIsAtFault: BrokerRule = ({ target }) =>
+  target?.up === false && target.failure.isExporterSide === true ? { state: 'unknown' } : undefined
+
+const stoppedAtAdvertisedAddress: BrokerRule = ({ advertised, target, lastAddress }) =>
+  target !== undefined && lastAddress === advertised ? { state: 'down', reason: reasonOf(target) } : undefined
+
+const stoppedAtOtherAddress: BrokerRule = ({ advertised, lastAddress }, { liveness }) => {
+  if (lastAddress === undefined || lastAddress === advertised) return undefined
+  const target = liveness?.targets.get(lastAddress)
+  if (target?.up !== false) return undefined
+  return target.failure.isExporterSide === true
+    ? { state: 'unknown' }
+    : { state: 'down', reason: target.failure.reason }
+}
+
+/**
+ * Handles a broker that has never responded at its advertised address. Normally such a broker is down. But the failed
+ * probe proves nothing in two cases:
+ * - Another broker responds at that address.
+ * - No advertised address works, as with a port forward or with names that resolve only inside the cluster.
+ * In these cases the broker's state is unknown until Kafka stops listing it. Kafka does that one session timeout after
+ * a broker has died.
+ */
+const neverResponded: BrokerRule = ({ id, advertised, target }, { answers, isListenerUsed, registered }) => {
+  if (target === undefined) return undefined
+  const isInconclusive = target.up ? answers.has(advertised) : !isListenerUsed && registered.size > 0
+  if (!isInconclusive) return { state: 'down', reason: reasonOf(target) }
+  return registered.has(id) ? { state: 'unknown' } : { state: 'down', reason: undefined }
+}
+
+/** The first rule that applies decides. */
+const brokerRules: readonly BrokerRule[] = [
+  responds,
+  exporterIsAtFault,
+  stoppedAtAdvertisedAddress,
+  stoppedAtOtherAddress,
+  neverResponded,
+]
+
+/** Returns undefined if the broker has not been probed at its current address yet. */
+function judgeBroker(id: number, broker: KnownBroker | undefined, summary: ProbeSummary): BrokerVerdict | undefined {
+  if (broker?.address === undefined) {
+    if (broker?.isHidden === true) return { state: 'unknown' }
+    // A broker that has lost its registration may still respond as a bootstrap server.
+    return summary.answering.has(id) ? { state: 'up' } : { state: 'down', reason: undefined }
+  }
+  const { liveness } = summary
+  const advertised = addressText(broker.address)
+  const probes = {
+    id,
+    advertised,
+    target: liveness?.targets.get(advertised),
+    lastAddress: liveness?.lastAddresses?.get(id),
+  }
+  for (const rule of brokerRules) {
+    const verdict = rule(probes, summary)
+    if (verdict !== undefined) return verdict
+  }
+  return undefined
+}
+
+function reasonOf(target: TargetState): FailureReason {
+  return target.up ? 'protocol' : target.failure.reason
+}
+
+/**
+ * Whether clients can reach a broker, encoded as a number for the loops over all partitions. A broker id that the
+ * exporter does not know is treated as down.
+ */
+export const reach = { down: 0, up: 1, unjudged: 2 } as const
+
+export type ReachOf = (broker: number) => number
+
+export function reachOf(brokers: BrokerVerdicts): ReachOf {
+  // Over 100,000 partitions, lookups in an array are several times faster than in a map.
+  const byId: number[] = []
+  for (const [id, { state }] of brokers) {
+    byId[id] = state === 'up' ? reach.up : state === 'unknown' ? reach.unjudged : reach.down
+  }
+  return (id) => (id < 0 ? reach.down : (byId[id] ?? reach.down))
+}

@@ -1,0 +1,530 @@
+/**
+ * Finds the broker that responds to probes but does not work. It combines three kinds of symptoms: replicas that are
+ * stuck (replica-progress.ts), replicas that keep leaving the ISR (isr-flaps.ts), and the canary's writes.
+ */
+import type { Configs } from '../../../model/facts/configs.ts'
+import type { Instant } from '../../../model/time/instant.ts'
+import { listHas } from '../../../model/helpers/int-lists.ts'
+import type { KnownBrokers } from '../../../model/facts/liveness.ts'
+import { memoize } from '../../../model/helpers/memoize.ts'
+import { mapRows, type Offsets, type Partitions } from '../../../model/facts/topology.ts'
+import type { FactName, View } from '../../../model/view.ts'
+import { hasRealIsr } from '../../../model/facts/service.ts'
+import type { CanaryVerdict } from '../canary/canary.ts'
+import type { History } from '../../history.ts'
+import { derive, type Memo } from '../memo.ts'
+import { flappingLinks, nextIsrFlaps, noIsrFlaps, type IsrFlaps } from '../partitions/isr-flaps.ts'
+import { rowsLedBy } from '../partitions/leader-rows.ts'
+import type { PartitionVerdicts } from '../partitions/partitions.ts'
+import { lagTrend, type LagTrend } from '../partitions/replica-lag.ts'
+import { hasOffsets, nextReplicaProgress, type ReplicaProgress } from '../partitions/replica-progress.ts'
+import type { Stalls } from '../partitions/stalls.ts'
+import { judgeThrottles, noThrottles, type ThrottleKeys, type Throttles } from '../partitions/throttles.ts'
+import { isPortClosed } from '../../situation.ts'
+import type { BrokerVerdicts } from './brokers.ts'
+import { commonCauses, type BadLink, type Cause, type GoodLink } from './common-cause.ts'
+import { nextHungFollowers, type HungFollowers } from './hung-followers.ts'
+import { firstMetadataMs, nextWithoutMetadata, type WithoutMetadata } from './without-metadata.ts'
+
+export type DegradedReason =
+  'not_replicating' | 'not_fetched_from' | 'isolated' | 'not_writing' | 'slow' | 'isr_flapping'
+
+/** Whether a broker with this reason still replicates and writes, although badly. */
+export function stillWorks(reason: DegradedReason): boolean {
+  return reason === 'slow' || reason === 'isr_flapping'
+}
+
+export interface DegradedBroker {
+  readonly reason: DegradedReason
+  /** Unix ms of the first symptom. */
+  readonly since: number
+  /** The number of partitions that show the symptom. */
+  readonly partitions: number
+  /** For `isr_flapping`: the broker's followers drop out of the ISRs that it leads, and not the broker itself. */
+  readonly asLeader?: boolean
+  /** A partition that it leads has recently committed records, so its disk does not hang. */
+  readonly isCommitting?: boolean
+  /** The controller has not reached the broker since its start, so the broker does not know of its replicas. */
+  readonly hasNoMetadata?: boolean
+  /** No symptom has lasted for `lastingMs`, so the broker may merely be slow. */
+  readonly isRecent?: boolean
+}
+
+/** A follower that copies nothing from a leader that has more records. */
+export interface StuckReplica {
+  readonly topic: string
+  readonly partition: number
+  readonly follower: number
+  readonly leader: number
+  readonly isInSync: boolean
+  /** Unix ms. */
+  readonly since: number
+}
+
+/** Replication between two brokers fails, and the facts fit either broker or the link between them. */
+export interface SuspectLink {
+  readonly follower: number
+  readonly leader: number
+  readonly partitions: number
+  /** Unix ms. */
+  readonly since: number
+  /** The follower is not stuck, but keeps leaving and rejoining the ISRs of this leader. */
+  readonly isFlapping?: boolean
+  /** Another follower has copied records from this leader since then. */
+  readonly leaderServesOthers?: boolean
+  /** This follower has copied records from another leader since then. */
+  readonly followerFetchesOthers?: boolean
+}
+
+export interface ReplicationThrottle {
+  /** Broker id -> the lower of its leader and follower throttle, in bytes a second. undefined: Kafka hides it. */
+  readonly brokers: ReadonlyMap<number, number | undefined>
+  /** Follower's broker id -> how many of its out-of-sync replicas are throttled. */
+  readonly replicas?: ReadonlyMap<number, number>
+  readonly inSyncRows?: Throttles['inSyncRows']
+  /** The topics that have throttled replicas. */
+  readonly topics: readonly string[]
+  readonly keys?: ThrottleKeys
+  /** No reassignment is running. undefined: unknown. */
+  readonly isLeftOver: boolean | undefined
+}
+
+export interface Degradation {
+  /** A broker stays here while its probes time out and Kafka still lists it. */
+  readonly brokers: ReadonlyMap<number, DegradedBroker>
+  /** The brokers that were degraded when they exited or lost their registration, until they are back. */
+  readonly stopped?: ReadonlyMap<number, DegradedReason>
+  /** Symptoms that no degraded broker explains. */
+  readonly links: readonly SuspectLink[]
+  /** Links that have failed and are not known to work again, whatever the cause was. */
+  readonly unprovenLinks?: readonly Pick<SuspectLink, 'follower' | 'leader'>[]
+  /** Symptoms that neither a degraded broker nor a link explains. */
+  readonly replicas: readonly StuckReplica[]
+  /** The number of such replicas. `replicas` and `links` list at most `maxListed` each. */
+  readonly stuckReplicas?: number
+  /**
+   * Followers that have copied every record for over a minute, and that the leader does not add to the ISR. The fault is
+   * at the leader or the controller.
+   */
+  readonly notAdmitted?: readonly SuspectLink[]
+  /** Broker id -> whether the lag of its out-of-sync replicas shrinks. Only for brokers that are up and have some. */
+  readonly catchUp: ReadonlyMap<number, LagTrend>
+  /** Set while a throttle applies to a replica that is out of sync. */
+  readonly throttle: ReplicationThrottle | undefined
+}
+
+const maxListed = 100
+
+/** A broker that has just started may take this long to start the fetchers of thousands of partitions. */
+const startGraceMs = 30_000
+
+/** A commit proves for this long that a leader writes: three polls at the calm pace. */
+const recentCommitMs = 15_000
+
+/** After a network fault the links recover one by one, because each connection has its own retransmission timer. */
+const recoveryMs = 15_000
+
+/**
+ * A slow broker or a long GC pause looks like a hung disk for a few seconds. The cure of a hung disk is delayed by no
+ * more than this.
+ */
+const lastingMs = 10_000
+
+interface ConfirmedCause extends Cause {
+  /** `mono` ms of the last poll whose offsets pointed to this broker. */
+  readonly confirmedAt: number
+}
+
+export interface DegradationHistory {
+  readonly progress: ReplicaProgress | undefined
+  readonly unprovenLinks: readonly BadLink[]
+  /** The brokers that the stuck replicas have in common. */
+  readonly causes: ReadonlyMap<number, ConfirmedCause>
+  /** Broker id -> Unix ms since which the canary's writes hang on that broker. */
+  readonly notWriting: ReadonlyMap<number, number>
+  /** Broker id -> `mono` ms at which it entered `notWriting`. Its writes may have failed earlier for another cause. */
+  readonly notWritingAt: ReadonlyMap<number, number>
+  readonly stopped: ReadonlyMap<number, DegradedReason>
+  readonly withoutMetadata: WithoutMetadata
+  readonly hung: HungFollowers
+  readonly commits: Commits | undefined
+  readonly flaps: IsrFlaps
+  readonly throttles: Memo<Throttles> | undefined
+  /** Broker id -> `mono` ms at which it was last seen stopped or unregistered. */
+  readonly absentAt: ReadonlyMap<number, number>
+}
+
+/** Followed only while the replicas point to a broker, because it takes a pass over all partitions. */
+interface Commits {
+  readonly offsets: Offsets
+  /** Leader's broker id -> one of its high watermarks has advanced after this time, in `mono` ms. */
+  readonly after: ReadonlyMap<number, number>
+}
+
+export const noDegradationHistory: DegradationHistory = {
+  progress: undefined,
+  unprovenLinks: [],
+  causes: new Map(),
+  notWriting: new Map(),
+  notWritingAt: new Map(),
+  stopped: new Map(),
+  withoutMetadata: new Map(),
+  hung: new Map(),
+  commits: undefined,
+  flaps: noIsrFlaps,
+  throttles: undefined,
+  absentAt: new Map(),
+}
+
+export interface DegradationInputs {
+  readonly view: View
+  readonly arrived: FactName
+  readonly now: Instant
+  readonly brokers: BrokerVerdicts
+  readonly knownBrokers?: KnownBrokers
+  readonly partitions: PartitionVerdicts | undefined
+  readonly partitionsBefore: PartitionVerdicts | undefined
+  readonly rowsBefore: Int32Array | undefined
+  /** Whether a controller works. Without one, no replica can rejoin an ISR. */
+  readonly failsOver: boolean
+  readonly canary: CanaryVerdict | undefined
+}
+
+export function nextDegradationHistory(before: DegradationHistory, inputs: DegradationInputs): DegradationHistory {
+  const { view, arrived, now, brokers, partitions, partitionsBefore, rowsBefore, knownBrokers = new Map() } = inputs
+  const topology = view.topology?.value
+  if (topology === undefined || partitions === undefined || !hasRealIsr(view.service)) return before
+  const members = membersOf(topology.brokers, brokers)
+  const isMember = (id: number): boolean => members.has(id)
+  const configs = view.configs?.value
+  const notWriting = new Map(
+    [...notWritingBrokers(before.notWriting, inputs.canary, brokers)].filter(([id]) => isMember(id)),
+  )
+  const next: DegradationHistory = {
+    progress: before.progress,
+    unprovenLinks: before.unprovenLinks,
+    causes: new Map([...before.causes].filter(([id]) => isMember(id))),
+    stopped: new Map([
+      ...[...before.stopped].filter(([id]) => brokers.has(id) && !(isMember(id) && brokers.get(id)?.state === 'up')),
+      ...[...reasonsOf(before)].filter(([id]) => !isMember(id)),
+    ]),
+    notWriting,
+    notWritingAt: new Map([...notWriting.keys()].map((id) => [id, before.notWritingAt.get(id) ?? now.mono])),
+    withoutMetadata: nextWithoutMetadata(
+      before.withoutMetadata,
+      { knownBrokers, liveness: view.liveness?.value, isMember, hasController: inputs.failsOver },
+      now.mono,
+    ),
+    hung: nextHungFollowers(before.hung, { brokers, partitions, isMember }, now.mono),
+    commits: before.causes.size === 0 ? undefined : nextCommits(before.commits, view.offsets?.value),
+    flaps: nextIsrFlaps(before.flaps, { before: partitionsBefore, after: partitions, rowsBefore, isMember }, now.mono),
+    throttles: derive(before.throttles, throttlesOf, { partitions: partitions.partitions, configs }),
+    absentAt: new Map([
+      ...[...before.absentAt].filter(([, at]) => now.mono - at < startGraceMs),
+      ...[...brokers.keys()].filter((id) => !isMember(id)).map((id) => [id, now.mono] as const),
+    ]),
+  }
+  return arrived === 'replicas' ? withReplicaEnds(next, inputs, partitions, isMember) : next
+}
+
+function throttlesOf({
+  partitions,
+  configs,
+}: {
+  readonly partitions: Partitions
+  readonly configs: Configs | undefined
+}): Throttles {
+  return judgeThrottles(partitions, configs)
+}
+
+function reasonsOf({ causes, notWriting, hung }: DegradationHistory): ReadonlyMap<number, DegradedReason> {
+  const reasons = new Map<number, DegradedReason>([...causes].map(([id, { side }]) => [id, reasonOfSide[side]]))
+  for (const [id, { removed }] of hung) if (removed > 0 && !reasons.has(id)) reasons.set(id, 'not_replicating')
+  for (const id of notWriting.keys()) reasons.set(id, 'not_writing')
+  return reasons
+}
+
+/** The brokers on which the canary's writes hang, and those on which they hung until the broker stopped responding. */
+function notWritingBrokers(
+  before: ReadonlyMap<number, number>,
+  canary: CanaryVerdict | undefined,
+  brokers: BrokerVerdicts,
+): ReadonlyMap<number, number> {
+  const isSilent = (id: number): boolean =>
+    brokers.get(id)?.state !== 'up' || canary?.failing.get(id)?.cause === 'leader_unreachable'
+  const hanging = [...(canary?.failing ?? [])].filter(([, { cause }]) => cause === 'leader_not_writing')
+  return new Map([
+    ...[...before].filter(([id]) => isSilent(id)),
+    ...hanging.map(([id, { since }]) => [id, since] as const),
+  ])
+}
+
+/** The brokers that Kafka lists and whose process has not exited. A broker whose probes time out is still a member. */
+function membersOf(listed: readonly { readonly id: number }[], brokers: BrokerVerdicts): ReadonlySet<number> {
+  const hasExited = (id: number): boolean => {
+    const verdict = brokers.get(id)
+    return verdict?.state === 'down' && isPortClosed(verdict.reason)
+  }
+  return new Set(listed.map(({ id }) => id).filter((id) => !hasExited(id)))
+}
+
+function nextCommits(before: Commits | undefined, offsets: Offsets | undefined): Commits | undefined {
+  if (offsets === undefined || offsets === before?.offsets) return before
+  const after = new Map(before?.after)
+  if (before === undefined) return { offsets, after }
+  const { layout, latest, answeredBy, observedAt } = before.offsets
+  const rowsBefore = layout === offsets.layout ? undefined : mapRows(layout, offsets.layout)
+  offsets.answeredBy.forEach((leader, row) => {
+    const earlier = rowsBefore?.[row] ?? row
+    const hasAdvanced = leader === answeredBy[earlier] && (offsets.latest[row] ?? 0) > (latest[earlier] ?? 0)
+    if (hasAdvanced) after.set(leader, observedAt[earlier] ?? -Infinity)
+  })
+  return { offsets, after }
+}
+
+function withReplicaEnds(
+  history: DegradationHistory,
+  { view, brokers, failsOver }: DegradationInputs,
+  { partitions, reassignments }: PartitionVerdicts,
+  isMember: (id: number) => boolean,
+): DegradationHistory {
+  const { replicas } = view
+  if (replicas?.value.layout !== partitions.layout) return history
+  const { rowsByFollower, inSyncRows } = history.throttles?.value ?? noThrottles
+  // A forgotten throttle must not hide a faulty broker, so in-sync replicas are excused only during a reassignment.
+  const isReassigning = reassignments.adding.value.size > 0
+  const configs = view.configs?.value
+  const mayBeThrottled = (row: number, follower: number): boolean => {
+    if (reassignments.adding.value.get(row)?.includes(follower) !== true) return false
+    const topic = partitions.layout.topics[partitions.layout.topicOf[row] ?? -1]?.name ?? ''
+    // A reassignment sets its throttle when it starts, so only configs that were read after that can rule it out.
+    const readAt = configs?.deniedTopics.has(topic) === false ? configs.topics.get(topic)?.observedAt : undefined
+    return readAt === undefined || readAt < reassignments.presumed.since
+  }
+  const progress = nextReplicaProgress(history.progress, {
+    ends: replicas.value,
+    at: replicas.at.mono,
+    partitions,
+    isMember,
+    isExcused: (row, follower, isInSync) =>
+      isInSync
+        ? isReassigning && inSyncRows.get(follower)?.has(row) === true
+        : history.absentAt.has(follower) ||
+          rowsByFollower.get(follower)?.has(row) === true ||
+          mayBeThrottled(row, follower),
+    canChangeIsr: failsOver,
+  })
+  // A hung disk uses up the request threads, and then the broker stops responding. Silence is no recovery.
+  const isSilent = (id: number): boolean => {
+    const ends = replicas.value.byBroker.get(id)
+    return brokers.get(id)?.state !== 'up' || (ends !== undefined && !hasOffsets(ends))
+  }
+  const now = replicas.at.mono
+  const causes = new Map<number, ConfirmedCause>()
+  for (const [id, cause] of commonCauses(failingLinks(progress), workingLinks(progress))) {
+    causes.set(id, { ...cause, confirmedAt: now })
+  }
+  for (const [id, known] of history.causes) {
+    const side = causes.get(id)?.side
+    const hasFewerSymptoms = side === undefined || (known.side === 'both' && side !== 'both')
+    const isRecovering =
+      hasFewerSymptoms &&
+      now - known.confirmedAt < recoveryMs &&
+      failingLinks(progress).some(({ follower, leader }) => follower === id || leader === id)
+    if (isSilent(id) || isRecovering) causes.set(id, known)
+  }
+  const unprovenLinks = [
+    ...failingLinks(progress),
+    ...stillUnproven(history.unprovenLinks, progress, partitions, isSilent),
+  ]
+  return { ...history, progress, causes, unprovenLinks }
+}
+
+/**
+ * A restart of the follower ends its symptoms, but repairs no firewall. So a link that has failed stays unproven until
+ * records cross it, or the follower is in all of that leader's ISRs. The ISRs of a silent leader prove nothing.
+ */
+function stillUnproven(
+  known: readonly BadLink[],
+  { links }: ReplicaProgress,
+  partitions: Partitions,
+  isSilent: (broker: number) => boolean,
+): readonly BadLink[] {
+  if (known.length === 0) return known
+  const current = new Map(links.map((link) => [`${link.follower} ${link.leader}`, link]))
+  return known.filter(({ follower, leader, since }) => {
+    const { failingSince, copiedAfter = -Infinity } = current.get(`${follower} ${leader}`) ?? {}
+    const isUnproven = (row: number): boolean =>
+      listHas(partitions.replicas, row, follower) && (isSilent(leader) || !listHas(partitions.isr, row, follower))
+    return failingSince === undefined && copiedAfter < since && rowsLedBy(partitions, leader).some(isUnproven)
+  })
+}
+
+const failingLinks = memoize(({ links }: ReplicaProgress): readonly BadLink[] =>
+  links.flatMap(({ follower, leader, failingSince: since, stuckCount: partitions, copiedAfter }) =>
+    since === undefined ? [] : [{ follower, leader, since, partitions, copiedAfter }],
+  ),
+)
+
+const workingLinks = memoize(({ links }: ReplicaProgress): readonly GoodLink[] =>
+  links.filter(({ failingSince }) => failingSince === undefined),
+)
+
+const reasonOfSide = { follower: 'not_replicating', leader: 'not_fetched_from', both: 'isolated' } as const
+
+/** undefined: unknown. */
+export function judgeDegradation(
+  view: View,
+  history: History,
+  { canary }: { readonly stalls: Stalls | undefined; readonly canary: CanaryVerdict | undefined },
+  now: Instant,
+): Degradation | undefined {
+  if (view.topology === undefined || !hasRealIsr(view.service)) return undefined
+  const toWall = (mono: number): number => Math.round(now.wall - (now.mono - mono))
+  const hasEnds = view.replicas !== undefined
+  const progress = hasEnds ? history.degradation.progress : undefined
+  const causes = hasEnds ? history.degradation.causes : new Map<number, Cause>()
+  const flapping = flappingLinks(history.degradation.flaps, now.mono)
+  const { hung, notWritingAt } = history.degradation
+  const isRecent = (id: number): boolean =>
+    [causes.get(id)?.since, hung.get(id)?.since, notWritingAt.get(id)].every(
+      (since = now.mono) => now.mono - since < lastingMs,
+    )
+
+  // A later entry replaces an earlier one, so the reasons are in ascending order of severity.
+  const brokers = new Map<number, DegradedBroker>()
+  for (const [id, { side, since, partitions }] of commonCauses(flapping, [])) {
+    brokers.set(id, { reason: 'isr_flapping', since: toWall(since), partitions, asLeader: side === 'leader' })
+  }
+  for (const [id, since] of canary?.slow ?? []) {
+    if (history.brokers.get(id)?.state === 'up')
+      brokers.set(id, { reason: 'slow', since, partitions: led(history, id) })
+  }
+  for (const [id, { since, removed }] of hung) {
+    if (removed > 0 && view.liveness !== undefined)
+      brokers.set(id, { reason: 'not_replicating', since: toWall(since), partitions: removed })
+  }
+  for (const [id, { side, since, partitions }] of causes) {
+    const committedAfter = history.degradation.commits?.after.get(id) ?? -Infinity
+    const isCommitting = now.mono - committedAfter <= recentCommitMs
+    brokers.set(id, {
+      reason: reasonOfSide[side],
+      since: toWall(since),
+      partitions,
+      isCommitting,
+      isRecent: isRecent(id),
+    })
+  }
+  for (const [id, since] of history.degradation.withoutMetadata) {
+    if (now.mono - since < firstMetadataMs || view.liveness === undefined) continue
+    const partitions = history.partitions?.replication.value.perBroker.get(id)?.replicas ?? 0
+    brokers.set(id, { reason: 'not_replicating', since: toWall(since), partitions, hasNoMetadata: true })
+  }
+  for (const [id, since] of notWritingBrokers(history.degradation.notWriting, canary, history.brokers)) {
+    brokers.set(id, { reason: 'not_writing', since, partitions: led(history, id), isRecent: isRecent(id) })
+  }
+  if (!hasEnds && brokers.size === 0) return undefined
+
+  const stuck = unexplainedSymptoms(progress, brokers, history.brokers, toWall)
+  const unexplainedFlaps = flapping
+    .filter(({ follower, leader }) => !brokers.has(follower) && !brokers.has(leader))
+    .filter((link) => !stuck.links.some(({ follower, leader }) => follower === link.follower && leader === link.leader))
+    .map((link) => ({ ...link, since: toWall(link.since), isFlapping: true }))
+  return {
+    brokers,
+    stopped: history.degradation.stopped,
+    links: [...stuck.links, ...unexplainedFlaps].slice(0, maxListed),
+    unprovenLinks: hasEnds ? history.degradation.unprovenLinks : [],
+    replicas: stuck.replicas,
+    stuckReplicas: stuck.stuckReplicas,
+    notAdmitted: (progress?.links ?? [])
+      .flatMap(({ follower, leader, notAdmitted: found }) =>
+        found === undefined ? [] : [{ follower, leader, partitions: found.partitions, since: toWall(found.since) }],
+      )
+      .slice(0, maxListed),
+    catchUp: judgeCatchUp(history, progress),
+    throttle: judgeThrottle(view, history),
+  }
+}
+
+function led({ partitions }: History, id: number): number {
+  return partitions?.replication.value.perBroker.get(id)?.leaders ?? 0
+}
+
+/** Whether a degraded broker explains stuck replicas in which it is the follower, or the leader. */
+const explains: Readonly<Record<DegradedReason, { readonly follower: boolean; readonly leader: boolean }>> = {
+  not_replicating: { follower: true, leader: false },
+  not_fetched_from: { follower: false, leader: true },
+  isolated: { follower: true, leader: true },
+  not_writing: { follower: true, leader: true },
+  slow: { follower: true, leader: true },
+  isr_flapping: { follower: true, leader: true },
+}
+
+/** Reports the stuck replicas that no degraded broker explains: as a link if several share one, else one by one. */
+function unexplainedSymptoms(
+  progress: ReplicaProgress | undefined,
+  degraded: Degradation['brokers'],
+  brokers: BrokerVerdicts,
+  toWall: (mono: number) => number,
+): Required<Pick<Degradation, 'links' | 'replicas' | 'stuckReplicas'>> {
+  const links: SuspectLink[] = []
+  const replicas: StuckReplica[] = []
+  let stuckReplicas = 0
+  if (progress === undefined) return { links, replicas, stuckReplicas }
+  const isExplained = (id: number, side: 'follower' | 'leader'): boolean => {
+    const reason = degraded.get(id)?.reason
+    return brokers.get(id)?.state !== 'up' || (reason !== undefined && explains[reason][side])
+  }
+  const { layout } = progress
+  for (const { follower, leader, stuck, stuckCount, failingSince } of progress.links) {
+    if (stuckCount === 0 || isExplained(follower, 'follower') || isExplained(leader, 'leader')) continue
+    if (failingSince === undefined || stuckCount === 1) {
+      stuckReplicas += stuckCount
+      for (const { row, isInSync, since } of stuck.slice(0, maxListed - replicas.length)) {
+        const topic = layout.topics[layout.topicOf[row] ?? -1]?.name ?? ''
+        const partition = layout.partition[row] ?? -1
+        replicas.push({ topic, partition, follower, leader, isInSync, since: toWall(since) })
+      }
+    } else if (links.length < maxListed) {
+      const working = workingLinks(progress).filter(({ copiedAfter }) => copiedAfter >= failingSince)
+      links.push({
+        follower,
+        leader,
+        partitions: stuckCount,
+        since: toWall(failingSince),
+        leaderServesOthers: working.some((link) => link.leader === leader),
+        followerFetchesOthers: working.some((link) => link.follower === follower),
+      })
+    }
+  }
+  return { links, replicas, stuckReplicas }
+}
+
+function judgeCatchUp({ partitions, brokers, lags }: History, progress: ReplicaProgress | undefined) {
+  const catchUp = new Map<number, LagTrend>()
+  for (const [id, { replicas, inSync = replicas }] of partitions?.replication.value.perBroker ?? []) {
+    if (inSync >= replicas || brokers.get(id)?.state !== 'up') continue
+    // The total lag may shrink while one replica is stuck. Waiting does not bring that broker back in sync.
+    const isStuck = progress?.links.some(
+      (link) => link.follower === id && (link.stuckCount > 0 || link.notAdmitted !== undefined),
+    )
+    if (isStuck === undefined) catchUp.set(id, 'unknown')
+    else catchUp.set(id, isStuck ? 'not_shrinking' : lagTrend(id, lags))
+  }
+  return catchUp
+}
+
+function judgeThrottle({ reassignments }: View, { degradation, brokers }: History): ReplicationThrottle | undefined {
+  const { rowsByFollower, inSyncRows, rates, topics, keys } = degradation.throttles?.value ?? noThrottles
+  const running = [...rowsByFollower].filter(([id]) => brokers.get(id)?.state === 'up')
+  if (running.length === 0) return undefined
+  return {
+    brokers: rates,
+    replicas: new Map(running.map(([id, rows]) => [id, rows.size])),
+    inSyncRows,
+    topics,
+    keys,
+    isLeftOver: reassignments?.value.access === 'granted' ? reassignments.value.partitions.length === 0 : undefined,
+  }
+}

@@ -1,0 +1,86 @@
+/** Decides what takes the space in a log directory, and what would free it for each of its largest topics. */
+import type { TopicOnDisk } from '../../../model/facts/disks.ts'
+import type { View } from '../../../model/view.ts'
+import type { Situation } from '../../situation.ts'
+
+export type Storage =
+  | 'uploads_stuck'
+  | 'uploads_behind'
+  | 'uploads_delayed'
+  | 'uploads_disabled'
+  | 'tiered'
+  | 'confluent_tiered'
+  | 'plain'
+  | 'kept_forever'
+  | 'compacted'
+  | 'internal'
+  | 'unknown'
+
+export interface TopicUsage {
+  readonly topic: string
+  readonly bytes: number
+  readonly storage: Storage
+  /** The leaders whose uploads are stuck or behind. */
+  readonly leaders?: readonly number[]
+}
+
+export interface DiskUsage {
+  /** The largest first. */
+  readonly topics: readonly TopicUsage[]
+  /** The used space that is not in partitions. Undefined unless that is most of it. */
+  readonly otherBytes: number | undefined
+}
+
+/** Metadata does not flag all of them. __remote_log_metadata and _confluent-tier-state index the remote segments. */
+const internalName = /^(?:__|_confluent|_schemas$)/
+/** A leader tries to upload every 30 s by default, so three attempts have failed by now. */
+const stuckMs = 110_000
+/** A healthy leader has the active segment and, briefly, a closed one or two. */
+const maxWaitingSegments = 3
+/** Deleting records is not worth it for less than this share of what the largest topic, or other files, take. */
+const minShare = 0.1
+
+/** Undefined if the directory or its broker is offline: no change to a topic frees space then. */
+export function diskUsage({ view, judgement }: Situation, broker: number, path: string): DiskUsage | undefined {
+  const { brokers, largest } = view.disks?.value ?? {}
+  const directories = brokers?.get(broker) ?? []
+  const directory = directories.find((each) => each.path === path)
+  if (largest === undefined || directory?.isOnline !== true || judgement.brokers.get(broker)?.state === 'down')
+    return undefined
+  const { totalBytes = 0, usableBytes = 0 } = directory
+  // Directories that report the same volume size may share a volume.
+  const ofKafka = directories.reduce(
+    (sum, each) => sum + (each.totalBytes === totalBytes ? (each.sizeBytes ?? 0) : 0),
+    0,
+  )
+  const otherBytes = totalBytes - usableBytes - ofKafka
+  const here =
+    ofKafka < minShare * otherBytes ? [] : largest.filter((each) => each.broker === broker && each.path === path)
+  const topics = here
+    .filter(({ bytes }) => bytes >= minShare * (here[0]?.bytes ?? 0))
+    .map((each) => ({ topic: each.topic, bytes: each.bytes, ...storageOf(each, view) }))
+  return { topics, otherBytes: otherBytes > ofKafka ? otherBytes : undefined }
+}
+
+function storageOf(
+  { topic, backlogs = [] }: TopicOnDisk,
+  { configs, service }: View,
+): Pick<TopicUsage, 'storage' | 'leaders'> {
+  if (internalName.test(topic)) return { storage: 'internal' }
+  const config = configs?.value.topics.get(topic)
+  // Redpanda's tiering has configs of its own, which the exporter does not read.
+  if (config === undefined || configs?.value.deniedTopics.has(topic) === true || service.replication !== 'isr')
+    return { storage: 'unknown' }
+  const { tiering, isCompactOnly } = config
+  if (isCompactOnly === true) return { storage: 'compacted' }
+  if (tiering === undefined) return { storage: config.retentionMs === Infinity ? 'kept_forever' : 'plain' }
+  if (tiering.by === 'confluent') return { storage: 'confluent_tiered' }
+  if (tiering.isCopyDisabled) return { storage: 'uploads_disabled' }
+  if (tiering.delaysCopy) return { storage: 'uploads_delayed' }
+  const stuck = backlogs.filter(({ waitedMs }) => waitedMs >= stuckMs)
+  if (stuck.length > 0) return { storage: 'uploads_stuck', leaders: stuck.map(({ leader }) => leader) }
+  const behind = backlogs.filter(({ bytes }) => bytes > maxWaitingSegments * (tiering.segmentBytes ?? Infinity))
+  return behind.length > 0
+    ? { storage: 'uploads_behind', leaders: behind.map(({ leader }) => leader) }
+    : { storage: 'tiered' }
+}

@@ -1,0 +1,42 @@
+/** Decides whether Kafka is still reacting to a faulty broker by itself: expiring its session, or shrinking ISRs. */
+import type { Situation } from '../../situation.ts'
+
+/** Whether the broker's session is running out, or has ended although Metadata does not show the failover yet. */
+export function isSessionEnding({ judgement, history, view }: Situation, id: number): boolean {
+  if (history.coordinator === 'kraft') return view.quorum?.value.fenced?.has(id) === true
+  const { alive, isQuorumOfCluster } = history.elections
+  const isUnregistered = isQuorumOfCluster && alive?.has(id) === false
+  const isMissing = history.sessions.brokers.get(id)?.missingSince !== undefined
+  return isUnregistered || isMissing || judgement.sessions.get(id)?.isRunningOut === true
+}
+
+/** Kafka's default for replica.lag.time.max.ms. */
+export const defaultReplicaLagMs = 30_000
+/** With ZooKeeper, a new ISR takes several seconds to appear in the metadata. */
+const isrPropagationMs = 15_000
+
+/**
+ * A leader removes followers that do not fetch within 1.5 times replica.lag.time.max.ms. A leader that has not done so
+ * by this time cannot: its disk hangs, or it cannot reach the controller. Its writes then stall indefinitely.
+ */
+export function maxIsrShrinkMs({ view }: Situation, leader: number): number {
+  const configured = Number(view.configs?.value.brokers.get(leader)?.values.get('replica.lag.time.max.ms'))
+  return 1.5 * (configured > defaultReplicaLagMs ? configured : defaultReplicaLagMs) + isrPropagationMs
+}
+
+/** The longest that any leader keeps a follower that does not fetch. undefined unless all running brokers' configs are known. */
+export function configuredIsrShrinkMs({ view, judgement }: Situation): number | undefined {
+  const lags = [...judgement.brokers]
+    .filter(([, { state }]) => state !== 'down')
+    .map(([id]) => Number(view.configs?.value.brokers.get(id)?.values.get('replica.lag.time.max.ms')))
+  return lags.length > 0 && lags.every((ms) => ms > 0) ? 1.5 * Math.max(...lags) : undefined
+}
+
+/** After a failover, followers need time to find the new leaders, and the canary to complete a write through them. */
+const afterFailoverMs = 4_000
+
+/** Until then a canary failure is the effect of the broker that is down, and proves nothing about the others. */
+export function hasJustFailedOver({ at, history, judgement }: Situation): boolean {
+  const isAnyDown = [...judgement.brokers.values()].some(({ state }) => state === 'down')
+  return isAnyDown && at.mono - history.changedAt.topology < afterFailoverMs
+}

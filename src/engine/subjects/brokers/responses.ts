@@ -1,0 +1,58 @@
+/** Tracks when each broker last responded to the exporter, and its last period of silence. */
+import type { Instant } from '../../../model/time/instant.ts'
+import type { BrokerVerdicts } from './brokers.ts'
+
+/** When a broker responded to the exporter. Times are `mono` ms, except for `answeredWall`. */
+interface BrokerResponses {
+  /** The time of the last response, or -Infinity if there was none. Read it with `lastResponseAt`. */
+  readonly answeredAt: number
+  /** The time of the last response in Unix ms, or NaN if there was none. */
+  readonly answeredWall: number
+  /** The last completed period without responses. */
+  readonly silence: { readonly from: number; readonly to: number } | undefined
+}
+
+const never: BrokerResponses = { answeredAt: -Infinity, answeredWall: Number.NaN, silence: undefined }
+
+export type ResponseTimes = ReadonlyMap<number, BrokerResponses>
+
+export function nextResponseTimes(
+  before: ResponseTimes,
+  brokers: BrokerVerdicts,
+  brokersBefore: BrokerVerdicts,
+  at: Instant,
+): ResponseTimes {
+  const next = new Map<number, BrokerResponses>()
+  for (const [id, { state }] of brokers) {
+    const known = before.get(id) ?? never
+    const isBack = state === 'up' && brokersBefore.get(id)?.state === 'down'
+    if (state !== 'up') next.set(id, known)
+    else {
+      const silence = isBack ? { from: known.answeredAt, to: at.mono } : known.silence
+      next.set(id, { answeredAt: at.mono, answeredWall: at.wall, silence })
+    }
+  }
+  return next
+}
+
+/**
+ * The length of the broker's current period without responses, measured at the time `mono`. The previous such period is
+ * returned instead if it was longer and ended within the last `withinMs`.
+ */
+export function silentMs(
+  answering: BrokerResponses | undefined,
+  isDown: boolean,
+  mono: number,
+  withinMs: number,
+): number {
+  const { answeredAt, silence } = answering ?? never
+  const current = isDown ? mono - answeredAt : 0
+  const last = silence !== undefined && mono - silence.to <= withinMs ? silence.to - silence.from : 0
+  return Math.max(current, last)
+}
+
+/** `mono` ms of the broker's last response. undefined: it has never responded. */
+export function lastResponseAt(responseTimes: ResponseTimes, broker: number): number | undefined {
+  const at = responseTimes.get(broker)?.answeredAt
+  return at === never.answeredAt ? undefined : at
+}

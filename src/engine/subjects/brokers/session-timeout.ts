@@ -1,0 +1,28 @@
+/** The session timeout of a broker: how long Kafka waits for a silent broker before it fails over its partitions. */
+import { configuredSessionTimeoutMs, type Configs } from '../../../model/facts/configs.ts'
+
+/** The longest `broker.session.timeout.ms` that any broker reports, or undefined if none does. */
+export function configuredKraftTimeoutMs(configs: Configs | undefined): number | undefined {
+  const reported = [...(configs?.brokers.values() ?? [])].map(({ values }) =>
+    Number(values.get('broker.session.timeout.ms')),
+  )
+  const known = reported.filter((ms) => ms > 0 && Number.isFinite(ms))
+  return known.length === 0 ? undefined : Math.max(...known)
+}
+
+/** Kafka's defaults for `zookeeper.session.timeout.ms` and `broker.session.timeout.ms`. */
+export const defaultSessionTimeoutMs = { zookeeper: 18_000, kraft: 9_000 } as const
+
+/** The timeout in KRaft mode: as configured, or else Kafka's default. */
+export function kraftTimeoutMs(configs: Configs | undefined): number {
+  return configuredKraftTimeoutMs(configs) ?? defaultSessionTimeoutMs.kraft
+}
+
+/** The timeout in ZooKeeper mode: as negotiated with ZooKeeper, or else as configured, or else Kafka's default. */
+export function zookeeperTimeoutMs(
+  negotiatedMs: number | undefined,
+  configs: Configs | undefined,
+  broker: number,
+): number {
+  return negotiatedMs ?? configuredSessionTimeoutMs(configs, broker) ?? defaultSessionTimeoutMs.zookeeper
+}

@@ -1,0 +1,333 @@
+/**
+ * Finds the brokers that fail the exporter's probes although they run. Their state is unknown instead of down, because the
+ * exporter's credentials or network say nothing about clients. A failure counts as a loss until evidence refutes that, so
+ * a real loss is never shown later.
+ */
+import { addressText } from '../../../model/helpers/address.ts'
+import { configuredSessionTimeoutMs, zookeeperReadAt } from '../../../model/facts/configs.ts'
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import type { Instant } from '../../../model/time/instant.ts'
+import { listHas, listLength, listOf } from '../../../model/helpers/int-lists.ts'
+import { probeResponsesOf, type KnownBrokers, type Liveness } from '../../../model/facts/liveness.ts'
+import { memoize } from '../../../model/helpers/memoize.ts'
+import { isOutOfValidity, isRejection, type Failure } from '../../../model/helpers/result.ts'
+import { isThrottled } from '../../../model/facts/throttling.ts'
+import { replicaLogEndOf, type Offsets, type Partitions, type ReplicaEnds } from '../../../model/facts/topology.ts'
+import type { View } from '../../../model/view.ts'
+import type { History } from '../../history.ts'
+import { health, type PartitionHealth } from '../partitions/health.ts'
+import type { Stalls } from '../partitions/stalls.ts'
+import { judgeQuorums } from '../quorum/metadata-mode.ts'
+import { isPortClosed } from '../../situation.ts'
+import type { BrokerVerdict, BrokerVerdicts } from './brokers.ts'
+import { lastMetadataFetchOf, metadataFetchOf } from './fetches.ts'
+import { liveSessions } from './live-sessions.ts'
+import { lastResponseAt } from './responses.ts'
+import { kraftTimeoutMs } from './session-timeout.ts'
+
+/** An unbroken time in which a broker's probes fail in one way, and the cluster shows no fault of that broker. */
+interface Silence {
+  readonly isPortClosed: boolean
+  /** `mono` ms. */
+  readonly since: number
+  /** The broker's last fetch of the metadata log, as first read in this time. It is on the quorum leader's clock. */
+  readonly firstFetchMs: number | undefined
+  /** The first offsets that were read in this time, if the quorum cannot be seen. */
+  readonly firstOffsets?: Offsets | undefined
+  /** When a broker first read from an unwatched ZooKeeper in this time (`mono` ms). */
+  readonly firstZookeeperReadAt?: number | undefined
+  readonly isProvenAlive: boolean
+  /** Once it is proven alive: the followers' last log end offsets, and when they last grew (`mono` ms). */
+  readonly followerEnds?: ReplicaEnds | undefined
+  readonly appendedAt?: number | undefined
+}
+
+/** By broker id. Only brokers that fail their probes are listed. */
+export interface UnseenHistory {
+  readonly silences: ReadonlyMap<number, Silence>
+  /** When the broker was last known to run (`mono` ms). A later loss began after that, however old the failed probes are. */
+  readonly aliveAt: ReadonlyMap<number, number>
+  /** The partitions when the broker last responded. Followers that it had lost by then say nothing about its silence. */
+  readonly lastPartitions: ReadonlyMap<number, Partitions>
+}
+
+export const noneUnseen: UnseenHistory = { silences: new Map(), aliveAt: new Map(), lastPartitions: new Map() }
+
+interface Facts {
+  readonly view: View
+  readonly knownBrokers: KnownBrokers
+  readonly liveness: Liveness | undefined
+  /** The verdicts of the probes alone. */
+  readonly probed: BrokerVerdicts
+  readonly before: History
+  readonly now: Instant
+}
+
+/** Several fetches, so that none of them can have been under way when the broker failed. */
+const minFetchingMs = 2_000
+/** How much later than its timeout a session may be seen to expire. */
+const expirySlackMs = 6_000
+/** Half the default of replica.lag.time.max.ms. Later, a leader may commit without a follower that stale metadata lists. */
+const isrHoldsForMs = 15_000
+/** For how long a new record shows that clients reach its leader. */
+const appendHoldsForMs = 60_000
+
+export function judgeUnseen(facts: Facts): { readonly brokers: BrokerVerdicts; readonly unseen: UnseenHistory } {
+  const { probed, before, now } = facts
+  const failing = [...probed].filter(([, { state }]) => state !== 'up')
+  if (failing.length === 0) return { brokers: probed, unseen: noneUnseen }
+  const brokers = new Map(probed)
+  const silences = misroutedSilences(facts)
+  const aliveAt = new Map([...before.unseen.aliveAt].filter(([id]) => (probed.get(id)?.state ?? 'up') !== 'up'))
+  for (const [id, verdict] of failing) {
+    const failure = failureOf(facts, id)
+    if (failure === undefined || isThrottled(failure)) continue
+    if (verdict.state === 'unknown' && failure.isExporterSide !== true) continue
+    const silence = mayBeOnlyOurs(failure, verdict) ? nextSilence(facts, id, isPortClosed(failure.reason)) : undefined
+    if (silence !== undefined) silences.set(id, silence)
+    const isAlive = isRejection(failure) ? !isDropped(facts, id) : silence?.isProvenAlive === true
+    // Without an older connection, a full listener cannot be distinguished from a hang. Only the common part is claimed.
+    const mayBeFull = silence !== undefined && failure.reason === 'hung' && !hasEverResponded(facts, id)
+    const receivesRecords = now.mono - (silence?.appendedAt ?? -Infinity) < appendHoldsForMs
+    if (isAlive || mayBeFull)
+      brokers.set(id, { state: 'unknown', unseen: failure, ...(receivesRecords && { receivesRecords }) })
+    if (isAlive) aliveAt.set(id, now.mono)
+  }
+  const lastPartitions = failing.flatMap(([id]) => {
+    const partitions = lastPartitionsOf(before, id)
+    return partitions === undefined ? [] : [[id, partitions] as const]
+  })
+  return { brokers, unseen: { silences, aliveAt, lastPartitions: new Map(lastPartitions) } }
+}
+
+function lastPartitionsOf({ brokers, partitions, unseen }: History, id: number): Partitions | undefined {
+  return brokers.get(id)?.state === 'up' ? partitions?.partitions : unseen.lastPartitions.get(id)
+}
+
+/** The brokers that fail their probes, while the cluster shows that they run and replicate. */
+export function provenAlive({ silences }: UnseenHistory): readonly number[] {
+  return [...silences].flatMap(([id, { isProvenAlive }]) => (isProvenAlive ? [id] : []))
+}
+
+/** Clients fail at such an address too, so its broker stays down. It may still replicate over another listener. */
+function misroutedSilences(facts: Facts): Map<number, Silence> {
+  const silences = new Map<number, Silence>()
+  for (const id of facts.probed.keys()) {
+    const silence = isMisrouted(facts, id) ? nextSilence(facts, id, false) : undefined
+    if (silence !== undefined) silences.set(id, silence)
+  }
+  return silences
+}
+
+/** Whether another server responds at the address of a broker that is down. That says nothing about its process. */
+function isMisrouted({ knownBrokers, liveness, probed }: Facts, id: number): boolean {
+  const advertised = knownBrokers.get(id)?.address
+  const target = advertised && liveness?.targets.get(addressText(advertised))
+  if (target === undefined || probed.get(id)?.state !== 'down') return false
+  return target.up || target.failure.found !== undefined
+}
+
+function failureOf({ knownBrokers, liveness }: Facts, id: number): Failure | undefined {
+  const advertised = knownBrokers.get(id)?.address
+  if (advertised === undefined) return undefined
+  const target =
+    liveness?.targets.get(liveness.lastAddresses?.get(id) ?? '') ?? liveness?.targets.get(addressText(advertised))
+  return target?.up === false ? target.failure : undefined
+}
+
+function hasEverResponded({ liveness }: Facts, id: number): boolean {
+  return liveness?.lastAddresses?.has(id) === true
+}
+
+/** Heartbeats excuse no invalid certificate, and no request that hangs: deadlocked request threads do not stop them. */
+function mayBeOnlyOurs(failure: Failure, verdict: BrokerVerdict): boolean {
+  if (failure.reason !== 'hung')
+    return failure.reason !== 'protocol' && !isRejection(failure) && !isOutOfValidity(failure)
+  return failure.isOnlyAtConnect === true && verdict.state === 'down' && verdict.startingSince === undefined
+}
+
+/** Whether other brokers respond, and none of them lists this one. */
+function isDropped({ liveness }: Facts, id: number): boolean {
+  const answers = [...probeResponsesOf(liveness).values()]
+  return answers.length > 0 && !answers.some(({ brokerIds }) => brokerIds.includes(id))
+}
+
+function nextSilence(facts: Facts, id: number, isClosed: boolean): Silence | undefined {
+  const { view, liveness, before, now } = facts
+  const { coordinator } = before
+  if (coordinator === undefined || !isMember(facts, id) || !isReplicating(facts, id)) return undefined
+  // Without a quorum no session expires and no ISR shrinks, so a dead broker looks like a member.
+  const hasQuorum = judgeQuorums(before.quorums, view, liveness, now.mono).get(coordinator)?.available
+  if (hasQuorum === false || before.quorums.lost.has(coordinator)) return undefined
+  const known = before.unseen.silences.get(id)
+  const last = known?.isPortClosed === isClosed ? known : undefined
+  if (last?.isProvenAlive === true) return withAppends(facts, id, last)
+  const first = { isPortClosed: isClosed, since: now.mono, firstFetchMs: undefined, isProvenAlive: false }
+  if (last === undefined) return first
+  if (hasQuorum !== true) return { ...first, ...byRegistration(facts, id, last), ...byCommits(facts, id, last) }
+  if (coordinator !== 'kraft') return { ...last, isProvenAlive: hasRenewedSession(facts, id, last) }
+  const isReadSince = (view.quorum?.at.mono ?? -Infinity) >= last.since
+  return {
+    ...last,
+    firstFetchMs: last.firstFetchMs ?? (isReadSince ? lastMetadataFetchOf(view, id) : undefined),
+    isProvenAlive: hasKeptFetching(facts, id, last),
+  }
+}
+
+function isMember({ view, liveness, probed, before, now }: Facts, id: number): boolean {
+  if (probeResponsesOf(liveness).size === 0 || before.elections.stalled !== undefined) return false
+  if (view.topology?.value.brokers.some((broker) => broker.id === id) !== true) return false
+  if (before.coordinator === 'kraft')
+    return view.quorum?.value.fenced?.has(id) !== true && metadataFetchOf(view, id) !== 'stopped'
+  return (
+    view.znodes?.value.brokers?.has(id) !== false &&
+    liveSessions(before.sessions, view, probed, now).get(id)?.isRunningOut !== true
+  )
+}
+
+/** A broker can keep its session while it is cut off from the other brokers, or while it shuts down. */
+function isReplicating({ before }: Facts, id: number): boolean {
+  const { partitions: known, brokerStates, degradation, stalls } = before
+  if (known === undefined || degradation.causes.has(id) || degradation.notWriting.has(id)) return false
+  const { replicas = 0, inSync = 0 } = known.replication.value.perBroker.get(id) ?? {}
+  const suspects = stallSuspectsOf(known.partitions, brokerStates, stalls.stalls, known.health.value)
+  if (inSync !== replicas || suspects.has(id)) return false
+  const earlier = lastPartitionsOf(before, id)
+  const wasAlone = (row: number): boolean =>
+    earlier?.layout === known.partitions.layout && listLength(earlier.isr, row) === 1
+  return (rowsWithoutFollowers(known.partitions, brokerStates).get(id) ?? []).every(wasAlone)
+}
+
+/**
+ * By leader: the partitions that have lost all followers although those respond. Followers that have also dropped out
+ * under a leader that responds have a fault of their own.
+ */
+const rowsWithoutFollowers = memoize(({ leader, isr, replicas }: Partitions, brokers: BrokerVerdicts) => {
+  const isUp = (id: number): boolean => brokers.get(id)?.state === 'up'
+  const missingIn = (row: number) => listOf(replicas, row).filter((id) => !listHas(isr, row, id))
+  const rows: number[] = []
+  const faulty = new Set<number>()
+  leader.forEach((id, row) => {
+    if (listLength(isr, row) === listLength(replicas, row)) return
+    const missing = missingIn(row)
+    if (isUp(id)) for (const follower of missing) faulty.add(follower)
+    if (listLength(isr, row) === 1 && missing.every(isUp)) rows.push(row)
+  })
+  const unexplained = rows.filter((row) => missingIn(row).some((id) => !faulty.has(id)))
+  return groupBy(unexplained, (row) => leader[row])
+})
+
+/** Each broker that is the only silent member of a stalled ISR. Under min ISR, no high watermark moves. */
+const stallSuspectsOf = memoize(
+  ({ layout, isr }: Partitions, brokers: BrokerVerdicts, stalls: Stalls | undefined, { state }: PartitionHealth) => {
+    const suspects = new Set<number>()
+    for (const row of stalls?.layout === layout ? stalls.rows : []) {
+      if (state[row] === health.underMinIsr) continue
+      const [only, other] = listOf(isr, row).filter((id) => brokers.get(id)?.state !== 'up')
+      if (only !== undefined && other === undefined) suspects.add(only)
+    }
+    return suspects
+  },
+)
+
+function hasKeptFetching(facts: Facts, id: number, { isPortClosed, since, firstFetchMs = Infinity }: Silence): boolean {
+  const { view, before } = facts
+  if ((lastMetadataFetchOf(view, id) ?? -Infinity) - firstFetchMs < minFetchingMs) return false
+  return !isPortClosed || !hasEverResponded(facts, id) || hasOutlastedSession(view, before, since)
+}
+
+/** Fetches from behind a closed port are enough to doubt an outage, but not to report that the broker is back. */
+export function mayBeNextProcess(view: View, history: History, id: number): boolean {
+  const silence = history.unseen.silences.get(id)
+  if (history.coordinator !== 'kraft' || silence?.isPortClosed !== true) return false
+  return !hasOutlastedSession(view, history, silence.since)
+}
+
+/** After a crash, the next process fetches too, while it waits for the old session to expire. */
+function hasOutlastedSession(view: View, { quorums }: History, since: number): boolean {
+  const electedAt = quorums.kraft?.elections.recent.at(-1)?.at ?? since
+  const listedForMs = (view.topology?.at.mono ?? since) - Math.max(since, electedAt)
+  return listedForMs > kraftTimeoutMs(view.configs?.value) + expirySlackMs
+}
+
+/** Whether the broker's session lasts longer than it would without heartbeats. An election restarts each timeout. */
+function hasRenewedSession({ view, before: { sessions }, now }: Facts, id: number, { since }: Silence): boolean {
+  const session = sessions.brokers.get(id)
+  if (session === undefined || session.missingSince !== undefined) return false
+  const timeoutMs = session.timeoutMs ?? sessionTimeoutMs(view, id)
+  const { expiresAt = -Infinity, errorMs = 0 } = session.announced ?? {}
+  const lastsUntil = Math.max(session.seenAt.mono, expiresAt - errorMs - now.wall + now.mono)
+  return lastsUntil - Math.max(since, sessions.leaderChangedAt, session.foundAt) > timeoutMs + expirySlackMs
+}
+
+/** A broker that the exporter has never reached is taken to have the longest timeout of the others. */
+function sessionTimeoutMs({ configs }: View, id: number): number {
+  const timeoutOf = (broker: number): number | undefined => configuredSessionTimeoutMs(configs?.value, broker)
+  const others = [...(configs?.value.brokers.keys() ?? [])].flatMap((broker) => timeoutOf(broker) ?? [])
+  return timeoutOf(id) ?? (others.length === 0 ? Infinity : Math.max(...others))
+}
+
+/**
+ * Needs neither traffic nor ZooKeeper's addresses. Brokers read topic configs from ZooKeeper, so two such reads show a
+ * quorum before and after a whole session timeout. A controller that responds has dropped a dead broker by then, unless
+ * an election in ZooKeeper has restarted the timeout.
+ */
+function byRegistration({ view, before }: Facts, id: number, last: Silence): Partial<Silence> {
+  const { configs, topology, reassignments, zookeeper } = view
+  if (before.coordinator !== 'zookeeper' || zookeeper !== undefined || configs === undefined) return {}
+  const readAt = zookeeperReadAt(configs.value) ?? -Infinity
+  if (configs.value.unansweredSince !== undefined) return {}
+  const firstZookeeperReadAt = last.firstZookeeperReadAt ?? (readAt >= last.since ? readAt : undefined)
+  const expiredBy = (firstZookeeperReadAt ?? Infinity) + sessionTimeoutMs(view, id) + expirySlackMs
+  const controllerAt = reassignments?.value.access === 'granted' ? reassignments.at.mono : -Infinity
+  const confirmedAt = Math.min(readAt, controllerAt, topology?.at.mono ?? -Infinity)
+  return { since: last.since, firstZookeeperReadAt, isProvenAlive: confirmedAt > expiredBy }
+}
+
+/**
+ * Notes when an in-sync follower last copied a client's record from this broker. A follower that catches up copies old
+ * ones, and brokers write to internal topics without any client.
+ */
+function withAppends({ view, before, now }: Facts, id: number, silence: Silence): Silence {
+  const [followerEnds, earlier] = [view.replicas?.value, silence.followerEnds]
+  const partitions = before.partitions?.partitions
+  if (followerEnds === undefined || followerEnds === earlier || partitions === undefined) return silence
+  const { layout, leader, isr } = partitions
+  const hasGrown =
+    earlier?.layout === layout &&
+    followerEnds.layout === layout &&
+    [...followerEnds.byBroker].some(([follower, { rows, logEndOffset }]) =>
+      rows.some(
+        (row, i) =>
+          leader[row] === id &&
+          layout.topics[layout.topicOf[row] ?? -1]?.name.startsWith('__') === false &&
+          listHas(isr, row, follower) &&
+          (logEndOffset[i] ?? Number.NaN) > replicaLogEndOf(earlier, follower, row),
+      ),
+    )
+  return { ...silence, followerEnds, appendedAt: hasGrown ? now.mono : silence.appendedAt }
+}
+
+/** Needs traffic, but no view of the quorum: a leader commits a record only after each in-sync follower has fetched it. */
+function byCommits({ view: { offsets, topology }, before, now }: Facts, id: number, last: Silence): Partial<Silence> {
+  const answeredAt = lastResponseAt(before.sessions.responseTimes, id) ?? -Infinity
+  if (offsets === undefined || topology === undefined || now.mono - answeredAt > isrHoldsForMs) return {}
+  const firstOffsets = last.firstOffsets ?? (offsets.at.mono > answeredAt + minFetchingMs ? offsets.value : undefined)
+  // Older metadata may list a follower that a failover has just removed.
+  if (firstOffsets === undefined || topology.at.mono <= offsets.at.mono) return { firstOffsets }
+  const hasCommitted = committersOf(offsets.value, firstOffsets, topology.value.partitions).has(id)
+  return hasCommitted ? { isProvenAlive: true } : { firstOffsets }
+}
+
+/** The ISR members of the partitions that have committed a record which was appended after `first` was read. */
+const committersOf = memoize((current: Offsets, first: Offsets, { layout, leader, isr }: Partitions) => {
+  const ids = new Set<number>()
+  if (current.layout !== layout || first.layout !== layout) return ids
+  leader.forEach((id, row) => {
+    const isSameLog = first.answeredBy[row] === id && current.answeredBy[row] === id
+    // The two offsets come from separate requests, so either may be the higher one.
+    const appended = Math.max(first.commits?.logEnd[row] ?? Infinity, first.latest[row] ?? Infinity)
+    if (isSameLog && (current.latest[row] ?? 0) > appended) for (const member of listOf(isr, row)) ids.add(member)
+  })
+  return ids
+})

@@ -1,0 +1,183 @@
+/**
+ * Decides what the canary's writes prove about each broker, and why they fail. history.ts follows the writes
+ * over time, causes.ts finds the cause of a failure, and latency.ts finds slow brokers.
+ */
+import type { Canary, CanaryAttempt } from '../../../model/facts/canary.ts'
+import { exemptCanary } from '../../../model/facts/canary-topic.ts'
+import { minReplicationFactor } from '../../../model/facts/configs.ts'
+import { clockStepMs, type Instant } from '../../../model/time/instant.ts'
+import { listLength, listOf } from '../../../model/helpers/int-lists.ts'
+import { findRow } from '../../../model/facts/topology.ts'
+import type { View } from '../../../model/view.ts'
+import { canaryPartitions, causeOf, laggingFollowers, type CanaryCause } from './causes.ts'
+import { isSetupError, type BrokerWrites, type SetupError } from './history.ts'
+import { slowBrokers } from './latency.ts'
+import { runsUnseen } from '../brokers/brokers.ts'
+import type { History } from '../../history.ts'
+import { neededInSync } from '../partitions/min-isr.ts'
+import type { Situation } from '../../situation.ts'
+
+export type { CanaryCause }
+export { nextCanaryHistory, noCanaryHistory, type CanaryHistory } from './history.ts'
+
+type Known = Pick<Situation, 'view' | 'history' | 'at'>
+
+export interface CanaryFailure {
+  readonly cause: CanaryCause
+  /** For `waiting_for_follower`: the in-sync followers that lack the record. Empty if they are not known. */
+  readonly followers: readonly number[]
+  /**
+   * Unix ms at which the first of the consecutive failed writes was sent. `leader_not_writing` concerns all partitions of
+   * the broker, so it leaves out the earlier failures with another cause.
+   */
+  readonly since: number
+  /** The state of the canary's own replicas explains the failure, so it says nothing about other topics. */
+  readonly isOwn?: true
+}
+
+export interface CanaryVerdict {
+  readonly topic: string
+  /** The brokers whose last write was acknowledged and read back, recently. */
+  readonly verified: readonly number[]
+  /** Leader's broker id -> why writes through it fail, for longer than an ordinary leader change takes. */
+  readonly failing: ReadonlyMap<number, CanaryFailure>
+  /** Broker id -> Unix ms since which it has been much slower than its peers, for a minute or more. */
+  readonly slow: ReadonlyMap<number, number>
+  /** The brokers that are up and lead no partition of the topic. */
+  readonly uncovered: readonly number[]
+  /** A problem of the exporter, never an outage. */
+  readonly setupProblem: 'topic_missing' | SetupError | undefined
+}
+
+/**
+ * Writes fail for less than this during a leader change or a pause of the garbage collector. With a write every second,
+ * a failure is still shown within five seconds.
+ */
+const minFailureMs = 3_000
+
+/** An outcome is outdated if the next one is this late: more than a write and its read take to reach their deadlines. */
+const maxOutcomeDelayMs = 10_000
+
+/** A leader change rejects a write or two, so metadata counts as current only if it was requested this much later. */
+const metadataDelayMs = 1_000
+
+/** undefined: the canary is off, or its fact is stale. */
+export function judgeCanary(view: View, history: History, now: Instant): CanaryVerdict | undefined {
+  if (view.canary === undefined) return undefined
+  const canary = view.canary.value
+  const outcomes = lastOutcomes({ view, history, at: now })
+  const failing = new Map<number, CanaryFailure>()
+  for (const [id, writes] of history.canary.writes) {
+    const failure = outcomes.get(id) === false ? lastingFailure(id, writes, view, history, now) : undefined
+    if (failure !== undefined) failing.set(id, failure)
+  }
+  const isUp = (id: number): boolean => history.brokers.get(id)?.state === 'up'
+  return {
+    topic: canary.topic,
+    verified: [...outcomes.keys()].filter((id) => outcomes.get(id) === true && isUp(id)).sort((a, b) => a - b),
+    failing,
+    slow: new Map([...slowBrokers(history.canary.suspects, now)].filter(([id]) => isUp(id))),
+    uncovered: uncoveredBrokers({ view, history }) ?? [],
+    setupProblem: setupProblemOf(canary, history),
+  }
+}
+
+/**
+ * Broker id -> whether the last write through it was acknowledged and read back. A broker is left out if it leads no
+ * partition of the topic any more, if its outcome is outdated, or if a setup problem prevented the write.
+ */
+export function lastOutcomes({ view, history, at: now }: Known): ReadonlyMap<number, boolean> {
+  const outcomes = new Map<number, boolean>()
+  if (view.canary === undefined) return outcomes
+  const { value: canary, at } = view.canary
+  const tested = new Set(canaryPartitions(history.topology, canary.topic).map(({ broker }) => broker))
+  for (const [id, { last, unansweredSince }] of history.canary.writes) {
+    if (!tested.has(id) || isSetupError(last?.error) || runsUnseen(history.brokers.get(id))) continue
+    const isOverdue = unansweredSince !== undefined && at.mono - unansweredSince.mono >= minFailureMs
+    const isRecent = last !== undefined && now.mono - last.sentAt.mono <= canary.intervalMs + maxOutcomeDelayMs
+    if (isOverdue) outcomes.set(id, false)
+    else if (isRecent) outcomes.set(id, last.error === undefined)
+  }
+  return outcomes
+}
+
+/** The failure of a broker's writes, unless it may still be an ordinary leader change. */
+function lastingFailure(
+  id: number,
+  { last, failures, unansweredSince }: BrokerWrites,
+  view: View,
+  history: History,
+  now: Instant,
+): CanaryFailure | undefined {
+  const since = failures?.since ?? unansweredSince
+  if (since === undefined || now.mono - since.mono < minFailureMs) return undefined
+  const error = last?.error ?? 'no_response'
+  if (isSetupError(error)) return undefined
+  const hasTimedOut = error === 'no_response' || error === 'not_replicated' || error === 'not_read_back'
+  // With a long interval, a single rejected write would otherwise stand for the whole interval.
+  if (!hasTimedOut && failures?.count === 1 && unansweredSince === undefined) return undefined
+  // The leader may have moved since the last topology, which leaves the canary writing to a former leader.
+  if (error === 'no_leader' && (history.topologyAt?.last ?? -Infinity) < since.mono + metadataDelayMs) return undefined
+  const isDelayed = failures !== undefined && now.mono < failures.delayedUntil
+  const cause = causeOf(id, error, { view, history, now, wasHanging: failures?.isHanging === true, isDelayed })
+  const followers = cause === 'waiting_for_follower' && last ? laggingFollowers(last, since, view, history) : []
+  const from = cause === 'leader_not_writing' ? (failures?.notWritingSince ?? since) : since
+  const failure = { cause, followers, since: from.wall + clockStepMs(from, now) }
+  return isOwnFailure(id, failure, last, view, history) ? { ...failure, isOwn: true } : failure
+}
+
+/** What a broker that is down or out of sync costs clients follows from their own partitions. */
+function isOwnFailure(
+  id: number,
+  { cause, followers }: CanaryFailure,
+  last: CanaryAttempt | undefined,
+  { canaryTopic }: View,
+  { topology, brokers, partitions: known }: History,
+): boolean {
+  const topic = topology && exemptCanary(topology, canaryTopic)
+  if (topology === undefined || topic === undefined) return false
+  const isAway = (broker: number): boolean => (brokers.get(broker)?.state ?? 'down') === 'down'
+  const { layout, replicas, isr } = topology.partitions
+  const row = findRow(layout, topic, last?.partition ?? -1)
+  if (cause === 'under_min_isr') {
+    // If the metadata lags or the min ISR of other topics is unknown, the rejection is the only sign of an outage.
+    if (row < 0 || known?.minIsr.complete !== true) return false
+    const needed = neededInSync(known.minIsr, topology.partitions, row)
+    return listLength(isr, row) < needed || listLength(replicas, row) <= needed
+  }
+  if (cause === 'waiting_for_follower') {
+    if (followers.length > 0) return followers.some(isAway)
+    // The follower may have left the ISR since the last attempt.
+    return row >= 0 && listOf(replicas, row).some((broker) => brokers.get(broker)?.state === 'down')
+  }
+  if (cause !== 'no_leader' && cause !== 'leader_unreachable') return false
+  // The last attempt may be older than the broker's return.
+  return (
+    isAway(id) ||
+    (cause === 'no_leader' && last?.isSkipped === true) ||
+    minReplicationFactor(topology.partitions, topic) === 1
+  )
+}
+
+/** The brokers that are up and lead no partition of the topic. undefined: unknown. */
+export function uncoveredBrokers({ view, history: { brokers } }: Omit<Known, 'at'>): readonly number[] | undefined {
+  const { canary, topology } = view
+  if (canary === undefined || topology === undefined || canary.value.topicState === 'denied') return undefined
+  const leaders = new Set(canaryPartitions(topology.value, canary.value.topic).map(({ leader }) => leader))
+  return topology.value.brokers.map(({ id }) => id).filter((id) => brokers.get(id)?.state === 'up' && !leaders.has(id))
+}
+
+/** How many of the canary's acknowledged records were found to be lost between two moments. */
+export function canaryRecordsLostBetween(before: Known, after: Known): number {
+  return Math.max(0, (after.history.canary.lostRecords ?? 0) - (before.history.canary.lostRecords ?? 0))
+}
+
+/** In the order in which an operator has to fix them. */
+const setupErrors: readonly SetupError[] = ['denied', 'rejected', 'throttled']
+
+function setupProblemOf({ topicState, isBeingCreated }: Canary, history: History): CanaryVerdict['setupProblem'] {
+  if (topicState === 'missing') return isBeingCreated === true ? undefined : 'topic_missing'
+  if (topicState === 'denied') return 'denied'
+  const errors = new Set([...history.canary.writes.values()].map(({ last }) => last?.error))
+  return setupErrors.find((error) => errors.has(error))
+}

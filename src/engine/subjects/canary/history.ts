@@ -1,0 +1,188 @@
+/**
+ * Follows the canary's writes over time: each broker's consecutive failures and recent latency, the totals that the
+ * counters and histograms export, and when a record was last lost.
+ */
+import { isCanarySetupError, type CanaryAttempt, type CanaryBroker, type CanaryError } from '../../../model/facts/canary.ts'
+import { emptyHistogram, observe, type Histogram } from '../../../model/helpers/histogram.ts'
+import type { Instant } from '../../../model/time/instant.ts'
+import type { FactName, View } from '../../../model/view.ts'
+import { canaryPartitions, causeOf, type CanaryCause, type OutageError } from './causes.ts'
+import { nextSuspects, withSamples, type LatencySample, type Suspects } from './latency.ts'
+import { runsUnseen } from '../brokers/brokers.ts'
+import type { History } from '../../history.ts'
+
+export type SetupError = Exclude<CanaryError, OutageError>
+
+export function isSetupError(error: CanaryError | undefined): error is SetupError {
+  return isCanarySetupError(error)
+}
+
+/** Consecutive failed writes through one broker. */
+interface FailureRun {
+  readonly since: Instant
+  readonly count: number
+  readonly cause: CanaryCause
+  /** Since when the leader may have appended nothing. One that reports a lagging follower, for example, still works. */
+  readonly notWritingSince?: Instant | undefined
+  /** The broker has responded to probes but not to the write for so long that a pause is ruled out. */
+  readonly isHanging: boolean
+  /** `mono` ms until which a slow round trip explains that the last write has no response. */
+  readonly delayedUntil: number
+}
+
+/** The recent writes through one broker. */
+export interface BrokerWrites {
+  readonly last: CanaryAttempt | undefined
+  readonly unansweredSince: Instant | undefined
+  readonly failures: FailureRun | undefined
+  readonly samples: readonly LatencySample[]
+}
+
+/** All writes through one broker since the process started. Writes that a setup problem prevented do not count. */
+export interface BrokerTotals {
+  /** `mono` ms at which the newest attempt that has been counted was sent. */
+  readonly newestSentAt: number
+  readonly succeeded: number
+  readonly failed: Readonly<Partial<Record<CanaryCause, number>>>
+  /** In seconds. */
+  readonly produce: Histogram
+  readonly consume: Histogram
+}
+
+export interface CanaryHistory {
+  /** By broker id, for the brokers that the canary tests now. */
+  readonly writes: ReadonlyMap<number, BrokerWrites>
+  /** By broker id. A broker stays for as long as it is expected, because its counters must not restart. */
+  readonly totals: ReadonlyMap<number, BrokerTotals>
+  readonly suspects: Suspects
+  /** undefined before the canary's first fact. */
+  readonly lostRecords: number | undefined
+  /** Unix ms at which the canary last found that a record was lost. */
+  readonly lostAt: number | undefined
+}
+
+export const noCanaryHistory: CanaryHistory = {
+  writes: new Map(),
+  totals: new Map(),
+  suspects: new Map(),
+  lostRecords: undefined,
+  lostAt: undefined,
+}
+
+const noWrites: BrokerWrites = { last: undefined, unansweredSince: undefined, failures: undefined, samples: [] }
+
+const durationBounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5]
+
+const noTotals: BrokerTotals = {
+  newestSentAt: -Infinity,
+  succeeded: 0,
+  failed: {},
+  produce: emptyHistogram(durationBounds),
+  consume: emptyHistogram(durationBounds),
+}
+
+interface Inputs {
+  readonly view: View
+  readonly arrived: FactName
+  readonly now: Instant
+  readonly history: History
+}
+
+export function nextCanaryHistory(before: CanaryHistory, inputs: Inputs): CanaryHistory {
+  const { view, arrived, now, history } = inputs
+  if (arrived !== 'canary' || view.canary === undefined) return before
+  const { topic, byBroker, lostRecords } = view.canary.value
+  const partitions = canaryPartitions(history.topology, topic)
+  const tested = new Set(partitions.map(({ broker }) => broker))
+  const writes = new Map<number, BrokerWrites>()
+  const totals = new Map([...before.totals].filter(([id]) => view.knownBrokers.has(id)))
+  for (const [id, broker] of byBroker) {
+    if (!view.knownBrokers.has(id)) continue
+    const known = { writes: before.writes.get(id) ?? noWrites, totals: before.totals.get(id) ?? noTotals }
+    // The canary shares the exporter's credentials and network, so these failures say nothing about clients.
+    if (runsUnseen(history.brokers.get(id))) {
+      const newestSentAt = broker.attempts.at(-1)?.sentAt.mono ?? known.totals.newestSentAt
+      totals.set(id, { ...known.totals, newestSentAt })
+      continue
+    }
+    const next = withAttempts(id, known, broker, inputs)
+    if (tested.has(id)) writes.set(id, next.writes)
+    totals.set(id, next.totals)
+  }
+  const hasLostMore = before.lostRecords !== undefined && lostRecords > before.lostRecords
+  return {
+    writes,
+    totals,
+    suspects: nextSuspects(before.suspects, writes, partitions, now),
+    lostRecords,
+    lostAt: hasLostMore ? now.wall : before.lostAt,
+  }
+}
+
+/** The attempts that have not been counted yet. */
+function newAttempts({ attempts }: CanaryBroker, { newestSentAt }: BrokerTotals): readonly CanaryAttempt[] {
+  return attempts.slice(attempts.findLastIndex(({ sentAt }) => sentAt.mono <= newestSentAt) + 1)
+}
+
+/** Adds one broker's new attempts to its writes and totals. */
+function withAttempts(
+  id: number,
+  before: { readonly writes: BrokerWrites; readonly totals: BrokerTotals },
+  broker: CanaryBroker,
+  inputs: Inputs,
+): typeof before {
+  const { writes, totals } = before
+  const added = newAttempts(broker, totals)
+  const failed = { ...totals.failed }
+  let { failures } = writes
+  for (const attempt of added) {
+    failures = nextFailures(id, failures, attempt, inputs)
+    if (failures !== undefined) failed[failures.cause] = (failed[failures.cause] ?? 0) + 1
+  }
+  const succeeded = added.filter(({ error }) => error === undefined)
+  const seconds = (step: 'produceMs' | 'consumeMs'): readonly number[] =>
+    succeeded.flatMap(({ [step]: ms }) => (ms === undefined ? [] : [ms / 1_000]))
+  return {
+    writes: {
+      last: added.at(-1) ?? writes.last,
+      unansweredSince: broker.unansweredSince,
+      failures,
+      samples: withSamples(writes.samples, succeeded),
+    },
+    totals: {
+      newestSentAt: added.at(-1)?.sentAt.mono ?? totals.newestSentAt,
+      succeeded: totals.succeeded + succeeded.length,
+      failed,
+      produce: observe(totals.produce, seconds('produceMs')),
+      consume: observe(totals.consume, seconds('consumeMs')),
+    },
+  }
+}
+
+/** The probes of a paused or disconnected broker fail well within this time. */
+const minHangMs = 10_000
+
+/**
+ * A leader that waits for a follower says so one second before the write's deadline. With a round trip of this length,
+ * that response comes too late, although the leader writes.
+ */
+const slowPingMs = 1_000
+
+function nextFailures(
+  id: number,
+  before: FailureRun | undefined,
+  { error, sentAt, pingMs }: CanaryAttempt,
+  inputs: Inputs,
+): FailureRun | undefined {
+  if (error === undefined || isSetupError(error)) return undefined
+  const { since = sentAt, count = 0, isHanging: wasHanging = false } = before ?? {}
+  let delayedUntil = before?.delayedUntil ?? -Infinity
+  if (pingMs !== undefined) delayedUntil = pingMs >= slowPingMs ? sentAt.mono + minHangMs : -Infinity
+  const cause = causeOf(id, error, { ...inputs, wasHanging, isDelayed: sentAt.mono < delayedUntil })
+  const isHanging = cause === 'leader_not_writing' && sentAt.mono - since.mono >= minHangMs
+  const mayNotWrite = cause === 'leader_not_writing' || error === 'no_response'
+  // This write may have waited for the follower too, before the leader failed.
+  const earliest = before?.cause === 'waiting_for_follower' ? inputs.now : sentAt
+  const notWritingSince = mayNotWrite ? (before?.notWritingSince ?? earliest) : undefined
+  return { since, notWritingSince, count: count + 1, cause, isHanging, delayedUntil }
+}

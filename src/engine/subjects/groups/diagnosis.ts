@@ -1,0 +1,146 @@
+/** The diagnoses of consumer groups, and the facts that partition-rules.ts selects them by. */
+import type { Commits } from '../../../model/facts/groups.ts'
+import type { BlockedPartition } from '../../../model/facts/transactions.ts'
+import { lagTrendOf, type LagTrend } from './lag-trend.ts'
+import type { StalledGroup } from './stalled-groups.ts'
+import { pausedMs, pollMs } from './times.ts'
+import { excusedMsOf, hasNoConsumers, idleMsOf, type GroupUse } from './use.ts'
+
+/** Worst first. An `idle` group has no consumers and is not missed, or is ignored. */
+export const groupLevels = ['critical', 'warning', 'unknown', 'ok', 'idle'] as const
+export type GroupLevel = (typeof groupLevels)[number]
+
+interface Traits {
+  readonly level: GroupLevel
+  /** Absent if nothing is wrong, or if the facts do not show it. */
+  readonly cause?: 'kafka' | 'application' | 'producer'
+}
+
+const ofApplication = { level: 'warning', cause: 'application' } as const
+
+/** Worst first. The names are label values and JSON values. */
+const table = {
+  stalled: { level: 'critical', cause: 'kafka' },
+  waiting_for_kafka: { level: 'critical', cause: 'kafka' },
+  records_skipped: { level: 'critical' },
+  offsets_expired: ofApplication,
+  not_ready: ofApplication,
+  missing: ofApplication,
+  beyond_log_end: { level: 'warning' },
+  consumers_gone: ofApplication,
+  rebalancing: ofApplication,
+  stuck: ofApplication,
+  open_transaction: { level: 'warning', cause: 'producer' },
+  not_committing: ofApplication,
+  too_slow: ofApplication,
+  unread_partitions: ofApplication,
+  behind: { level: 'warning' },
+  catching_up: { level: 'warning' },
+  unknown: { level: 'unknown' },
+  periodic: { level: 'ok' },
+  no_consumers: { level: 'idle' },
+  keeping_up: { level: 'ok' },
+} as const satisfies Record<string, Traits>
+
+export type DiagnosisKind = keyof typeof table
+export const diagnosisTraits: Readonly<Record<DiagnosisKind, Traits>> = table
+export const diagnosisKinds = Object.keys(table) as DiagnosisKind[]
+export const rankOf = Object.fromEntries(diagnosisKinds.map((kind, i) => [kind, i])) as Record<DiagnosisKind, number>
+
+/** What one partition with a committed offset can show. */
+export type PartitionKind = Exclude<
+  DiagnosisKind,
+  'stalled' | 'records_skipped' | 'offsets_expired' | 'not_ready' | 'missing'
+>
+
+/** The worst of the partitions of one topic that share a diagnosis. */
+export interface OfPartition {
+  readonly kind: Exclude<PartitionKind, 'unread_partitions' | 'unknown' | 'no_consumers' | 'keeping_up'>
+  readonly topic: string
+  readonly partition: number
+  readonly partitions: number
+  readonly offset: number
+  readonly unmovedMs: number
+  /** The evidence is strong enough to consider skipping the record. */
+  readonly isBlocked: boolean
+  readonly isInBacklog: boolean
+  readonly beganAtFailover: boolean
+  /** With `waiting_for_kafka`: an available partition of the topic that is stuck, which Kafka's repair may not end. */
+  readonly alsoStuck?: number | undefined
+}
+
+export type UnknownReason =
+  | 'unreported'
+  | 'lag'
+  | 'age'
+  | 'no_offsets'
+  | 'uncommitted'
+  | 'rebalance'
+  | 'deleted'
+  | 'trailing'
+  | 'timestamps'
+  | 'gap'
+
+export type Diagnosis =
+  | OfPartition
+  | { readonly kind: 'stalled'; readonly stall: StalledGroup }
+  | { readonly kind: 'records_skipped'; readonly topic: string; readonly records: number; readonly isInferred: boolean }
+  | { readonly kind: 'offsets_expired'; readonly topic: string; readonly records: number }
+  | {
+      readonly kind: 'unread_partitions'
+      readonly topic: string
+      /** `unassigned`: no member has them. `uncommitted`: they have no offset. `unmoved`: no offset of the topic moves. */
+      readonly reason: 'unassigned' | 'uncommitted' | 'unmoved'
+      /** Empty for the whole topic. */
+      readonly numbers: readonly number[]
+    }
+  | { readonly kind: 'unknown'; readonly reason: UnknownReason; readonly partitions: number }
+  | { readonly kind: 'not_ready' | 'missing' | 'no_consumers' | 'keeping_up' }
+
+/** What the partitions of all groups are judged by. Ages are as of the poll, because a consumer may have committed since. */
+export interface PollFacts {
+  readonly commits: Commits
+  readonly nowMs: number
+  readonly isValid: (row: number) => boolean
+  readonly areAllValid: boolean
+  /** undefined while every partition accepts writes. */
+  readonly isUnwritable: ((row: number) => boolean) | undefined
+  readonly blocked: readonly BlockedPartition[]
+}
+
+/** What a group as a whole is doing. */
+export interface Activity {
+  /** For how long the exporter has seen no offset advance. */
+  readonly idleMs: number
+  readonly rebalancingMs: number
+  /** The most recent time, in which Kafka may have refused the group's commits. */
+  readonly excusedMs: number
+  readonly hadMembers: boolean
+  readonly hasAdvanced: boolean
+  /** An advance that was first seen after a gap counts from the gap's start. -Infinity: none was seen. */
+  readonly advancedAt: number
+  /** The group has neither members nor recent commits. It may still be between two checkpoints. */
+  readonly isSilent: boolean
+  readonly hasNoConsumers: boolean
+  /** The group is idle, and has come back from such a pause before. */
+  readonly isBetweenRuns: boolean
+  readonly trend: LagTrend | undefined
+}
+
+export function activityOf(use: GroupUse): Activity {
+  const { resumedAt = -Infinity, usedAt = -Infinity, lastIdleMs, rebalances, seenAt: nowMs } = use
+  const idleMs = idleMsOf(use, nowMs)
+  const movedAfter = use.topics.reduce((last, topic) => Math.max(last, topic.movedAfter ?? last), -Infinity)
+  return {
+    idleMs,
+    rebalancingMs: rebalances === undefined ? 0 : rebalances.lastAt - rebalances.since,
+    excusedMs: excusedMsOf(use.gap, nowMs),
+    hadMembers: use.hadMembers,
+    hasAdvanced: use.advancedAt !== undefined,
+    advancedAt: Math.min(use.advancedAt ?? -Infinity, movedAfter === -Infinity ? Infinity : movedAfter + pollMs),
+    isSilent: use.isIdle && idleMs >= pausedMs,
+    hasNoConsumers: hasNoConsumers(use, nowMs),
+    isBetweenRuns: usedAt - resumedAt < lastIdleMs / 3 && nowMs - usedAt <= 1.5 * lastIdleMs,
+    trend: lagTrendOf(use.marks),
+  }
+}

@@ -1,0 +1,293 @@
+/**
+ * Adds each poll to the memory of consumer groups (use.ts). A poll that lacks a group is a gap in that group's past.
+ * Only the group's deletion ends it.
+ */
+import type { Configs } from '../../../model/facts/configs.ts'
+import { defaultLimits, type GroupLimits } from '../../../model/settings/group-limits.ts'
+import { isUnsettled, type Group, type Groups } from '../../../model/facts/groups.ts'
+import type { Observed, View } from '../../../model/view.ts'
+import { isAbsent } from './commits.ts'
+import { totalsOf } from './lag-totals.ts'
+import { nextMarks, overGap, type LagMarks } from './lag-trend.ts'
+import { expectedGroups, limitsOfAll, limitsOfGroup, type LimitOf } from './limits.ts'
+import { measureTopics, type LimitFacts } from './over-limit.ts'
+import { detached } from './pasts.ts'
+import { noProgress, Progress, type Movement } from './progress.ts'
+import type { Skip } from './skips.ts'
+import type { StalledGroup } from './stalled-groups.ts'
+import { linkSuccessors, stemOf } from './succession.ts'
+import { keepSkippedMs, pausedMs, pollMs, settledMs } from './times.ts'
+import { ifExpired, nextTopicUse, type TopicFacts, type TopicUse } from './topic-use.ts'
+import {
+  excusedMsOf,
+  isRegular,
+  isRetired,
+  neverUsed,
+  type GroupUse,
+  type GroupUses,
+  type Period,
+  type Rebalances,
+  type Skipped,
+} from './use.ts'
+
+const maxExpiredGroups = 1_000
+const defaultOffsetsRetentionMinutes = 7 * 24 * 60
+
+interface Poll extends TopicFacts {
+  readonly progress: Progress
+  readonly configs: Configs | undefined
+  readonly limits: GroupLimits
+  readonly stalled: ReadonlySet<string>
+}
+
+/** A group, and its rows in the poll. */
+interface Polled {
+  readonly group: Group
+  readonly firstRow: number
+  readonly endRow: number
+  readonly limitOf: LimitOf
+}
+
+/** Call for each new fact. */
+export function nextGroupUses(
+  before: GroupUses,
+  view: View,
+  isNewPoll: boolean,
+  stalled: readonly StalledGroup[] = [],
+): GroupUses {
+  if (view.groups !== undefined) return isNewPoll ? afterPoll(before, view.groups, view, stalled) : before
+  if (before.commits === undefined) return before
+  return { byId: new Map([...before.byId].map(([id, use]) => [id, inGap(use)])), hasListed: before.hasListed }
+}
+
+/** The new poll as every output must show it. */
+export function corrected(groups: View['groups'], { commits }: GroupUses): View['groups'] {
+  if (groups === undefined || commits === undefined || commits === groups.value.commits) return groups
+  return { ...groups, value: { ...groups.value, commits } }
+}
+
+function afterPoll(
+  before: GroupUses,
+  { value: groups, at }: Observed<Groups>,
+  view: View,
+  stalled: readonly StalledGroup[],
+): GroupUses {
+  const nowMs = at.mono
+  const progress = new Progress(groups.commits)
+  const poll: Poll = {
+    progress,
+    commits: progress.commits,
+    offsets: view.offsets?.value,
+    configs: view.configs?.value,
+    offsetsRetentionMs: offsetsRetentionOf(view),
+    limits: view.groupLimits ?? defaultLimits,
+    stalled: new Set(stalled.map(({ id }) => id)),
+    nowMs,
+  }
+  const { ids, groupOf } = groups.commits.layout
+  const limitsOf = limitsOfAll(ids, poll.limits)
+  const first = { ...neverUsed, observedSince: nowMs, seenAt: nowMs, createdAt: before.hasListed ? nowMs : undefined }
+  const byId = new Map<string, GroupUse>()
+  let endRow = 0
+  groups.groups.forEach((group, index) => {
+    const { id } = group
+    const firstRow = endRow
+    while (groupOf[endRow] === index) endRow++
+    const use = before.byId.get(id) ?? { ...first, stem: stemOf(id) }
+    const limitOf = limitsOf[index] ?? limitsOfGroup(poll.limits, id)
+    byId.set(
+      id,
+      group.areOffsetsUnknown === true ? inGap(use) : nextUse(use, { group, firstRow, endRow, limitOf }, poll),
+    )
+  })
+  let expiredGroups = 0
+  before.byId.forEach((use, id) => {
+    if (byId.has(id)) return
+    if (!isAbsent(groups, id)) {
+      byId.set(id, inGap(use))
+      return
+    }
+    const expired = ifGroupExpired(id, use, poll)
+    if (expired !== undefined && expiredGroups++ < maxExpiredGroups) byId.set(id, expired)
+  })
+  linkSuccessors(byId, nowMs)
+  const hasListed = before.hasListed || (!groups.unlistedPartitions?.length && groups.isListPartial !== true)
+  return { byId, hasListed, commits: progress.isCorrected ? progress.commits : groups.commits }
+}
+
+function inGap(use: GroupUse): GroupUse {
+  if (use.gap?.lastAt === Infinity) return use
+  const topics = use.topics.map((topic) => ({ ...topic, ...detached(topic) }))
+  return { ...use, topics, gap: { since: use.seenAt, lastAt: Infinity } }
+}
+
+/** For a group that no longer exists. undefined if it was deleted on purpose, or will not be missed. */
+function ifGroupExpired(id: string, use: GroupUse, poll: Poll): GroupUse | undefined {
+  const limitOf = limitsOfGroup(poll.limits, id)
+  const topics = use.topics.flatMap((topic) => ifExpired(topic, use.type, poll) ?? [])
+  // An earlier process may have fired an alert for a group that this one has never seen in use.
+  const mayAlert = topics.some(({ topic }) => use.usedAt === undefined || isRegular(use, limitOf(topic)))
+  if (!mayAlert || isRetired(id, use)) return undefined
+  return { ...use, topics, isIdle: true, gap: undefined, lost: 0, skipped: nextSkipped(use.skipped, [], poll.nowMs) }
+}
+
+function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
+  const { nowMs } = poll
+  const { group, limitOf } = polled
+  const { members = 0 } = group
+  const gap = nextGap(before, poll.stalled.has(group.id), nowMs)
+  const facts = {
+    nowMs,
+    excusedMs: excusedMsOf(gap, nowMs),
+    isExpected: expectedGroups(poll.limits).has(group.id),
+    limitOf,
+  }
+  const { topics, hasAdvanced, breaksTrend, intervalMs, skips } = followTopics(before, polled, facts.excusedMs, poll)
+  // The members' last commit can be as old as the gap in which they left.
+  const hasLeftInGap = before.hadMembers && !before.isIdle && group.members === 0 && nowMs - before.seenAt >= pausedMs
+  const committedAt = hasLeftInGap ? before.seenAt : nowMs
+  const isUsed = members > 0 || (hasAdvanced && !hasLeftInGap)
+  const idleMs = nowMs - (before.usedAt ?? nowMs)
+  const hasResumed = isUsed && before.isIdle && (before.usedAt === undefined || idleMs >= pausedMs)
+  const lost = topics.reduce((sum, { isDropped, totals }) => sum + (isDropped ? 0 : totals.lost), 0)
+  // A skip would pass for a fast consumer, and a stall for a slow one.
+  const marks = skips.length > 0 || breaksTrend ? undefined : overGap(before.marks, nowMs - before.seenAt)
+  return {
+    type: group.type,
+    coordinator: group.coordinator,
+    observedSince: before.observedSince,
+    seenAt: nowMs,
+    gap,
+    createdAt: before.createdAt,
+    usedAt: isUsed ? nowMs : before.usedAt,
+    advancedAt: hasAdvanced ? committedAt : before.advancedAt,
+    intervalMs: intervalMs > 0 ? intervalMs : undefined,
+    hadMembers: before.hadMembers || members > 0,
+    isIdle: !isUsed && (group.members === 0 || before.isIdle),
+    resumedAt: hasResumed ? nowMs : before.resumedAt,
+    lastIdleMs: hasResumed ? idleMs : before.lastIdleMs,
+    rebalances: nextRebalances(hasAdvanced ? undefined : before.rebalances, group, before.seenAt, nowMs),
+    stem: before.stem,
+    successor: isUsed ? undefined : before.successor,
+    topics: withBreaches(topics, facts),
+    skipped: nextSkipped(before.skipped, skips, nowMs),
+    skippedTotal: skips.reduce((sum, { records }) => sum + records, before.skippedTotal),
+    lost,
+    lostAt: lost > before.lost ? nowMs : before.lostAt,
+    // A commit that is first seen after a failover may be from before it, and so not the low point of the lag.
+    marks: hasAdvanced && facts.excusedMs === 0 ? withMark(marks, topics, nowMs) : marks,
+  }
+}
+
+function nextGap({ gap, seenAt }: GroupUse, isStalled: boolean, nowMs: number): Period | undefined {
+  if (isStalled || gap?.lastAt === Infinity) return { since: gap?.since ?? seenAt, lastAt: nowMs }
+  return excusedMsOf(gap, nowMs) > 0 ? gap : undefined
+}
+
+type GroupMovement = Pick<GroupUse, 'topics'> & Pick<Movement, 'hasAdvanced' | 'breaksTrend' | 'intervalMs' | 'skips'>
+
+function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll: Poll): GroupMovement {
+  const { group, limitOf } = polled
+  const { nowMs, progress, commits } = poll
+  const { partitions, partitionOf } = commits.layout
+  const topicAt = (row: number): number => partitions.topicOf[partitionOf[row] ?? -1] ?? -1
+  const remaining = new Map<string, TopicUse>()
+  for (const use of before.topics) remaining.set(use.topic, use)
+  const found = {
+    topics: [] as TopicUse[],
+    hasAdvanced: false,
+    breaksTrend: false,
+    intervalMs: 0,
+    skips: [] as Skip[],
+  }
+  for (let firstRow = polled.firstRow, endRow = firstRow; firstRow < polled.endRow; firstRow = endRow) {
+    const index = topicAt(firstRow)
+    while (endRow < polled.endRow && topicAt(endRow) === index) endRow++
+    const { name = '', id } = partitions.topics[index] ?? {}
+    const named = remaining.get(name)
+    remaining.delete(name)
+    const isRecreated = id !== undefined && (named?.topicId ?? id) !== id
+    const earlier = isRecreated ? undefined : named
+    const movement = progress.follow(earlier ?? noProgress, firstRow, endRow, {
+      group,
+      topic: name,
+      nowMs,
+      elapsedMs: Math.max(0, nowMs - before.seenAt),
+      excusedMs,
+      groupIntervalMs: before.intervalMs ?? Number.NaN,
+      hasNewCoordinator: (before.coordinator ?? group.coordinator) !== group.coordinator,
+      hasFirstMembers: !before.hadMembers && before.isIdle && (group.members ?? 0) > 0,
+      haveMembersLeft: before.hadMembers && before.isIdle && group.members === 0,
+      maxLagMs: limitOf(name).maxLagMs,
+      retentionMs: poll.configs?.topics.get(name)?.retentionMs,
+    })
+    const totals = totalsOf(poll, movement)
+    const use = nextTopicUse(earlier, { group, topicId: id, totals, movement, lastSeenAt: before.seenAt }, poll)
+    found.topics.push(use)
+    // The sum also shows a first commit, and progress in partitions for which the state file had no room.
+    found.hasAdvanced ||=
+      movement.hasAdvanced ||
+      use.committed > (earlier?.committed ?? (before.hadMembers && !before.isIdle ? 0 : Infinity))
+    found.breaksTrend ||= movement.breaksTrend
+    if (!use.isDropped) found.intervalMs = Math.max(found.intervalMs, movement.intervalMs)
+    for (const skip of movement.skips) found.skips.push(skip)
+  }
+  for (const gone of remaining.values()) {
+    const expired = ifExpired(gone, before.type, poll)
+    if (expired !== undefined) found.topics.push(group.assignment?.size ? { ...expired, isDropped: true } : expired)
+  }
+  return found
+}
+
+/** Notes which topics are over their limit, because the loss of their members must not pass for a recovery. */
+function withBreaches(topics: readonly TopicUse[], facts: LimitFacts): readonly TopicUse[] {
+  return measureTopics(topics, facts).map(({ use, totals, isOverLimit }) => {
+    const wasOverLimit = use.wasOverLimit
+      ? isOverLimit || totals.unknown + totals.undated > 0
+      : isOverLimit && use.wasAssigned && !use.isDropped
+    return wasOverLimit === use.wasOverLimit ? use : { ...use, wasOverLimit }
+  })
+}
+
+/** Between the rounds of an endless rebalance, a group can be Stable for some polls. */
+function nextRebalances(
+  before: Rebalances | undefined,
+  group: Group,
+  lastSeenAt: number,
+  nowMs: number,
+): Rebalances | undefined {
+  if (isUnsettled(group)) return { since: before?.since ?? nowMs, lastAt: nowMs }
+  const stableMs = before?.stableMs ?? 0
+  if (before === undefined || stableMs >= settledMs) return undefined
+  return { ...before, stableMs: stableMs + Math.min(pollMs, nowMs - lastSeenAt) }
+}
+
+function withMark(marks: LagMarks | undefined, topics: readonly TopicUse[], nowMs: number): LagMarks | undefined {
+  const mark = { at: nowMs, lag: 0, committed: 0, partitions: 0 }
+  for (const { isDropped, totals } of topics) {
+    if (isDropped) continue
+    if (totals.unknown > 0) return nowMs - (marks?.newest.at ?? nowMs) < settledMs ? marks : undefined
+    mark.lag += totals.records
+    mark.committed += totals.committed
+    mark.partitions += totals.known
+  }
+  return nextMarks(marks, mark)
+}
+
+function nextSkipped(before: readonly Skipped[], skips: readonly Skip[], nowMs: number): readonly Skipped[] {
+  if (before.length + skips.length === 0) return before
+  const runs = new Map(before.filter(({ at }) => nowMs - at < keepSkippedMs).map((run) => [run.topic, run]))
+  for (const { topic, partition, records, isInferred } of skips) {
+    const run = runs.get(topic)
+    const sum = records + (run?.records ?? 0)
+    runs.set(topic, { topic, partition, records: sum, isInferred: isInferred || run?.isInferred === true, at: nowMs })
+  }
+  return [...runs.values()]
+}
+
+function offsetsRetentionOf({ configs }: View): number {
+  const minutes = [...(configs?.value.brokers.values() ?? [])]
+    .map(({ values }) => Number(values.get('offsets.retention.minutes')))
+    .filter((value) => value > 0)
+  return 60_000 * (minutes.length === 0 ? defaultOffsetsRetentionMinutes : Math.min(...minutes))
+}

@@ -1,0 +1,162 @@
+/** Sums the consumer lag of each group and topic over its partitions. */
+import type { Commits } from '../../../model/facts/groups.ts'
+import { Past, readPast, type PastRows } from './pasts.ts'
+import { settledMs } from './times.ts'
+
+/** The totals of some rows of `Commits`. */
+export interface LagTotals {
+  /** The partitions whose lag is known. */
+  known: number
+  /** The partitions that have a committed offset, but no known lag. `records` is a lower bound unless this is 0. */
+  unknown: number
+  /** Assigned partitions that have records, but no committed offset. Kafka defines no lag for them. */
+  uncommitted: number
+  /** The partitions whose log ends before the committed offset. */
+  beyondEnd: number
+  /** The partitions that have lag, but whose oldest unread record has no known age. */
+  undated: number
+  /** The sum of the committed offsets. */
+  committed: number
+  records: number
+  /** Without the partitions in which only transaction markers and aborted records are left. */
+  readable: number
+  /** When the oldest unread record was written, in `mono` ms. Infinity if no such record is known. */
+  oldestAt: number
+  /** The partitions with an old lag that may consist of processed records. They count for no limit. */
+  trailing: number
+  /** The records after the committed offsets that Kafka has deleted, and those of them that the group had not read. */
+  deleted: number
+  lost: number
+}
+
+export interface TopicTotals extends Readonly<LagTotals> {
+  readonly topic: string
+  /** The rows of `Commits` are `firstRow` up to, but not including, `endRow`. */
+  readonly firstRow: number
+  readonly endRow: number
+  /** Also counts the partitions without a row. */
+  readonly topicPartitions: number
+}
+
+function emptyTotals(
+  topic = '',
+  firstRow = 0,
+  topicPartitions = 0,
+): LagTotals & Omit<TopicTotals, keyof LagTotals | 'endRow'> & { endRow: number } {
+  return {
+    topic,
+    firstRow,
+    endRow: firstRow,
+    topicPartitions,
+    known: 0,
+    unknown: 0,
+    uncommitted: 0,
+    beyondEnd: 0,
+    undated: 0,
+    committed: 0,
+    records: 0,
+    readable: 0,
+    oldestAt: Infinity,
+    trailing: 0,
+    deleted: 0,
+    lost: 0,
+  }
+}
+
+export const noTopicTotals: TopicTotals = emptyTotals()
+
+const summed = [
+  'known',
+  'unknown',
+  'uncommitted',
+  'beyondEnd',
+  'undated',
+  'committed',
+  'records',
+  'readable',
+  'trailing',
+  'deleted',
+  'lost',
+] as const
+
+export function sumOf(parts: readonly Readonly<LagTotals>[]): Readonly<LagTotals> {
+  if (parts.length < 2) return parts[0] ?? noTopicTotals
+  const sum = emptyTotals()
+  for (const part of parts) {
+    for (const key of summed) sum[key] += part[key]
+    sum.oldestAt = Math.min(sum.oldestAt, part.oldestAt)
+  }
+  return sum
+}
+
+interface Polled {
+  readonly commits: Commits
+  readonly nowMs: number
+  /** By default every row is. */
+  readonly isValid?: (row: number) => boolean
+}
+
+const cursor = new Past()
+
+/** The rows are those of one group in one topic. */
+export function totalsOf(poll: Polled, { pasts, firstRow, endRow }: PastRows): TopicTotals {
+  const { partitions, partitionOf } = poll.commits.layout
+  const topic = partitions.topics[partitions.topicOf[partitionOf[firstRow] ?? -1] ?? -1]
+  const totals = emptyTotals(topic?.name, firstRow, topic?.count)
+  totals.endRow = endRow
+  for (let row = firstRow; row < endRow; row++) addRow(totals, poll, row, readPast(pasts, row, cursor))
+  return totals
+}
+
+/** Changes `totals` in place, because there may be half a million rows. */
+function addRow(totals: LagTotals, poll: Polled, row: number, past: Past): void {
+  const { commits, nowMs } = poll
+  const isValid = poll.isValid?.(row) !== false
+  const lag = commits.lag[row] ?? Number.NaN
+  if (Number.isNaN(commits.committed[row])) {
+    if (!isValid || commits.end[row] !== commits.start[row]) totals.uncommitted++
+    return
+  }
+  totals.committed += commits.committed[row] ?? 0
+  totals.deleted += past.deleted
+  if (past.isLost) totals.lost += past.deleted
+  if (!isValid || Number.isNaN(lag)) {
+    totals.unknown++
+    return
+  }
+  totals.known++
+  if (lag < 0) totals.beyondEnd++
+  if (lag <= 0) return
+  totals.records += lag
+  const writtenAt = commits.writtenAt[row] ?? Number.NaN
+  if (past.mayTrail) {
+    if (!(nowMs - writtenAt < settledMs)) totals.trailing++
+    return
+  }
+  if (writtenAt !== Infinity) totals.readable += lag
+  if (Number.isNaN(writtenAt)) totals.undated++
+  else if (writtenAt < totals.oldestAt) totals.oldestAt = writtenAt
+}
+
+export interface Lag {
+  /** undefined if the lag of no partition is known. */
+  readonly records: number | undefined
+  /** The age of the oldest unread record. */
+  readonly seconds: number | undefined
+  /** The lag of some partitions is not known, so `records` is a lower bound. */
+  readonly isPartial: boolean
+  /** The lag of some partitions or its age is not known, so `seconds` is a lower bound. */
+  readonly isAgePartial: boolean
+}
+
+export function lagOf(totals: Readonly<LagTotals>, nowMs: number): Lag {
+  const { known, unknown, oldestAt } = totals
+  const undated = totals.undated + totals.trailing
+  const isDated = known > 0 && (undated === 0 || oldestAt !== Infinity)
+  return {
+    records: known === 0 ? undefined : totals.records,
+    seconds: isDated ? Math.max(0, Math.round((nowMs - oldestAt) / 1_000)) : undefined,
+    isPartial: unknown > 0,
+    isAgePartial: unknown + undated > 0,
+  }
+}

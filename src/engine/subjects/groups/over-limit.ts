@@ -1,0 +1,75 @@
+/** Decides which of a group's topics are over their limit. The history and the verdict both ask here. */
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import type { GroupLimit } from '../../../model/settings/group-limits.ts'
+import type { TopicTotals } from './lag-totals.ts'
+import { expectsTopic } from './limits.ts'
+import { pollMs, settledMs } from './times.ts'
+import type { TopicUse } from './topic-use.ts'
+
+export interface TopicMeasure {
+  readonly topic: string
+  readonly totals: TopicTotals
+  readonly use: TopicUse
+  readonly limit: GroupLimit
+  /** The group no longer consumes the topic, and is not expected to. Its lag does not count. */
+  readonly isAbandoned: boolean
+  /** What is held against the limit. It includes partitions without an offset, and offsets that have expired. */
+  readonly ageMs: number
+  readonly records: number
+  readonly isOverLimit: boolean
+  /** The topic seems to be over its limit, but the group's next commit may refute that. */
+  readonly isAgeInDoubt: boolean
+}
+
+export interface LimitFacts {
+  readonly nowMs: number
+  /** The most recent time, in which Kafka may have refused the group's commits. */
+  readonly excusedMs: number
+  readonly isExpected: boolean
+  readonly limitOf: (topic: string) => GroupLimit
+}
+
+type Draft = { -readonly [Key in keyof TopicMeasure]: TopicMeasure[Key] } & { diagnosis: undefined }
+
+/** Parallel to `topics`. */
+export function measureTopics(topics: readonly TopicUse[], facts: LimitFacts): readonly Draft[] {
+  const measures = topics.map((use) => measureAge(use, facts))
+  if (!measures.some(countsRecords)) return measures
+  for (const [{ maxRecords = Infinity }, ofLimit] of groupBy(measures.filter(countsRecords), ({ limit }) => limit)) {
+    if (ofLimit.reduce((sum, { records }) => sum + records, 0) <= maxRecords) continue
+    for (const topic of ofLimit) topic.isOverLimit ||= topic.records > maxRecords / ofLimit.length
+  }
+  return measures
+}
+
+/** For a group whose lag Kafka hides. A failover can outlast the strictest limit, and must not alert every team. */
+export function isBlockedTooLong(durationMs: number, { maxLagMs }: Pick<GroupLimit, 'maxLagMs'>): boolean {
+  return durationMs > Math.max(maxLagMs, settledMs)
+}
+
+const countsRecords = ({ limit, isAbandoned }: TopicMeasure): boolean => limit.maxRecords !== undefined && !isAbandoned
+
+function measureAge(use: TopicUse, { nowMs, excusedMs, isExpected, limitOf }: LimitFacts): Draft {
+  const { topic, totals } = use
+  const limit = limitOf(topic)
+  const isAbandoned = use.isDropped && !use.wasOverLimit && !expectsTopic(limit, topic)
+  const records = use.expiredAt === undefined ? totals.readable : use.records
+  const oldestAt = use.expiredAt === undefined ? totals.oldestAt : (use.oldestAt ?? Infinity)
+  const ageMs = Math.max(0, nowMs - Math.min(oldestAt, uncommittedSince(use, limit, isExpected)))
+  const counts = !isAbandoned && !limit.isIgnored
+  const isTooOld = counts && ageMs > limit.maxLagMs
+  // At first an age rests on the producer's timestamps alone. A group that keeps up passes them in two polls.
+  const isUnverified = nowMs - use.observedSince + (limit.waitMs ?? Infinity) < 1.5 * pollMs
+  const isOverLimit = isTooOld && (use.wasOverLimit || (!isUnverified && ageMs - excusedMs > limit.maxLagMs))
+  const isAgeInDoubt = isTooOld ? !isOverLimit : counts && totals.trailing > 0 && use.movedAfter === undefined
+  return { topic, totals, use, limit, isAbandoned, ageMs, records, isOverLimit, isAgeInDoubt, diagnosis: undefined }
+}
+
+/** Since when records have waited in a partition without an offset that the group has to read. Infinity: in none. */
+function uncommittedSince(use: TopicUse, limit: GroupLimit, isExpected: boolean): number {
+  if (use.uncommitted.length === 0) return Infinity
+  // Some applications never commit, and some read one partition for each group.
+  const isSubscribed = use.wasAssigned && (use.partitions > 0 || isExpected)
+  if (!isSubscribed && !use.wasComplete && !expectsTopic(limit, use.topic)) return Infinity
+  return Math.min(...use.uncommitted.map(({ since = Infinity }) => since))
+}

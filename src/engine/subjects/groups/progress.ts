@@ -1,0 +1,234 @@
+/**
+ * Adds one poll to the past of each committed offset. The time since the last poll that showed the group may be of any
+ * length: an offset that is the same after a gap has not moved in it, and one that differs has moved at an unknown time.
+ */
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import { isPurgedBy, type Commits, type Group } from '../../../model/facts/groups.ts'
+import { noPasts, partitionAt, Past, pastsFor, readPast, writePast, type PastRows, type Pasts } from './pasts.ts'
+import { hasBacklog, isUnread, jumpOf, skipOf, type Jump, type LossFacts, type Skip } from './skips.ts'
+import { isLaterThan, maxBatchMs, pausedMs, pollMs, settledMs } from './times.ts'
+
+/** What is kept of a group's progress in one topic. */
+export interface TopicProgress extends PastRows {
+  /** A commit has reached the end of a log, so the consumers commit the next offset, as Kafka expects. */
+  readonly commitsExactly: boolean
+  /** These wait for a newer log start offset, which comes from another source. */
+  readonly jumps: readonly Jump[]
+}
+
+/** What one poll has shown of a group in one topic. */
+export interface Movement extends TopicProgress {
+  readonly hasAdvanced: boolean
+  /** A partition has rewound, or used to keep up and has ended a late pause. The lag's trend begins anew. */
+  readonly breaksTrend: boolean
+  /** The longest usual time between commits among the partitions. 0 if none is known. */
+  readonly intervalMs: number
+  readonly skips: readonly Skip[]
+}
+
+export interface ProgressFacts extends LossFacts {
+  readonly group: Group
+  readonly topic: string
+  readonly hasNewCoordinator: boolean
+  /** Members have joined a group that was only seen empty. So it had no consumers that use assign(). */
+  readonly hasFirstMembers: boolean
+}
+
+type Draft<T> = { -readonly [Key in keyof T]: T[Key] }
+type MovementDraft = Draft<Movement> & { readonly jumps: Jump[]; readonly skips: Skip[] }
+
+export const noProgress: TopicProgress = { pasts: noPasts, firstRow: 0, endRow: 0, commitsExactly: false, jumps: [] }
+/** What remains of a usual pause after a shorter one. An extra commit, as before a rebalance, must not erase a rhythm. */
+const decay = 0.8
+
+export class Progress {
+  /** The poll's columns, in which the ages and losses that the past refutes are corrected. */
+  readonly commits: Draft<Commits>
+  readonly pasts: Pasts
+  isCorrected = false
+  readonly #polled: Commits
+  readonly #past = new Past()
+
+  constructor(polled: Commits) {
+    this.#polled = polled
+    this.commits = { ...polled }
+    this.pasts = pastsFor(polled.committed)
+  }
+
+  /** Follows the poll's rows of one group in one topic. */
+  follow(before: TopicProgress, firstRow: number, endRow: number, facts: ProgressFacts): Movement {
+    const { pasts } = this
+    const { partitions, partitionOf } = this.#polled.layout
+    const movement: MovementDraft = {
+      pasts,
+      firstRow,
+      endRow,
+      commitsExactly: before.commitsExactly,
+      jumps: [],
+      hasAdvanced: false,
+      breaksTrend: false,
+      intervalMs: 0,
+      skips: [],
+    }
+    const pending = before.jumps.length === 0 ? undefined : groupBy(before.jumps, (jump) => jump.partition)
+    for (let row = firstRow, earlier = before.firstRow; row < endRow; row++) {
+      const partition = partitions.partition[partitionOf[row] ?? -1] ?? -1
+      while (earlier < before.endRow && partitionAt(before.pasts, earlier) < partition) earlier++
+      const isKnown = earlier < before.endRow && partitionAt(before.pasts, earlier) === partition
+      const past = readPast(isKnown ? before.pasts : noPasts, earlier, this.#past)
+      past.partition = partition
+      for (const jump of pending?.get(partition) ?? noProgress.jumps) this.#settle(jump, row, movement, facts)
+      this.#followRow(past, row, movement, facts)
+      writePast(pasts, row, past)
+      if (past.hasRhythm) movement.intervalMs = Math.max(movement.intervalMs, past.intervalMs)
+    }
+    return movement
+  }
+
+  #followRow(past: Past, row: number, movement: MovementDraft, facts: ProgressFacts): void {
+    const { committed, lag: lags, answeredBy } = this.#polled
+    const lag = lags[row] ?? Number.NaN
+    const step = (committed[row] ?? Number.NaN) - past.offset
+    const leader = Math.fround(answeredBy[row] ?? -1)
+    const isFailover = facts.hasNewCoordinator || (past.leader >= 0 && leader !== past.leader)
+    past.sinceFailoverMs = isFailover && past.waitedMs < pausedMs ? 0 : past.sinceFailoverMs + facts.elapsedMs
+    if (facts.hasFirstMembers && past.deleted > 0) past.isLost = past.isLossCertain = true
+    if (step < 0) movement.breaksTrend = true
+    if (step > 0) this.#advance(past, row, step, movement, facts)
+    if (step !== 0) past.unseenMs = step > 0 && facts.elapsedMs > 1.5 * pollMs ? facts.elapsedMs : 0
+    past.unmovedMs = step === 0 ? past.unmovedMs + facts.elapsedMs : 0
+    if (step !== 0 || !Number.isNaN(lag)) followTrail(past, step, lag, movement, facts)
+    // A consumer that wakes up first commits the batch that it had fetched. The rest is still lost.
+    past.isLost &&= step >= 0 && step < past.deleted
+    this.#countDeleted(past, row, step, facts)
+    this.#date(past, row, step, facts)
+    this.#judgeDeleted(past, row, facts)
+    past.leader = leader
+    if (step !== 0 || !Number.isNaN(lag)) past.lag = lag
+  }
+
+  #advance(past: Past, row: number, step: number, movement: MovementDraft, facts: ProgressFacts): void {
+    const jump = jumpOf(past, step, facts)
+    const hasSkipped = jump !== undefined && this.#settle(jump, row, movement, facts)
+    // The log start offset may be older than the commit.
+    const hasJumpedAtRetention = jump !== undefined && past.ageMs >= (facts.retentionMs ?? Infinity)
+    const isPassed = hasJumpedAtRetention || (this.#polled.start[row] ?? 0) > past.offset
+    const mayHaveSkipped = hasBacklog(past, facts) && isPassed
+    // As the consumer's pace, a skip would hide the next one.
+    if (!hasSkipped && !mayHaveSkipped) learnPace(past, step, facts.elapsedMs)
+    learnRhythm(past, facts)
+    movement.hasAdvanced = true
+    movement.breaksTrend ||= past.wasLate && past.backlogMs < pausedMs
+    movement.commitsExactly ||= this.#polled.lag[row] === 0
+  }
+
+  /** Returns whether the jump was a skip. */
+  #settle(jump: Jump, row: number, movement: MovementDraft, { group, topic, nowMs }: ProgressFacts): boolean {
+    if (isPurgedBy(group.id, topic)) return false
+    const logStart = this.#polled.start[row] ?? Number.NaN
+    const skip = skipOf(jump, topic, logStart)
+    const mayBeOutdated = nowMs - jump.at < (Number.isNaN(logStart) ? maxBatchMs : pollMs / 2)
+    if (skip !== undefined) movement.skips.push(skip)
+    else if (mayBeOutdated) movement.jumps.push(jump)
+    return skip !== undefined
+  }
+
+  /**
+   * Transaction markers and aborted records that the poller has not seen look like deleted records. So a single offset
+   * does not count, nor does an empty log at whose end a consumer may have been waiting all along.
+   */
+  #countDeleted(past: Past, row: number, step: number, { group, topic }: ProgressFacts): void {
+    const { lost, lag, start, end } = this.#polled
+    const records = lost[row] ?? 0
+    if (Number.isNaN(records) && step === 0) return
+    if (!(records > 1) || past.mayTrail || isPurgedBy(group.id, topic)) {
+      past.deleted = 0
+      return
+    }
+    const hadRecords = Number.isNaN(step)
+      ? group.members === 0
+      : step !== 0 || past.deleted > 0 || past.ageMs > 0 || Math.fround(lag[row] ?? 0) > past.lag
+    past.deleted = hadRecords || (start[row] ?? 0) < (end[row] ?? 0) ? records : 0
+  }
+
+  /**
+   * Unless the group rewinds, its oldest unread record ages no faster than time passes. That refutes the old timestamps
+   * of a producer, which are all that a new poller has.
+   */
+  #date(past: Past, row: number, step: number, { nowMs, elapsedMs }: ProgressFacts): void {
+    const lag = this.#polled.lag[row] ?? Number.NaN
+    const boundMs = step >= 0 ? past.ageMs + elapsedMs : Number.NaN
+    // Of a lag that may trail, only the records that have arrived since the last move have an age.
+    const grownMs = step === 0 && (past.ageMs > 0 || lag > past.lag) ? boundMs : 0
+    const polledMs = lag <= 0 ? 0 : Math.max(0, nowMs - (this.#polled.writtenAt[row] ?? Number.NaN))
+    const reportedMs = past.mayTrail ? grownMs : polledMs
+    const isSameRecord = step === 0 && past.isDated && past.ageMs > 0
+    // The earlier age may have been an estimate.
+    const isRefuted = reportedMs > 1.2 * boundMs + pollMs
+    const isUnknown = Number.isNaN(reportedMs)
+    const isDeleted = step === 0 && (past.deleted > 0 || (isSameRecord && (this.#polled.lost[row] ?? 0) > 0))
+    if (isRefuted || (isUnknown && isSameRecord && lag > 0 && !isDeleted))
+      this.#correct('writtenAt', row, nowMs - boundMs)
+    past.isDated = !isUnknown || isSameRecord
+    past.ageMs = isRefuted || isUnknown || (isDeleted && boundMs > reportedMs) ? boundMs : reportedMs
+  }
+
+  #judgeDeleted(past: Past, row: number, facts: ProgressFacts): void {
+    const isDeleted = past.deleted > 0
+    const wasLost = past.isLost
+    past.isLossCertain = isDeleted && (wasLost ? past.isLossCertain : facts.haveMembersLeft)
+    past.isLost = isDeleted && (wasLost || isUnread(past, facts))
+    if (isDeleted && !past.isLost && past.hasMoved) this.#correct('lost', row, Number.NaN)
+  }
+
+  /** Few polls need a correction, so a column is copied only at its first one. */
+  #correct(column: 'writtenAt' | 'lost', row: number, value: number): void {
+    if (this.commits[column] === this.#polled[column]) this.commits[column] = this.#polled[column].slice()
+    this.commits[column][row] = value
+    this.isCorrected = true
+  }
+}
+
+/** Decides whether the lag may consist of processed records. `past` still has the lag and the age of the last poll. */
+function followTrail(past: Past, step: number, lag: number, movement: Movement, { group }: ProgressFacts): void {
+  const maxTrail = group.maxTrail ?? (movement.commitsExactly ? 0 : 1)
+  // A small step does not finish a backlog.
+  const isStillBehind = !past.mayTrail && past.ageMs >= settledMs && step > 0 && lag > step
+  const growsUnread = past.mayTrail && step === 0 && group.members === 0 && lag > past.lag
+  if (growsUnread) past.ageMs = 0
+  past.mayTrail = (step !== 0 || past.mayTrail) && lag !== 0 && !(lag > maxTrail) && !isStillBehind && !growsUnread
+}
+
+/** An average over about one calm poll, because faster polls see whole commits or none. */
+function learnPace(past: Past, step: number, elapsedMs: number): void {
+  const sinceLastMs = past.unmovedMs + elapsedMs
+  if (!(sinceLastMs > 0)) return
+  const weight = Number.isNaN(past.intervalMs) ? 1 : Math.min(1, sinceLastMs / pollMs)
+  past.pace = (1 - weight) * (past.pace || 0) + (weight * step) / sinceLastMs
+}
+
+function learnRhythm(past: Past, { elapsedMs, excusedMs }: ProgressFacts): void {
+  // A gap can hide any number of commits, and shows nothing about their rhythm.
+  const isGap = elapsedMs > 1.5 * pollMs || past.unseenMs > 0 || excusedMs > 0
+  const waitMs = past.waitedMs + Math.min(elapsedMs, pollMs)
+  if (!past.hasMoved) {
+    // The pause began before the first poll. The age of its first record shows when.
+    past.usualWaitMs = waitMs + (past.backlogMs || 0)
+    return
+  }
+  const kept = isGap ? 1 : decay
+  const sinceLastMs = past.unmovedMs + elapsedMs
+  // Hours without records say nothing about the time between commits.
+  const shownMs = Math.min(sinceLastMs + past.unseenMs, waitMs + maxBatchMs)
+  // A prompt commit shows that the late one before it has ended a hang.
+  if (past.wasLate && !isLaterThan(past.usualWaitMs, past.waitedMs))
+    past.intervalMs = Math.min(past.intervalMs, Math.max(shownMs, past.usualWaitMs))
+  past.wasLate = isLaterThan(past.intervalMs, past.waitedMs)
+  const unseenWaitMs = Math.min(past.unseenMs, past.ageMs - past.waitedMs || 0)
+  if (!past.wasLate) past.usualWaitMs = Math.max(waitMs + unseenWaitMs, kept * past.usualWaitMs)
+  // A time without records does not lengthen the interval.
+  const intervalMs = Math.min(past.intervalMs, Math.max(sinceLastMs, kept * past.intervalMs))
+  const firstMs = Math.max(shownMs, past.backlogMs < pausedMs ? past.usualWaitMs : 0)
+  // Nor does a time in which Kafka refused commits.
+  past.intervalMs = Math.max(waitMs - excusedMs, Number.isNaN(intervalMs) ? firstMs : intervalMs)
+}

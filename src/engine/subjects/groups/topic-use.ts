@@ -1,0 +1,160 @@
+/** Remembers how a group uses one topic: whether it still reads it, and which partitions it has never committed in. */
+import type { Commits, Group, GroupType } from '../../../model/facts/groups.ts'
+import { topicsByName, type Offsets } from '../../../model/facts/topology.ts'
+import { noTopicTotals, type TopicTotals } from './lag-totals.ts'
+import { noProgress, type Movement, type TopicProgress } from './progress.ts'
+import { keepExpiredMs, pollMs } from './times.ts'
+
+/** A partition with records, in which the group has no committed offset. */
+export interface Uncommitted {
+  readonly partition: number
+  /** The high watermark when the exporter first saw that. */
+  readonly end: number
+  /** When further records were first seen. The earlier ones may predate the group. */
+  readonly since?: number | undefined
+}
+
+/** Times are in `mono` ms. */
+export interface TopicUse extends TopicProgress {
+  readonly topic: string
+  readonly topicId?: string | undefined
+  /** As of the last poll that showed the group. */
+  readonly totals: TopicTotals
+  readonly observedSince: number
+  /** The last change of an offset came after this time. */
+  readonly movedAfter?: number | undefined
+  /** When the topic was last assigned to a member, or an offset changed. */
+  readonly usedAt?: number | undefined
+  /** In the last known assignment, no member had the topic. That outlasts a rebalance and an empty group. */
+  readonly isDropped: boolean
+  readonly wasAssigned: boolean
+  /** The lag was over its limit before the topic was dropped. Losing its members is no recovery. */
+  readonly wasOverLimit: boolean
+  /** The group once had an offset in every partition, so it does not read a few by design. */
+  readonly wasComplete: boolean
+  readonly uncommitted: readonly Uncommitted[]
+  /** The sum and the number of the committed offsets. */
+  readonly committed: number
+  readonly partitions: number
+  /** The last known lag, and when its oldest record was written. */
+  readonly records: number
+  readonly oldestAt?: number | undefined
+  /** Kafka has expired the offsets although records were unread. */
+  readonly expiredAt?: number | undefined
+}
+
+export interface TopicFacts {
+  readonly commits: Commits
+  readonly offsets: Offsets | undefined
+  readonly offsetsRetentionMs: number
+  readonly nowMs: number
+}
+
+/** Enough to show the fault. Thousands of groups may each read one partition of a large topic. */
+export const maxUncommitted = 16
+const noneUncommitted: readonly Uncommitted[] = []
+
+/** What one poll shows of a group in one topic. */
+interface PolledTopic {
+  readonly group: Group
+  readonly topicId: string | undefined
+  readonly totals: TopicTotals
+  readonly movement: Movement
+  /** The poll before, of those that showed the group. */
+  readonly lastSeenAt: number
+}
+
+export function nextTopicUse(before: TopicUse | undefined, polled: PolledTopic, facts: TopicFacts): TopicUse {
+  const { group, topicId, totals, movement, lastSeenAt } = polled
+  const { assignment, members = 0 } = group
+  const { topic, committed, known, unknown, readable, oldestAt } = totals
+  const { nowMs } = facts
+  const partitions = known + unknown
+  const hasMoved = movement.hasAdvanced || (before?.partitions === partitions && before.committed !== committed)
+  // A group in which no member has an assignment has a fault, and has dropped nothing.
+  const isAssigned = assignment?.size ? assignment.has(topic) : undefined
+  const isDropped = isAssigned === undefined ? before?.isDropped === true && !hasMoved : !isAssigned
+  const isKnown = unknown + totals.undated === 0
+  const wasAssigned = isAssigned === true || before?.wasAssigned === true
+  const isComplete = partitions === totals.topicPartitions
+  const wasOverLimit = before?.wasOverLimit === true
+  const usedAt = members > 0 ? nowMs : hasMoved ? lastSeenAt : undefined
+  return {
+    topic,
+    topicId,
+    totals,
+    pasts: movement.pasts,
+    firstRow: movement.firstRow,
+    endRow: movement.endRow,
+    commitsExactly: movement.commitsExactly,
+    jumps: movement.jumps,
+    observedSince: before?.observedSince ?? nowMs,
+    movedAfter: hasMoved ? lastSeenAt : before?.movedAfter,
+    usedAt: (isDropped ? undefined : usedAt) ?? before?.usedAt,
+    isDropped,
+    wasAssigned,
+    wasOverLimit,
+    wasComplete: isComplete || before?.wasComplete === true,
+    uncommitted: isComplete || (isDropped && !wasOverLimit) ? noneUncommitted : nextUncommitted(before, totals, facts),
+    committed,
+    partitions,
+    records: isKnown ? readable : Math.max(readable, before?.records ?? 0),
+    oldestAt: oldestAt === Infinity ? (isKnown ? undefined : before?.oldestAt) : oldestAt,
+  }
+}
+
+function nextUncommitted(before: TopicUse | undefined, totals: TopicTotals, facts: TopicFacts): readonly Uncommitted[] {
+  const { commits, offsets, nowMs } = facts
+  const { partitions, partitionOf } = commits.layout
+  const withCommit = new Set<number | undefined>()
+  for (let row = totals.firstRow; row < totals.endRow; row++) {
+    if (!Number.isNaN(commits.committed[row])) withCommit.add(partitions.partition[partitionOf[row] ?? -1])
+  }
+  const earlier = (before?.uncommitted ?? []).filter(({ partition }) => !withCommit.has(partition))
+  const topic = offsets && topicsByName(offsets.layout).get(totals.topic)
+  if (offsets === undefined || topic === undefined) return earlier
+  // Without members, each partition's offset expires by itself. Its unread records are no younger for that.
+  const { oldestAt = nowMs, partitions: hadCommits = 0 } = before ?? {}
+  const hasExpired = hadCommits > withCommit.size && nowMs - oldestAt >= facts.offsetsRetentionMs / 2
+  const found: Uncommitted[] = []
+  for (let row = topic.first; row < topic.first + topic.count && found.length < maxUncommitted; row++) {
+    const partition = offsets.layout.partition[row] ?? -1
+    if (withCommit.has(partition)) continue
+    const end = offsets.latest[row] ?? Number.NaN
+    const known = earlier.find((each) => each.partition === partition)
+    if (known !== undefined)
+      found.push(known.since === undefined && end > known.end ? { ...known, since: nowMs } : known)
+    else if (end > (offsets.earliest[row] ?? 0))
+      found.push({ partition, end, since: hasExpired ? oldestAt : undefined })
+  }
+  return found
+}
+
+/**
+ * For a topic in which the group has no offsets any more. Kafka expires them after `offsets.retention.minutes`, except
+ * those of share groups. If they are gone sooner, they were deleted on purpose, and the result is undefined.
+ */
+export function ifExpired(before: TopicUse, type: GroupType, facts: TopicFacts): TopicUse | undefined {
+  const { commits, offsetsRetentionMs, nowMs } = facts
+  const { topic, topicId, expiredAt, usedAt, movedAfter, isDropped, uncommitted } = before
+  const current = topicsByName(commits.layout.partitions).get(topic)
+  if (current === undefined || (topicId !== undefined && (current.id ?? topicId) !== topicId)) return undefined
+  if (expiredAt !== undefined) return nowMs - expiredAt < keepExpiredMs ? before : undefined
+  // The offsets of the partitions with unread records may have been the first to expire.
+  const waiting = before.wasComplete ? uncommitted.flatMap(({ since }) => since ?? []) : []
+  const oldestAt = Math.min(before.oldestAt ?? nowMs, ...waiting)
+  const records = Math.max(before.records, waiting.length)
+  // A classic group counts from when it became empty. Other groups, and dropped topics, count from the last commit.
+  const lastCommitAt = movedAfter ?? Math.min(oldestAt, before.observedSince, usedAt ?? Infinity)
+  const from = type === 'classic' && !isDropped ? (usedAt ?? lastCommitAt) : lastCommitAt
+  if (type === 'share' || records === 0 || nowMs - from < offsetsRetentionMs - pollMs) return undefined
+  return {
+    ...before,
+    ...noProgress,
+    totals: noTopicTotals,
+    uncommitted: noneUncommitted,
+    records,
+    oldestAt,
+    expiredAt: nowMs,
+  }
+}

@@ -1,0 +1,131 @@
+/**
+ * How each group has been used, which one poll cannot show: a service that has died looks like a console consumer of
+ * last week, and like a batch job between its runs. history.ts updates this memory, and the state file keeps it.
+ */
+import type { GroupLimit } from '../../../model/settings/group-limits.ts'
+import type { Commits, GroupType } from '../../../model/facts/groups.ts'
+import type { LagMarks } from './lag-trend.ts'
+import type { Skip } from './skips.ts'
+import { abandonedAfterMs, brieflyMs, isLaterThan, pausedMs, pollMs } from './times.ts'
+import type { TopicUse } from './topic-use.ts'
+
+/** A run of skips in one topic. `partition` and `at` are those of the last one. */
+export interface Skipped extends Skip {
+  readonly at: number
+}
+
+/** The first and the last poll of something. */
+export interface Period {
+  readonly since: number
+  readonly lastAt: number
+}
+
+export interface Rebalances extends Period {
+  /** For how long polls have shown the group stable since. A gap does not count. */
+  readonly stableMs?: number | undefined
+}
+
+/** Times are in `mono` ms. A group is used while it has members or commits. */
+export interface GroupUse {
+  readonly type: GroupType
+  readonly coordinator?: number | undefined
+  /** The first and the last poll that showed the group's offsets. */
+  readonly observedSince: number
+  readonly seenAt: number
+  /** The last time in which Kafka may have refused the group's commits. `lastAt` is Infinity while it lasts. */
+  readonly gap?: Period | undefined
+  /** undefined if the group was there at the first poll. */
+  readonly createdAt?: number | undefined
+  readonly usedAt?: number | undefined
+  readonly advancedAt?: number | undefined
+  /** The longest usual time between commits among the group's partitions. */
+  readonly intervalMs?: number | undefined
+  readonly hadMembers: boolean
+  readonly isIdle: boolean
+  /** When the group last came back into use, and for how long it had been idle. */
+  readonly resumedAt?: number | undefined
+  readonly lastIdleMs: number
+  /** A run of rebalances during which no offset has advanced. */
+  readonly rebalances?: Rebalances | undefined
+  /** For a generated id: what it shares with the ids of the application's other starts, and the one that took over. */
+  readonly stem?: string | undefined
+  readonly successor?: string | undefined
+  /** In the order of the poll's rows, and followed by the topics whose offsets have expired. */
+  readonly topics: readonly TopicUse[]
+  readonly skipped: readonly Skipped[]
+  readonly skippedTotal: number
+  /** The unread records that are deleted ahead of the committed offsets, and when their number last grew. */
+  readonly lost: number
+  readonly lostAt?: number | undefined
+  readonly marks?: LagMarks | undefined
+}
+
+export interface GroupUses {
+  readonly byId: ReadonlyMap<string, GroupUse>
+  /** This process has had a complete list of groups. */
+  readonly hasListed: boolean
+  /** The last poll, with the ages and losses that the history has corrected. Absent once it is stale. */
+  readonly commits?: Commits | undefined
+}
+
+export const noGroupUses: GroupUses = { byId: new Map(), hasListed: false }
+
+export const neverUsed: GroupUse = {
+  type: 'classic',
+  observedSince: Infinity,
+  seenAt: -Infinity,
+  hadMembers: false,
+  isIdle: false,
+  lastIdleMs: 0,
+  topics: [],
+  skipped: [],
+  skippedTotal: 0,
+  lost: 0,
+}
+
+/** After a gap, consumers have until the next calm poll to find their coordinator. Until then, the gap proves nothing. */
+export function excusedMsOf(gap: Period | undefined, nowMs: number): number {
+  return gap !== undefined && nowMs - gap.lastAt < 0.9 * pollMs ? nowMs - gap.since : 0
+}
+
+/** For how long the exporter has seen no offset advance. */
+export function idleMsOf({ advancedAt = -Infinity, resumedAt = -Infinity, observedSince }: GroupUse, nowMs: number) {
+  return nowMs - Math.max(advancedAt, resumedAt, observedSince)
+}
+
+export function hasNoConsumers(use: GroupUse, nowMs: number): boolean {
+  const { isIdle, hadMembers, advancedAt, intervalMs = brieflyMs } = use
+  if (!isIdle) return false
+  // In an endless rebalance, one poll can find all members evicted.
+  const { since = 0, lastAt = 0 } = use.rebalances ?? {}
+  if (lastAt - since >= pausedMs && nowMs - (use.usedAt ?? -Infinity) < 1.5 * pollMs) return false
+  // Consumers that use assign() are no members, and show only by their commits.
+  if (hadMembers) return nowMs - (advancedAt ?? -Infinity) >= pollMs / 2
+  return isLaterThan(advancedAt === undefined ? 0 : intervalMs, idleMsOf(use, nowMs))
+}
+
+/** The names that Kafka's own tools use unless they are given one. */
+const isOfTool = (id: string): boolean => /^(?:console|perf)-(?:consumer-\d+|share-consumer(?:-\d+)?)$/.test(id)
+
+/** Whether no application depends on the group. */
+export const isRetired = (id: string, use: GroupUse): boolean => use.successor !== undefined || isOfTool(id)
+
+/** Whether the group's consumers are running or will be missed. An expected group counts without this. */
+export function isInUse(id: string, use: GroupUse, limit: GroupLimit, nowMs: number): boolean {
+  const { usedAt = -Infinity } = use
+  if (!use.isIdle) return true
+  if (isRetired(id, use) || nowMs - usedAt > abandonedAfterMs + limit.maxLagMs) return false
+  return (!use.hadMembers && nowMs - usedAt < pausedMs) || isRegular(use, limit)
+}
+
+/** Whether the page says that the group's consumers are gone, and not just that it has none. */
+export function isMissed(id: string, use: GroupUse, limit: GroupLimit, nowMs: number): boolean {
+  if (!use.isIdle) return true
+  if (use.usedAt === undefined || isRetired(id, use)) return false
+  return isRegular(use, limit) || nowMs - use.usedAt < limit.maxLagMs
+}
+
+export function isRegular({ usedAt = -Infinity, createdAt = -Infinity }: GroupUse, limit: GroupLimit): boolean {
+  const isSelected = limit.groups.some((pattern) => pattern !== '*')
+  return isSelected || usedAt - createdAt >= Math.min(brieflyMs, limit.maxLagMs)
+}

@@ -1,0 +1,117 @@
+/**
+ * Counts how often a running follower has dropped out of a leader's ISRs after rejoining them. Restarts, leader changes
+ * and reassignments also shrink ISRs, and do not count.
+ */
+import { listHas, listLength, type IntLists } from '../../../model/helpers/int-lists.ts'
+import type { BadLink } from '../brokers/common-cause.ts'
+import type { PartitionVerdicts } from './partitions.ts'
+
+/** A link flaps if the follower has dropped out this often within `flapWindowMs`. Twice can be two unrelated pauses. */
+const minDrops = 3
+const flapWindowMs = 600_000
+/** Flapping has ended after this long without a drop: several times the 45 s that Kafka may take to shrink an ISR. */
+const settledMs = 300_000
+/** The partitions of one link leave the ISR over several polls. Drops that are closer together count as one. */
+const sameDropMs = 5_000
+
+interface LinkFlaps {
+  readonly follower: number
+  readonly leader: number
+  /** `mono` ms of each recent drop, the newest last. */
+  readonly drops: readonly number[]
+  readonly hasRejoined: boolean
+  /** The most partitions that one poll saw drop. */
+  readonly partitions: number
+}
+
+export type IsrFlaps = ReadonlyMap<string, LinkFlaps>
+
+export const noIsrFlaps: IsrFlaps = new Map()
+
+interface FlapInputs {
+  readonly before: PartitionVerdicts | undefined
+  readonly after: PartitionVerdicts
+  /** Each partition's previous row. undefined: the partitions have not changed. */
+  readonly rowsBefore: Int32Array | undefined
+  /** Whether the broker is registered, and its process has not exited. */
+  readonly isMember: (broker: number) => boolean
+}
+
+export function nextIsrFlaps(flaps: IsrFlaps, inputs: FlapInputs, now: number): IsrFlaps {
+  const { before, after, rowsBefore, isMember } = inputs
+  const changes = before === undefined || rowsBefore === undefined ? [] : isrChanges(before, after, rowsBefore)
+  const isCurrent = ({ follower, leader, drops }: LinkFlaps): boolean =>
+    isMember(follower) && isMember(leader) && drops.some((at) => now - at < flapWindowMs)
+  if (changes.length === 0 && [...flaps.values()].every(isCurrent)) return flaps
+  const next = new Map(flaps)
+  for (const change of changes) {
+    const key = `${change.follower} ${change.leader}`
+    next.set(key, withChange(flaps.get(key), change, now))
+  }
+  return new Map([...next].filter(([, link]) => isCurrent(link)))
+}
+
+function withChange(
+  known: LinkFlaps | undefined,
+  { follower, leader, left, joined }: IsrChange,
+  now: number,
+): LinkFlaps {
+  const drops = known?.drops.filter((at) => now - at < flapWindowMs) ?? []
+  const lastDrop = drops.at(-1)
+  const isNewDrop =
+    left > 0 && (lastDrop === undefined || (known?.hasRejoined === true && now - lastDrop >= sameDropMs))
+  return {
+    follower,
+    leader,
+    drops: isNewDrop ? [...drops, now] : drops,
+    hasRejoined: joined > 0 || (!isNewDrop && known?.hasRejoined === true),
+    partitions: Math.max(left, known?.partitions ?? 0),
+  }
+}
+
+export function flappingLinks(flaps: IsrFlaps, now: number): readonly BadLink[] {
+  return [...flaps.values()].flatMap(({ follower, leader, drops, partitions }) => {
+    const recent = drops.filter((at) => now - at < flapWindowMs)
+    const isFlapping = recent.length >= minDrops && recent.some((at) => now - at < settledMs)
+    return isFlapping ? [{ follower, leader, since: Math.min(...recent), partitions }] : []
+  })
+}
+
+/** In how many partitions of one leader a follower has left or joined the ISR. */
+interface IsrChange {
+  readonly follower: number
+  readonly leader: number
+  left: number
+  joined: number
+}
+
+function isrChanges(before: PartitionVerdicts, after: PartitionVerdicts, rowsBefore: Int32Array): readonly IsrChange[] {
+  const byLeader = new Map<number, Map<number, IsrChange>>()
+  const changeOf = (follower: number, leader: number): IsrChange => {
+    const byFollower = byLeader.get(leader) ?? new Map<number, IsrChange>()
+    const change = byFollower.get(follower) ?? { follower, leader, left: 0, joined: 0 }
+    byLeader.set(leader, byFollower.set(follower, change))
+    return change
+  }
+  // The memory ignores metadata from a broker that lags, which would look like a change back.
+  const [last, current] = [before.memory, after.memory]
+  const { replicas } = after.partitions
+  for (let row = 0; row < rowsBefore.length; row++) {
+    const rowBefore = rowsBefore[row] ?? -1
+    const leader = current.leader[row] ?? -1
+    if (leader < 0 || last.leader[rowBefore] !== leader) continue
+    if (isFull(last.isr, before.partitions.replicas, rowBefore) && isFull(current.isr, replicas, row)) continue
+    for (let i = replicas.starts[row] ?? 0; i < (replicas.starts[row + 1] ?? 0); i++) {
+      const id = replicas.values[i] ?? -1
+      const isInSync = listHas(current.isr, row, id)
+      if (isInSync === listHas(last.isr, rowBefore, id)) continue
+      if (isInSync) changeOf(id, leader).joined++
+      else changeOf(id, leader).left++
+    }
+  }
+  return [...byLeader.values()].flatMap((byFollower) => [...byFollower.values()])
+}
+
+function isFull(isr: IntLists, replicas: IntLists, row: number): boolean {
+  return listLength(isr, row) === listLength(replicas, row)
+}

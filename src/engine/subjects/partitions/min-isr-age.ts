@@ -1,0 +1,31 @@
+/** Says how old the min.insync.replicas values are on which margins and plans rest, and whether readers must be told. */
+import { currentConfigsMs, type Configs } from '../../../model/facts/configs.ts'
+import { memoize } from '../../../model/helpers/memoize.ts'
+import type { Situation } from '../../situation.ts'
+
+export interface MinIsrAge {
+  /** The age of the oldest value. */
+  readonly ms: number
+  /** A change of more than about a minute ago may be missing, so a statement that rests on min ISR must give the age. */
+  readonly isOld: boolean
+}
+
+/** Leaves time for a read that starts one poll late, or is slow. */
+const oldAfterMs = 1.5 * currentConfigsMs
+
+/** The brokers' defaults are read together with the topics, so they need no age of their own. */
+const oldestRead = memoize(({ topics }: Configs) => {
+  let at = Infinity
+  for (const { minInsyncReplicas, observedAt } of topics.values()) {
+    if (minInsyncReplicas !== undefined) at = Math.min(at, observedAt)
+  }
+  return { at }
+})
+
+/** undefined if no value has been read from Kafka. */
+export function minIsrAge({ at, view }: Pick<Situation, 'at' | 'view'>): MinIsrAge | undefined {
+  const readAt = view.configs === undefined ? Infinity : oldestRead(view.configs.value).at
+  if (readAt === Infinity) return undefined
+  const ms = at.mono - readAt
+  return { ms, isOld: ms >= oldAfterMs }
+}

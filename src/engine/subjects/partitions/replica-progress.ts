@@ -1,0 +1,350 @@
+/**
+ * Follows the log end offset of each follower from poll to poll, and decides which replicas are stuck. The result is
+ * summed up by link (one follower that fetches from one leader), because Kafka runs its replica fetchers per link.
+ */
+import { listHas, listLength } from '../../../model/helpers/int-lists.ts'
+import { mapRows, type BrokerEnds, type Layout, type Partitions, type ReplicaEnds } from '../../../model/facts/topology.ts'
+import { leaderOffsets } from './replica-lag.ts'
+
+/** An in-sync follower fetches twice a second. This is ten missed fetches, and longer than a usual GC pause. */
+const stuckInSyncMs = 5_000
+/** Longer than the 11 s of a quota window, and than the 15 s that the exporter needs to notice a new throttle. */
+const stuckOutOfSyncMs = 20_000
+/** A follower that has all records rejoins the ISR with its next fetch, but Metadata may take a minute to show that. */
+const notRejoiningMs = 70_000
+
+/** Bounds the stuck replicas that a link names. The others are only counted. */
+const maxNamedPerLink = 100
+
+/** All times in this file are `mono` ms at which a poll began. */
+export interface ReplicaProgress {
+  readonly layout: Layout
+  readonly followers: ReadonlyMap<number, FollowerTrack>
+  readonly links: readonly LinkProgress[]
+}
+
+/** The last reading of one broker's replicas. The columns are parallel to `rows`, which ascend. */
+interface FollowerTrack {
+  readonly at: number
+  readonly rows: Int32Array
+  readonly logEndOffset: Float64Array
+  readonly leader: Int32Array
+  readonly leaderEnd: Float64Array
+  readonly isInSync: Uint8Array
+  readonly isStuck: Uint8Array
+  /** Since when the replica has had a reason to move and has not moved. NaN if it has no such reason. */
+  readonly waitingSince: Float64Array
+  /** Since when an out-of-sync replica has had every record that its leader had one poll earlier. Otherwise NaN. */
+  readonly keepsUpSince: Float64Array
+  /** Since when the replica has had records that the leader does not commit (see `nextUncommittedSince`), or NaN. */
+  readonly uncommittedSince: Float64Array
+}
+
+export interface LinkProgress {
+  readonly follower: number
+  readonly leader: number
+  /** The follower has copied records from the leader at some moment after this time. -Infinity: never seen. */
+  readonly copiedAfter: number
+  /** The same for replicas that are out of sync. */
+  readonly caughtUpAfter: number
+  readonly stuckCount: number
+  /** The first `maxNamedPerLink` stuck replicas. */
+  readonly stuck: readonly { readonly row: number; readonly isInSync: boolean; readonly since: number }[]
+  /** Set if a replica is stuck and nothing has crossed the link since that replica began to wait. */
+  readonly failingSince: number | undefined
+  /** The replicas that copy every record, and that the leader still does not add to the ISR. */
+  readonly notAdmitted: { readonly partitions: number; readonly since: number } | undefined
+}
+
+export interface ProgressInputs {
+  readonly ends: ReplicaEnds
+  readonly at: number
+  /** Has the same layout as `ends`. */
+  readonly partitions: Partitions
+  /** Whether the broker is registered, and its process has not exited. */
+  readonly isMember: (broker: number) => boolean
+  /** Whether a replica has a known reason to make no progress, such as a throttle. */
+  readonly isExcused: (row: number, follower: number, isInSync: boolean) => boolean
+  /** Whether a controller can accept ISR changes. */
+  readonly canChangeIsr: boolean
+}
+
+export function nextReplicaProgress(before: ReplicaProgress | undefined, inputs: ProgressInputs): ReplicaProgress {
+  const { ends, partitions, isMember } = inputs
+  const { layout } = ends
+  if (ends.byBroker.size === 0 && before?.layout === layout && before.followers.size === 0) return before
+  const tracks = tracksIn(layout, before)
+  const links = new LinkTally(before?.links ?? [])
+  // Keep the last reading of a broker that did not respond, so that a timeout does not restart every wait.
+  const followers = new Map([...tracks].filter(([id]) => isMember(id) && ends.byBroker.size > 0))
+  const leaders = {
+    logEndOffset: leaderOffsets(ends, partitions, 'logEndOffset'),
+    highWatermark: leaderOffsets(ends, partitions, 'highWatermark'),
+  }
+  for (const [id, read] of ends.byBroker) {
+    if (isMember(id) && hasOffsets(read))
+      followers.set(id, followReplicas(id, read, tracks.get(id), leaders, links, inputs))
+  }
+  return { layout, followers, links: followers.size === 0 ? [] : links.finish(isMember) }
+}
+
+export function hasOffsets({ logEndOffset }: BrokerEnds): boolean {
+  return logEndOffset.some((offset) => !Number.isNaN(offset))
+}
+
+/** One replica at one poll. */
+interface Reading {
+  readonly row: number
+  readonly follower: number
+  readonly leader: number
+  readonly end: number
+  /** NaN if the leader did not report it. */
+  readonly leaderEnd: number
+  readonly isInSync: boolean
+  /** The replica has records above the leader's high watermark. */
+  readonly isUncommitted: boolean
+  readonly isOnlyFollower: boolean
+}
+
+/** What the last poll knew about the same replica under the same leader. */
+interface Earlier {
+  readonly end: number
+  readonly leaderEnd: number
+  readonly isInSync: boolean
+  readonly isStuck: boolean
+  readonly waitingSince: number
+  readonly keepsUpSince: number
+  readonly uncommittedSince: number
+}
+
+/** Compares one broker's replicas with their last reading, and adds the outcome to `links`. */
+function followReplicas(
+  follower: number,
+  { rows, logEndOffset }: BrokerEnds,
+  last: FollowerTrack | undefined,
+  leaders: Pick<BrokerEnds, 'logEndOffset' | 'highWatermark'>,
+  links: LinkTally,
+  inputs: ProgressInputs,
+): FollowerTrack {
+  const { at, partitions, isMember } = inputs
+  const track = emptyTrack(at, rows, logEndOffset)
+  const indexBefore = ascendingLookup(last?.rows)
+  for (let i = 0; i < rows.length; i++) {
+    const row = rows[i] ?? -1
+    const leader = partitions.leader[row] ?? -1
+    const end = valueAt(logEndOffset, i)
+    if (leader === follower || Number.isNaN(end) || !isMember(leader)) continue
+    const isInSync = listHas(partitions.isr, row, follower)
+    const leaderEnd = valueAt(leaders.logEndOffset, row)
+    const isUncommitted = valueAt(leaders.highWatermark, row) < Math.min(end, leaderEnd)
+    const index = indexBefore(row)
+    const link = links.of(follower, leader)
+    if (index >= 0 && last?.leader[index] === leader && end > valueAt(last.logEndOffset, index)) {
+      link.copiedAfter = Math.max(link.copiedAfter, last.at)
+      if (!isInSync) link.caughtUpAfter = Math.max(link.caughtUpAfter, last.at)
+    }
+    track.leader[i] = leader
+    track.leaderEnd[i] = leaderEnd
+    track.isInSync[i] = Number(isInSync)
+    // Most replicas are healthy, and the rules below are too slow for 200,000 of them.
+    if (isInSync && end >= leaderEnd && !isUncommitted) continue
+
+    const isOnlyFollower = listLength(partitions.replicas, row) === 2
+    const reading = { row, follower, leader, end, leaderEnd, isInSync, isUncommitted, isOnlyFollower }
+    const earlier = earlierAt(last, index, leader)
+    const droppedSince = droppedAfterStallSince(reading, earlier, at)
+    const waitingSince = droppedSince ?? nextWaitingSince(reading, earlier, inputs)
+    const keepsUpSince = nextKeepsUpSince(reading, earlier, inputs)
+    const isStuck = droppedSince !== undefined || hasWaitedTooLong(reading, earlier, waitingSince, link, at)
+    if (isStuck) {
+      link.waits.push(waitingSince)
+      if (link.stuck.length < maxNamedPerLink) link.stuck.push({ row, isInSync, since: waitingSince })
+    } else if (at - keepsUpSince >= notRejoiningMs) link.keepingUp.push(keepsUpSince)
+    track.isStuck[i] = Number(isStuck)
+    track.waitingSince[i] = waitingSince
+    track.keepsUpSince[i] = keepsUpSince
+    track.uncommittedSince[i] = nextUncommittedSince(reading, earlier, at)
+  }
+  return track
+}
+
+function emptyTrack(at: number, rows: Int32Array, logEndOffset: Float64Array): FollowerTrack {
+  const { length } = rows
+  return {
+    at,
+    rows,
+    logEndOffset,
+    leader: new Int32Array(length).fill(-1),
+    leaderEnd: new Float64Array(length),
+    isInSync: new Uint8Array(length),
+    isStuck: new Uint8Array(length),
+    waitingSince: new Float64Array(length).fill(Number.NaN),
+    keepsUpSince: new Float64Array(length).fill(Number.NaN),
+    uncommittedSince: new Float64Array(length).fill(Number.NaN),
+  }
+}
+
+function valueAt(column: Float64Array, index: number): number {
+  return column[index] ?? Number.NaN
+}
+
+function earlierAt(track: FollowerTrack | undefined, index: number, leader: number): Earlier | undefined {
+  if (index < 0 || track?.leader[index] !== leader) return undefined
+  return {
+    end: valueAt(track.logEndOffset, index),
+    leaderEnd: valueAt(track.leaderEnd, index),
+    isInSync: track.isInSync[index] === 1,
+    isStuck: track.isStuck[index] === 1,
+    waitingSince: valueAt(track.waitingSince, index),
+    keepsUpSince: valueAt(track.keepsUpSince, index),
+    uncommittedSince: valueAt(track.uncommittedSince, index),
+  }
+}
+
+/**
+ * A follower acknowledges records with its next fetch. So a follower can receive the last records and then stop
+ * fetching, while the producers wait and append nothing. All followers then have equal offsets, and only the leader
+ * knows which of them has stopped.
+ */
+function nextUncommittedSince(reading: Reading, earlier: Earlier | undefined, now: number): number {
+  if (!reading.isInSync) return Number.NaN
+  const since = earlier?.end === reading.end ? earlier.uncommittedSince : Number.NaN
+  if (Number.isNaN(since)) return reading.isUncommitted ? now : Number.NaN
+  // Metadata shows an ISR change late, so the leader may already have gone on without this replica.
+  return reading.isUncommitted || reading.leaderEnd !== reading.end ? since : Number.NaN
+}
+
+/** The leader reveals which follower held up the commit when it drops that follower from the ISR. */
+function droppedAfterStallSince(reading: Reading, earlier: Earlier | undefined, now: number): number | undefined {
+  if (reading.isInSync || earlier?.end !== reading.end || earlier.isStuck) return undefined
+  return now - earlier.uncommittedSince >= stuckInSyncMs ? earlier.uncommittedSince : undefined
+}
+
+function nextWaitingSince(reading: Reading, earlier: Earlier | undefined, inputs: ProgressInputs): number {
+  const hasRejoined = reading.isInSync && earlier?.isInSync === false
+  const hasStoodStill = earlier?.end === reading.end && !hasRejoined
+  const since = hasStoodStill ? earlier.waitingSince : Number.NaN
+  // While the leader's offset is unknown, a wait goes on but none begins.
+  if (Number.isNaN(reading.leaderEnd)) return since
+  if (!mustMove(reading, hasStoodStill && earlier.isStuck, inputs)) return Number.NaN
+  // Records that arrive while a replica waits to rejoin start a new wait, because it has had no time to fetch them.
+  const hasNewRecords = hasStoodStill && !earlier.isStuck && earlier.leaderEnd <= earlier.end && isBehind(reading)
+  return Number.isNaN(since) || hasNewRecords ? inputs.at : since
+}
+
+function isBehind({ end, leaderEnd }: Reading): boolean {
+  return end < leaderEnd
+}
+
+/** Whether a healthy replica would now copy records or rejoin the ISR. */
+function mustMove(reading: Reading, wasStuck: boolean, { isExcused, canChangeIsr }: ProgressInputs): boolean {
+  if (reading.isInSync && isExcused(reading.row, reading.follower, true)) return false
+  if (reading.isInSync) return isBehind(reading) || (reading.isUncommitted && reading.isOnlyFollower)
+  // A stuck replica stays stuck when it leaves the ISR, although a throttle applies to it from then on.
+  return (isBehind(reading) || canChangeIsr) && (wasStuck || !isExcused(reading.row, reading.follower, false))
+}
+
+function nextKeepsUpSince(reading: Reading, earlier: Earlier | undefined, inputs: ProgressInputs): number {
+  const { end, leaderEnd, isInSync, row, follower } = reading
+  if (isInSync || !inputs.canChangeIsr || inputs.isExcused(row, follower, false)) return Number.NaN
+  const hasKeptUp = earlier !== undefined && !Number.isNaN(earlier.keepsUpSince) && end >= earlier.leaderEnd
+  if (hasKeptUp) return earlier.keepsUpSince
+  return end >= leaderEnd ? inputs.at : Number.NaN
+}
+
+function hasWaitedTooLong(
+  reading: Reading,
+  earlier: Earlier | undefined,
+  since: number,
+  link: LinkDraft,
+  now: number,
+): boolean {
+  if (Number.isNaN(since)) return false
+  if (earlier?.isStuck === true && earlier.waitingSince === since) return true
+  if (Number.isNaN(reading.leaderEnd)) return false
+  if (reading.isInSync) return now - since >= stuckInSyncMs
+  if (!isBehind(reading)) return now - since >= notRejoiningMs
+  // A fetch response has a size limit, so the replicas of a follower that catches up take turns.
+  return now - Math.max(since, link.caughtUpAfter) >= stuckOutOfSyncMs
+}
+
+/** Returns a function that finds a row's index in `rows`, or -1. It must be called with ascending rows. */
+function ascendingLookup(rows: Int32Array | undefined): (row: number) => number {
+  let index = 0
+  return (row) => {
+    if (rows === undefined) return -1
+    while (index < rows.length && (rows[index] ?? row) < row) index++
+    return rows[index] === row ? index : -1
+  }
+}
+
+/** Renumbers the rows of the last readings after topics were created or deleted. A deleted partition becomes -1. */
+function tracksIn(layout: Layout, before: ReplicaProgress | undefined): ReadonlyMap<number, FollowerTrack> {
+  if (before === undefined) return new Map()
+  if (before.layout === layout || before.followers.size === 0) return before.followers
+  const rowsNow = mapRows(layout, before.layout)
+  return new Map(
+    [...before.followers].map(([id, track]) => [id, { ...track, rows: track.rows.map((row) => rowsNow[row] ?? -1) }]),
+  )
+}
+
+interface LinkDraft {
+  readonly follower: number
+  readonly leader: number
+  copiedAfter: number
+  caughtUpAfter: number
+  readonly stuck: LinkProgress['stuck'][number][]
+  /** When each stuck replica began to wait. */
+  readonly waits: number[]
+  /** When each replica that is not admitted to the ISR began to keep up. */
+  readonly keepingUp: number[]
+}
+
+/** Sums up one poll by link. What earlier polls saw cross a link is kept. */
+class LinkTally {
+  readonly #byFollower = new Map<number, Map<number, LinkDraft>>()
+
+  constructor(before: readonly LinkProgress[]) {
+    for (const { follower, leader, copiedAfter, caughtUpAfter } of before) {
+      Object.assign(this.of(follower, leader), { copiedAfter, caughtUpAfter })
+    }
+  }
+
+  finish(isMember: (broker: number) => boolean): readonly LinkProgress[] {
+    const drafts = [...this.#byFollower.values()].flatMap((byLeader) => [...byLeader.values()])
+    return drafts
+      .filter(({ follower, leader }) => isMember(follower) && isMember(leader))
+      .map(({ follower, leader, copiedAfter, caughtUpAfter, stuck, waits, keepingUp }) => {
+        const silentWaits = waits.filter((since) => since > copiedAfter)
+        const failingSince = silentWaits.length === 0 ? undefined : earliest(silentWaits)
+        const notAdmitted =
+          keepingUp.length === 0 ? undefined : { partitions: keepingUp.length, since: earliest(keepingUp) }
+        return {
+          follower,
+          leader,
+          copiedAfter,
+          caughtUpAfter,
+          stuckCount: waits.length,
+          stuck,
+          failingSince,
+          notAdmitted,
+        }
+      })
+  }
+
+  of(follower: number, leader: number): LinkDraft {
+    let byLeader = this.#byFollower.get(follower)
+    if (byLeader === undefined) this.#byFollower.set(follower, (byLeader = new Map<number, LinkDraft>()))
+    let link = byLeader.get(leader)
+    if (link === undefined) {
+      link = { follower, leader, copiedAfter: -Infinity, caughtUpAfter: -Infinity, stuck: [], waits: [], keepingUp: [] }
+      byLeader.set(leader, link)
+    }
+    return link
+  }
+}
+
+/** The list can be too long for `Math.min(...times)`. */
+function earliest(times: readonly number[]): number {
+  return times.reduce((a, b) => Math.min(a, b))
+}

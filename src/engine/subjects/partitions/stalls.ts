@@ -1,0 +1,390 @@
+/**
+ * Decides which partitions are stalled: the high watermark does not follow the leader's log end offset. A busy healthy
+ * partition always has a gap between the two, so the rules look at progress over time and never at the size of the gap.
+ */
+import { wallOf, type Instant } from '../../../model/time/instant.ts'
+import { listOf, sameInts } from '../../../model/helpers/int-lists.ts'
+import {
+  hiddenLeader,
+  isBehind,
+  mapRows,
+  noLeader,
+  pendingHighWatermark,
+  replicaLogEndOf,
+  type Commits,
+  type Layout,
+  type Offsets,
+  type Partitions,
+  type ReplicaEnds,
+} from '../../../model/facts/topology.ts'
+import type { FactName, View } from '../../../model/view.ts'
+import { reach, reachOf, type BrokerVerdicts, type ReachOf } from '../brokers/brokers.ts'
+import { hasClosedPort } from '../brokers/standing.ts'
+import { Backlogs, type Backlog, type LedPartition } from './backlogs.ts'
+import { neededInSync, type MinIsr } from './min-isr.ts'
+
+export interface Stalls {
+  readonly layout: Layout
+  /** The stalled partitions, as ascending rows of `layout`. */
+  readonly rows: Int32Array
+  /** Parallel to `rows`: Unix ms at which the leader was first seen with the records that are still uncommitted. */
+  readonly since: Float64Array
+}
+
+/**
+ * A high watermark that does not move at all for this long is stalled. A healthy follower can take 1.5 s after a leader
+ * change: `replica.fetch.backoff.ms` plus `replica.fetch.wait.max.ms`.
+ */
+const maxStandstillMs = 3_000
+/** A high watermark that moves is stalled too, if a record waits this long. Followers absorb a burst in less time. */
+const maxCommitMs = 10_000
+/** A standstill of this length is checked again at once. It is below the delay of the source's second look. */
+const suspectAfterMs = 500
+/** A leader may fail to report a partition for this long, as during a leader change. After that it is unknown. */
+const maxUnreadMs = 5_000
+/** Enough to confirm a stall. On a busy leader, some partition may be suspect at every poll. */
+const maxProvingPolls = 5
+
+/** A partition whose leader is not down, but did not report its offsets. */
+interface Unread extends LedPartition {
+  /** `mono` ms. */
+  readonly since: number
+  /** When the leader first responded that it does not serve the partition (`mono` ms). */
+  readonly refusedAt?: number
+  /** Later metadata still names that leader, and the leader has refused again. */
+  readonly isRefused?: boolean
+}
+
+export interface StallHistory {
+  /** Both lists are in ascending order of rows. */
+  readonly backlogs: Backlogs
+  readonly unread: readonly Unread[]
+  /** Keeps its identity while the same partitions are stalled. undefined: there are no fresh offsets. */
+  readonly stalls: Stalls | undefined
+  /** Row -> Unix ms since which the leader has refused the partition. Keeps its identity while the rows are the same. */
+  readonly refused: ReadonlyMap<number, number>
+  /** The leaders with partitions that may be stalled unnoticed. May include `hiddenLeader`. */
+  readonly unreadLeaders: readonly number[]
+  /** Every poll so far had a suspected stall or an unread partition, so nothing shows yet that writes complete. */
+  readonly isUndecided: boolean
+  /** The leaders that may have run out of the exporter's sight, until they report their partitions without a suspected stall. Each has its number of polls left. */
+  readonly unprovenLeaders: ReadonlyMap<number, number>
+  /** One of those responds again. */
+  readonly awaitsLeader: boolean
+  /** `mono` ms of the last poll that found a standstill which is still too short to be a stall. */
+  readonly suspectedAt: number
+  /** `mono` ms at which the set of stalled partitions last changed. */
+  readonly changedAt: number
+}
+
+export const noStallHistory: StallHistory = {
+  backlogs: new Backlogs(),
+  unread: [],
+  stalls: undefined,
+  refused: new Map(),
+  unreadLeaders: [],
+  isUndecided: false,
+  unprovenLeaders: new Map(),
+  awaitsLeader: false,
+  suspectedAt: -Infinity,
+  changedAt: -Infinity,
+}
+
+export interface StallInputs {
+  readonly view: Pick<View, 'offsets' | 'replicas'> & Partial<Pick<View, 'topology'>>
+  readonly arrived: FactName
+  readonly now: Instant
+  readonly partitions: Partitions | undefined
+  readonly minIsr: MinIsr | undefined
+  /** Each partition's previous index, or -1 if it is new. undefined: nothing changed. */
+  readonly rowsBefore: Int32Array | undefined
+  readonly brokers: BrokerVerdicts
+  readonly haveStatesChanged: boolean
+}
+
+export function nextStallHistory(before: StallHistory, inputs: StallInputs): StallHistory {
+  const next = withFact(before, inputs)
+  const awaitsLeader = [...next.unprovenLeaders.keys()].some((id) => inputs.brokers.get(id)?.state === 'up')
+  return awaitsLeader === next.awaitsLeader ? next : { ...next, awaitsLeader }
+}
+
+function withFact(before: StallHistory, inputs: StallInputs): StallHistory {
+  const { view, arrived, now, partitions, rowsBefore, brokers } = inputs
+  const offsets = view.offsets?.value
+  if (partitions === undefined || offsets?.commits === undefined) {
+    return before.stalls === undefined ? before : { ...noStallHistory, changedAt: before.changedAt }
+  }
+  if (arrived === 'offsets') {
+    const startedAt = view.offsets?.at.mono ?? now.mono
+    const poll = {
+      offsets,
+      commits: offsets.commits,
+      now,
+      startedAt,
+      topologyAt: view.topology?.at.mono ?? -Infinity,
+      replicas: view.replicas?.value,
+      minIsr: inputs.minIsr,
+    }
+    return withPoll(before, poll, partitions, brokers)
+  }
+  if (arrived === 'replicas' && rowsBefore === undefined && !inputs.haveStatesChanged)
+    return withoutEndedStalls(before, offsets, partitions, inputs)
+  if (before.stalls === undefined || (rowsBefore === undefined && !inputs.haveStatesChanged)) return before
+  const reached = reachOf(brokers)
+  const backlogs = new Backlogs(before.backlogs.length)
+  const unread: Unread[] = []
+  const inherit = (backlog: Backlog, row: number) => inheritedStall(backlog, row, partitions, view.replicas?.value)
+  if (before.backlogs.length > 0) carryOver(before.backlogs.byRow(), backlogs, partitions, rowsBefore, reached, inherit)
+  if (before.unread.length > 0) carryOver(indexByRow(before.unread), unread, partitions, rowsBefore, reached)
+  return summarize(before, backlogs, unread, partitions.layout, now)
+}
+
+/** Returns undefined instead of an empty list if a stall could go unnoticed. */
+export function judgeStalls(
+  { stalls, unreadLeaders, isUndecided, awaitsLeader }: StallHistory,
+  view: View,
+): Stalls | undefined {
+  if (view.offsets === undefined || view.topology === undefined) return undefined
+  return stalls?.rows.length === 0 && (isUndecided || awaitsLeader || unreadLeaders.length > 0) ? undefined : stalls
+}
+
+/** The partitions whose high watermark has stopped, but not yet for long enough to be a stall. */
+export function suspectedRows({ backlogs }: StallHistory): readonly number[] {
+  return backlogs.suspected(suspectAfterMs)
+}
+
+/**
+ * Moves entries to their rows in a new topology. Drops an entry if the leader is down, because the partition is then
+ * unavailable and not stalled. A new leader has its own log, so it gets only what `inherit` returns.
+ */
+function carryOver<T extends LedPartition>(
+  entryAt: (row: number) => T | undefined,
+  kept: { push(entry: T): unknown },
+  { leader }: Partitions,
+  rowsBefore: Int32Array | undefined,
+  reached: ReachOf,
+  inherit?: (entry: T, row: number) => T | undefined,
+): void {
+  for (let row = 0; row < leader.length; row++) {
+    const last = entryAt(rowsBefore === undefined ? row : (rowsBefore[row] ?? -1))
+    const entry = last === undefined || last.leader === leader[row] ? last : inherit?.(last, row)
+    if (entry === undefined || isUnavailable(entry.leader, reached)) continue
+    kept.push(entry.row === row ? entry : { ...entry, row })
+  }
+}
+
+/** An election ends no stall if the new leader has waiting records that one of its in-sync followers still lacks. */
+function inheritedStall(
+  backlog: Backlog,
+  row: number,
+  partitions: Partitions,
+  replicas: ReplicaEnds | undefined,
+): Backlog | undefined {
+  if (!isStalled(backlog) || replicas?.layout !== partitions.layout) return undefined
+  const leader = partitions.leader[row] ?? noLeader
+  const logEnd = Math.min(backlog.logEnd, replicaLogEndOf(replicas, leader, row))
+  const target = Math.min(backlog.target, logEnd)
+  const isWaiting = listOf(partitions.isr, row).some((id) => replicaLogEndOf(replicas, id, row) < target)
+  return isWaiting && logEnd > backlog.highWatermark ? { ...backlog, leader, logEnd, target } : undefined
+}
+
+function isUnavailable(leader: number, reached: ReachOf): boolean {
+  return leader !== hiddenLeader && reached(leader) === reach.down
+}
+
+/** Uses a typed array, because filling a Map with 100,000 entries would block the event loop. */
+function indexByRow(entries: readonly Unread[]): (row: number) => Unread | undefined {
+  const indexes = new Int32Array((entries.at(-1)?.row ?? -1) + 1).fill(-1)
+  entries.forEach(({ row }, i) => (indexes[row] = i))
+  return (row) => {
+    const index = indexes[row] ?? -1
+    return index < 0 ? undefined : entries[index]
+  }
+}
+
+interface Poll {
+  readonly offsets: Offsets
+  readonly commits: Commits
+  /** `mono` ms. */
+  readonly startedAt: number
+  /** When the metadata was requested, in `mono` ms. */
+  readonly topologyAt: number
+  /** When the poll's result arrived. */
+  readonly now: Instant
+  readonly replicas: ReplicaEnds | undefined
+  readonly minIsr: MinIsr | undefined
+}
+
+function withPoll(before: StallHistory, poll: Poll, partitions: Partitions, brokers: BrokerVerdicts): StallHistory {
+  const { offsets, commits, now } = poll
+  const reached = reachOf(brokers)
+  const unprovenLeaders = new Map(silentLeaders(partitions, brokers).map((id) => [id, maxProvingPolls]))
+  const keepUnproven = (leader: number): void => {
+    const pollsLeft = (before.unprovenLeaders.get(leader) ?? 0) - 1
+    if (pollsLeft > 0 && !unprovenLeaders.has(leader)) unprovenLeaders.set(leader, pollsLeft)
+  }
+  const [backlogAt, unreadAt] = [before.backlogs.byRow(), indexByRow(before.unread)]
+  // Topics may have been created or deleted during the poll. Where that happens all the time, every poll is affected.
+  const polledRows = offsets.layout === partitions.layout ? undefined : mapRows(offsets.layout, partitions.layout)
+  const backlogs = new Backlogs(before.backlogs.length)
+  const unread: Unread[] = []
+  let isSuspect = false
+  for (let row = 0; row < partitions.leader.length; row++) {
+    const leader = partitions.leader[row] ?? noLeader
+    if (isUnavailable(leader, reached)) continue
+    const polledRow = polledRows?.[row] ?? row
+    const last = backlogAt(row)
+    if (offsets.answeredBy[polledRow] !== leader || Number.isNaN(commits.logEnd[polledRow])) {
+      // A stall ends only when the leader reports progress. If the exporter cannot ask the leader, it is unknown at once.
+      const known = unreadAt(row)
+      const isFailing = last !== undefined || known?.refusedAt !== undefined
+      const isOutOfSight = isFailing && leader !== hiddenLeader && reached(leader) === reach.unjudged
+      if (isOutOfSight) unread.push({ row, leader, since: -Infinity })
+      else unread.push(withRefusal(known ?? { row, leader, since: poll.startedAt }, poll, polledRow))
+      if (last !== undefined && !isOutOfSight) backlogs.push(last)
+      if (polledRow >= 0) keepUnproven(leader)
+      continue
+    }
+    const backlog = isBehind(commits, polledRow) ? nextBacklog(last, row, leader, poll, polledRow) : undefined
+    if (last !== undefined && isStalled(last) && !isStalled(backlog) && mayBeUnderMinIsr(last, partitions, poll)) {
+      backlogs.push(last)
+    } else if (backlog !== undefined) {
+      backlogs.push(backlog)
+      const mayBeStalled = Number.isNaN(backlog.stalledSince) && backlog.standstillMs >= suspectAfterMs
+      isSuspect ||= mayBeStalled
+      if (mayBeStalled) keepUnproven(leader)
+    }
+  }
+  const isUndecided = (isSuspect || unread.length > 0) && (before.stalls === undefined || before.isUndecided)
+  const suspectedAt = isSuspect ? now.mono : before.suspectedAt
+  return summarize({ ...before, isUndecided, unprovenLeaders, suspectedAt }, backlogs, unread, partitions.layout, now)
+}
+
+/** The leaders that do not respond, although their process may run. */
+function silentLeaders({ leader }: Partitions, brokers: BrokerVerdicts): readonly number[] {
+  const silent = [...brokers].filter(([, verdict]) => verdict.state !== 'up' && !hasClosedPort(verdict))
+  return silent.map(([id]) => id).filter((id) => leader.includes(id))
+}
+
+/** Ends the stalls that were kept only until the replicas would rule out a shrunk ISR. */
+function withoutEndedStalls(
+  before: StallHistory,
+  { layout, commits, answeredBy }: Offsets,
+  partitions: Partitions,
+  { view, minIsr, now }: StallInputs,
+): StallHistory {
+  if (commits === undefined || layout !== partitions.layout || before.stalls?.layout !== layout) return before
+  const hasCaughtUp = (row: number): boolean =>
+    answeredBy[row] === partitions.leader[row] && !Number.isNaN(commits.logEnd[row]) && !isBehind(commits, row)
+  if (!before.stalls.rows.some(hasCaughtUp)) return before
+  const facts = { replicas: view.replicas?.value, minIsr }
+  const backlogAt = before.backlogs.byRow()
+  const backlogs = new Backlogs(before.backlogs.length)
+  for (let row = 0; row < partitions.leader.length; row++) {
+    const backlog = backlogAt(row)
+    if (backlog !== undefined && (!hasCaughtUp(row) || mayBeUnderMinIsr(backlog, partitions, facts)))
+      backlogs.push(backlog)
+  }
+  return summarize(before, backlogs, before.unread, layout, now)
+}
+
+/** A former leader refuses a partition too, until the metadata names the new one. */
+function withRefusal(unread: Unread, { commits, startedAt, topologyAt, now }: Poll, polledRow: number): Unread {
+  if (unread.isRefused === true || commits.refused?.has(polledRow) !== true) return unread
+  const { refusedAt = now.mono } = unread
+  return { ...unread, refusedAt, isRefused: Math.min(startedAt, topologyAt) - refusedAt >= maxUnreadMs }
+}
+
+function refusedRows(
+  before: StallHistory['refused'],
+  unread: readonly Unread[],
+  now: Instant,
+): StallHistory['refused'] {
+  const refused = unread.filter(({ isRefused }) => isRefused === true)
+  if (refused.length === before.size && refused.every(({ row }) => before.has(row))) return before
+  return new Map(refused.map(({ row, refusedAt = now.mono }) => [row, wallOf(refusedAt, now)]))
+}
+
+function isStalled(backlog: Backlog | undefined): boolean {
+  return backlog !== undefined && !Number.isNaN(backlog.stalledSince)
+}
+
+/**
+ * Whether the high watermark may have caught up only because the leader shrank the ISR below min ISR. Writes still fail
+ * then, but Metadata shows the smaller ISR later: before Kafka 2.7 by 5 s or more. The sign is that too few of the
+ * listed in-sync replicas have the records that were waiting.
+ */
+function mayBeUnderMinIsr(
+  { row, leader, logEnd }: Backlog,
+  partitions: Partitions,
+  { replicas, minIsr }: Pick<Poll, 'replicas' | 'minIsr'>,
+): boolean {
+  if (replicas?.layout !== partitions.layout || minIsr?.layout !== partitions.layout) return false
+  const isr = listOf(partitions.isr, row)
+  const needed = neededInSync(minIsr, partitions, row)
+  if (isr.length < needed) return false
+  // The replicas may have been read before the leader had all of those records.
+  const waitingUpTo = Math.min(logEnd, replicaLogEndOf(replicas, leader, row))
+  const lagging = isr.filter((id) => replicaLogEndOf(replicas, id, row) < waitingUpTo)
+  return isr.length - lagging.length < needed
+}
+
+/**
+ * Every duration runs from the arrival of one response to the sending of a later request. A slow link or a pause of the
+ * exporter therefore cannot make a wait look longer than it was.
+ */
+function nextBacklog(
+  previous: Backlog | undefined,
+  row: number,
+  leader: number,
+  poll: Poll,
+  polledRow: number,
+): Backlog {
+  const { offsets, commits, now } = poll
+  const logEnd = commits.logEnd[polledRow] ?? Number.NaN
+  const reported = commits.highWatermark[polledRow] ?? Number.NaN
+  const firstLookAt = offsets.observedAt[polledRow] ?? now.mono
+  const lastLookAt = commits.requestedAt[polledRow] ?? firstLookAt
+  // A log that got shorter was truncated or recreated, so the records that were waiting are gone.
+  const last = previous !== undefined && logEnd >= previous.logEnd ? previous : undefined
+  const isPending = reported === pendingHighWatermark
+  const highWatermark = isPending ? (last?.highWatermark ?? reported) : reported
+  const hasMovedInPoll = !isPending && reported !== offsets.latest[polledRow]
+  const seenAt = hasMovedInPoll ? now.mono : firstLookAt
+  const movedAt = last?.highWatermark === highWatermark ? last.movedAt : seenAt
+  const isTargetOpen = last !== undefined && highWatermark < last.target
+  const target = isTargetOpen ? last.target : logEnd
+  const targetAt = isTargetOpen ? last.targetAt : firstLookAt
+  const standstillMs = lastLookAt - movedAt
+  const isOverdue = standstillMs >= maxStandstillMs || lastLookAt - targetAt >= maxCommitMs
+  // A little progress does not end a stall. The high watermark has to reach the log end offset of the previous poll.
+  const isOngoing = last !== undefined && !Number.isNaN(last.stalledSince) && highWatermark < last.logEnd
+  const newStallSince = isOverdue ? now.wall - (now.mono - targetAt) : Number.NaN
+  const stalledSince = isOngoing ? last.stalledSince : newStallSince
+  return { row, leader, target, targetAt, logEnd, highWatermark, movedAt, standstillMs, stalledSince }
+}
+
+function summarize(
+  before: StallHistory,
+  backlogs: Backlogs,
+  unread: readonly Unread[],
+  layout: Layout,
+  now: Instant,
+): StallHistory {
+  const { rows, since } = backlogs.stalled()
+  const hasSameRows = sameInts(before.stalls?.rows ?? new Int32Array(), rows)
+  const leaders = new Set<number>()
+  for (const entry of unread) if (now.mono - entry.since >= maxUnreadMs) leaders.add(entry.leader)
+  return {
+    backlogs,
+    unread,
+    stalls: hasSameRows && before.stalls?.layout === layout ? before.stalls : { layout, rows, since },
+    refused: refusedRows(before.refused, unread, now),
+    unreadLeaders: [...leaders].sort((a, b) => a - b),
+    isUndecided: before.isUndecided,
+    unprovenLeaders: before.unprovenLeaders,
+    awaitsLeader: before.awaitsLeader,
+    suspectedAt: before.suspectedAt,
+    changedAt: hasSameRows ? before.changedAt : now.mono,
+  }
+}

@@ -1,0 +1,126 @@
+/** The condition of each direct alert: the faults of its kinds, merged by the alert's labels. */
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import { routingIn } from '../../../model/settings/routing.ts'
+import type { Stop } from '../../../model/records/turns.ts'
+import {
+  alertingKinds,
+  alertRules,
+  severityOf,
+  type AlertingKind,
+  type AlertSubject,
+} from '../faults/alerts.ts'
+import { faultsOf, type Fault } from '../faults/faults.ts'
+import { faultKinds } from '../faults/kinds.ts'
+import type { Watched } from '../faults/fault.ts'
+
+export type Labels = AlertSubject['labels']
+
+export interface AlertCondition extends AlertSubject, Partial<Pick<Fault, 'since' | 'isOverdue' | 'isPlanned'>> {
+  /** undefined if it is not known whether the condition holds. */
+  readonly holds: boolean | undefined
+  /** The alert has several faults, and one of them is unknown. */
+  readonly isPartlyUnknown?: boolean
+  /** The wait of each fault that holds, if one of them has its own. */
+  readonly waitsMs?: readonly (number | undefined)[]
+  /** An alert of this name has fired for the same consumer group, possibly with the labels from before a reload. */
+  readonly hasGroupFired?: boolean
+}
+
+export type OpenAlert = AlertSubject & Pick<AlertCondition, 'hasGroupFired'>
+
+type Faults = readonly Fault<AlertingKind>[]
+
+/** The limit on alerts of one name and severity, for all routings together. */
+const maxOfName = 1_000
+
+/**
+ * The current alert conditions. If a firing alert is not in this list, `isKnownFalse` decides whether it resolves.
+ * `open` has the alerts that are pending or firing.
+ */
+export function conditionsOf(
+  situation: Watched,
+  maintenance: Stop,
+  kinds = alertingKinds,
+  open: readonly OpenAlert[] = [],
+): readonly AlertCondition[] {
+  const faults = faultsOf(situation, kinds, maintenance).filter(({ severity }) => severity !== 'note')
+  return [...groupBy(faults, ({ kind }) => faultKinds[kind].alert.name)].flatMap(([name, ofAlert]) => {
+    const ofName = open.filter((alert) => alert.name === name)
+    // A pending alert is not enough: a short look at a topic's old records has one, too.
+    const firedGroups = new Set(
+      ofName.filter((alert) => alert.hasGroupFired).map(({ labels }) => labels['consumergroup']),
+    )
+    const alerting = ofAlert.filter(
+      ({ begins, subject }) => begins !== false || firedGroups.has(subject['consumergroup']),
+    )
+    const conditions = [...groupBy(alerting, ({ subject }) => labelsKey(subject)).values()].map((parts) => {
+      const labels = parts[0]?.subject ?? {}
+      return {
+        name,
+        labels,
+        ...(firedGroups.has(labels['consumergroup']) && { hasGroupFired: true }),
+        ...(alertRules[name].unless?.(situation, labels) === true ? { holds: false } : merged(parts)),
+      }
+    })
+    return limited(conditions, ofName, alertRules[name].maxCount)
+  })
+}
+
+/** An open alert keeps its place. Neither warnings nor another team's alerts can take the place of a critical one. */
+function limited(
+  conditions: readonly AlertCondition[],
+  open: readonly AlertSubject[],
+  maxCount = Infinity,
+): readonly AlertCondition[] {
+  if (conditions.length <= maxCount) return conditions
+  const openKeys = new Set(open.map(({ labels }) => labelsKey(labels)))
+  const byOpen = groupBy(conditions, ({ labels }) => openKeys.has(labelsKey(labels)))
+  const counts = new Map<string, number>()
+  const count = (key: string): number => {
+    const next = (counts.get(key) ?? 0) + 1
+    counts.set(key, next)
+    return next
+  }
+  return [...(byOpen.get(true) ?? []), ...(byOpen.get(false) ?? [])].filter(
+    (condition) =>
+      count(labelsKey(routingIn(condition.labels))) <= maxCount && count(severityOf(condition)) <= maxOfName,
+  )
+}
+
+/** The wait that the user has configured for a condition. If several entries share an alert, the shortest applies. */
+export function customWaitOf(
+  { name, waitsMs }: Pick<AlertCondition, 'name' | 'waitsMs'>,
+  waits: ReadonlyMap<string, number>,
+): number | undefined {
+  const ofName = waits.get(name)
+  if (waitsMs === undefined || ofName === Infinity) return ofName
+  return Math.min(...waitsMs.map((ms) => ms ?? ofName ?? alertRules[name].forMs))
+}
+
+function merged(parts: Faults): Omit<AlertCondition, keyof AlertSubject> {
+  const holding = parts.filter(({ holds }) => holds === true)
+  if (holding.length > 0) {
+    // Maintenance that explains one fault must not hide the other.
+    const unplanned = holding.filter(({ isPlanned }) => !isPlanned)
+    const deciding = unplanned.length > 0 ? unplanned : holding
+    const starts = deciding.flatMap(({ since }) => since ?? [])
+    const overdue = deciding.flatMap(({ isOverdue }) => isOverdue ?? [])
+    return {
+      holds: true,
+      since: starts.length > 0 ? Math.min(...starts) : undefined,
+      isOverdue: overdue.length > 0 ? overdue.includes(true) : undefined,
+      isPlanned: unplanned.length === 0,
+      ...(deciding.some(({ waitMs }) => waitMs !== undefined) && { waitsMs: deciding.map(({ waitMs }) => waitMs) }),
+    }
+  }
+  // A fault that did not hold when last known does not keep the alert firing: its source may be disabled.
+  const unknown = parts.filter(({ holds }) => holds === undefined)
+  const isFalse = unknown.length < parts.length && unknown.every(({ since }) => since === undefined)
+  return { holds: isFalse ? false : undefined, isPartlyUnknown: unknown.length > 0 }
+}
+
+/** A key that does not depend on the order of the labels. Empty labels are ignored, as in Prometheus. */
+export function labelsKey(labels: Labels): string {
+  const pairs = Object.entries(labels).filter(([, value]) => value !== '')
+  return JSON.stringify(pairs.sort(([a], [b]) => (a < b ? -1 : 1)))
+}

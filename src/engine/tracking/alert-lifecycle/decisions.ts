@@ -1,0 +1,137 @@
+/**
+ * The exporter's decision on each alert, for Prometheus' rules. It is that of a direct alert (alerts.ts), without what
+ * belongs to delivery: Alertmanager inhibits, and a timed fault resolves as soon as its condition is false.
+ */
+import type { Instant } from '../../../model/time/instant.ts'
+import { reportedLogDirs } from '../../subjects/brokers/log-dirs.ts'
+import { serversInMaintenance } from '../turn-phases.ts'
+import {
+  alertingKinds,
+  isKnownFalse,
+  isRefutedByHealth,
+  type AlertName,
+  type AlertRule,
+  type AlertSubject,
+} from '../faults/alerts.ts'
+import type { Agreement, Subject, Watched } from '../faults/fault.ts'
+import { faultKinds } from '../faults/kinds.ts'
+import { conditionsOf, type AlertCondition } from './conditions.ts'
+import { endingTogether, justEndedCauses } from './consequences.ts'
+import { alertKeyOf, alertsAfter, isFiring, openAlerts, type Alert } from './alerts.ts'
+
+/** In the order of their values in `kafka_ha_alert_state`. */
+export const alertStates = ['inactive', 'pending', 'firing'] as const
+
+/** A subject whose state is not known has no decision. */
+export interface Decision extends AlertSubject {
+  readonly agreement: Agreement
+  readonly state: (typeof alertStates)[number]
+  /** Maintenance explains the condition. */
+  readonly isPlanned: boolean
+}
+
+export interface Decisions {
+  readonly known: readonly Decision[]
+  /** The alerts that may hold for a subject without a decision. */
+  readonly unchecked: ReadonlySet<AlertName>
+  /** The faults of one alert can differ in their agreement, and are then decided separately. */
+  readonly alerts: Readonly<Record<Agreement, readonly Alert[]>>
+}
+
+export const noDecisions: Decisions = {
+  known: [],
+  unchecked: new Set(alertingKinds.map((kind) => faultKinds[kind].alert.name)),
+  alerts: { any: [], all: [] },
+}
+
+/** `waits` is as for `nextAlerts`. */
+export function nextDecisions(before: Decisions, situation: Watched, waits: ReadonlyMap<string, number>): Decisions {
+  const maintenance = serversInMaintenance(situation)
+  const known: Decision[] = []
+  const unchecked = new Set<AlertName>()
+  const causes = justEndedCauses(before)
+  const decide = (agreement: Agreement): readonly Alert[] => {
+    const kinds = alertingKinds.filter((kind) => faultKinds[kind].alert.agreement === agreement)
+    const conditions = conditionsOf(situation, maintenance, kinds, openAlerts(before.alerts[agreement]))
+    const alerts = alertsAfter(before.alerts[agreement], conditions, situation, situation.at, { waits, causes })
+    for (const rule of kinds.map((kind) => faultKinds[kind].alert)) {
+      for (const candidate of candidatesOf(rule, conditions, alerts, situation)) {
+        const { name, labels, condition } = candidate
+        const state = stateOf(rule, candidate, situation, waits.get(name))
+        if (state === undefined && !isRefutedByHealth(situation, candidate)) unchecked.add(name)
+        if (state !== undefined && isWhole(rule, labels))
+          known.push({
+            name,
+            labels,
+            agreement,
+            state,
+            isPlanned: state === 'pending' && condition?.isPlanned === true,
+          })
+      }
+    }
+    return alerts
+  }
+  return endingTogether(before, { alerts: { any: decide('any'), all: decide('all') }, known, unchecked })
+}
+
+interface Candidate extends AlertSubject {
+  readonly condition?: AlertCondition
+  readonly alert?: Alert
+}
+
+const isWhole = ({ by = [] }: AlertRule, labels: Subject): boolean => by.every((label) => label in labels)
+
+/**
+ * Prometheus may hold an alert from before this process started, so the servers that are fine are candidates too. A
+ * subject that lacks a label stands for all values of that label that the exporter does not know.
+ */
+function candidatesOf(
+  { name, by = [] }: AlertRule<AlertName>,
+  conditions: readonly AlertCondition[],
+  alerts: readonly Alert[],
+  situation: Watched,
+): Iterable<Candidate> {
+  const ofBrokers = (by.includes('broker') ? [...situation.judgement.brokers.keys()] : []).flatMap((id) => {
+    const dirs = by.includes('log_dir') ? reportedLogDirs(situation, id) : []
+    return [{ broker: String(id) }, ...dirs.map((path) => ({ broker: String(id), log_dir: path }))]
+  })
+  const candidates = new Map<string, Candidate>()
+  const add = (labels: Subject, more?: Pick<Candidate, 'condition' | 'alert'>): void => {
+    const key = alertKeyOf({ name, labels })
+    candidates.set(key, { ...candidates.get(key), name, labels, ...more })
+  }
+  for (const labels of [{}, ...ofBrokers]) add(labels)
+  for (const condition of conditions) if (condition.name === name) add(condition.labels, { condition })
+  for (const alert of alerts) if (alert.name === name) add(alert.labels, { alert })
+  return candidates.values()
+}
+
+function stateOf(
+  rule: AlertRule,
+  { name, labels, condition, alert }: Candidate,
+  situation: Watched,
+  customWaitMs: number | undefined,
+): Decision['state'] | undefined {
+  if (customWaitMs === Infinity) return 'inactive'
+  const fired = alert !== undefined && isFiring(alert) ? alert : undefined
+  if (condition?.holds === true)
+    return fired !== undefined && isDueAgain(rule, condition, situation.at, customWaitMs) ? 'firing' : 'pending'
+  // Without an alert of its own, this process cannot know which server an earlier one has seen the fault on.
+  const past = { name, labels, startsAt: alert?.startsAt ?? 0, isInherited: alert === undefined }
+  if (condition === undefined ? !isKnownFalse(situation, past) : condition.holds === undefined) return undefined
+  if (fired === undefined) return 'inactive'
+  // An untimed fault that returns is due at once, so without lingering its alert would flap.
+  return (rule.lingers?.(situation, situation.at.mono - fired.since) ?? rule.forMs > 0) ? 'firing' : 'inactive'
+}
+
+/** A direct alert outlasts a short recovery. A rule has resolved meanwhile, so a timed fault has to wait again. */
+function isDueAgain(
+  { firesOnRelapse }: AlertRule,
+  { isPlanned, isOverdue, since }: AlertCondition,
+  now: Instant,
+  customWaitMs: number | undefined,
+): boolean {
+  if (isPlanned === true) return false
+  if (since === undefined || firesOnRelapse === true) return true
+  return customWaitMs === undefined ? isOverdue !== false : now.mono - since >= customWaitMs
+}

@@ -1,0 +1,47 @@
+/**
+ * Detects a restarted broker that exits or hangs before it has answered a probe. It looks down throughout. That
+ * alone proves nothing, because a load balancer refuses connections until the new process has passed its health check.
+ */
+import { wallOf } from '../../../model/time/instant.ts'
+import { listHas } from '../../../model/helpers/int-lists.ts'
+import type { Server } from '../../subjects/quorum/metadata-mode.ts'
+import { controllerIdAt } from '../../questions/servers/controllers.ts'
+import { downReasonOf, isPortClosed, type Situation } from '../../situation.ts'
+
+type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
+
+/** Brokers learn of a departure at different times, so metadata may briefly list a stopped broker again. */
+const minListedMs = 3_000
+
+/** Since when (Unix ms) Kafka has listed a broker again that is still down. */
+export function relistedAtOf(id: number, { at, view, history }: Moment): number | undefined {
+  const relistedAt = history.departures.relistedAt.get(id)
+  const confirmedAt = view.topology?.at.mono ?? -Infinity
+  return relistedAt !== undefined && confirmedAt - relistedAt >= minListedMs ? wallOf(relistedAt, at) : undefined
+}
+
+/** For a broker that Kafka has listed again: whether Kafka has dropped it once more, or writes wait for it. */
+export function hasFailedAgain(id: number, { history, judgement }: Moment): boolean {
+  const reason = downReasonOf(judgement, id)
+  const isDropped = history.departures.unlistedAt.get(id) !== undefined
+  // A broker that is still starting does not respond either, so only the end of its new session proves a hang.
+  if (!isPortClosed(reason)) return reason === 'hung' && isDropped
+  if (isDropped) return true
+  const { stalls, partitions } = judgement
+  if (stalls === undefined || stalls.layout !== partitions?.layout) return false
+  return stalls.rows.some((row) => listHas(partitions.isr, row, id))
+}
+
+/** Whether a broker opened its port, and closed it without a response or a registration. Only ZooKeeper mode binds so early. */
+export function hasClosedPortAgain(id: number, previous: Moment, { history, judgement }: Moment): boolean {
+  // A proxy accepts and closes connections by itself.
+  if (history.mode !== 'zookeeper' || downReasonOf(judgement, id) !== 'refused') return false
+  const before = previous.judgement.brokers.get(id)
+  const wasStarting = before?.state === 'down' && before.startingSince !== undefined
+  return wasStarting && judgement.brokers.get(id)?.isListed !== true
+}
+
+/** The id of the node whose process has exited, if this server is its controller. */
+export function exitedNodeOf({ kind, id, reason }: Server, situation: Situation): string | undefined {
+  return kind === 'controller' && isPortClosed(reason) ? controllerIdAt(situation, id)?.toString() : undefined
+}

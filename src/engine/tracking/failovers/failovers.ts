@@ -1,0 +1,633 @@
+/**
+ * Keeps the failover records: which servers were lost together, how long each phase took, and the impact on clients. A
+ * record opens when a server goes down, and closes when all its servers are back and in sync, or decommissioned.
+ * server-loss.ts follows each lost server and decides its cause.
+ *
+ * The records are saved in the state file as they are, so their field names must not change.
+ */
+import { newEvents } from '../../../model/records/data-loss.ts'
+import { withoutLongGone } from '../../../model/facts/former-servers.ts'
+import { emptyHistogram, observe, type Histogram } from '../../../model/helpers/histogram.ts'
+import { listOf, type IntLists } from '../../../model/helpers/int-lists.ts'
+import { memoize } from '../../../model/helpers/memoize.ts'
+import { wallOf } from '../../../model/time/instant.ts'
+import type { FactName } from '../../../model/sources.ts'
+import { eachOf, fieldsOf, fixed, time, type Shift } from '../../../model/time/time-shift.ts'
+import { pendingCoordinators } from '../../subjects/groups/coordinators.ts'
+import type { Server } from '../../subjects/quorum/metadata-mode.ts'
+import { seemsAvailable } from '../../subjects/quorum/quorum.ts'
+import type { Situation } from '../../situation.ts'
+import { clusterMsOf } from '../ledger/account.ts'
+import { chronicMs, maxJudgementGapMs, passedMs, type Ledger } from '../ledger/ledger.ts'
+import {
+  causesOf,
+  minOutageMs,
+  followMember,
+  isQuorumLost,
+  lossCauses,
+  lostMemberShifts,
+  serverKey,
+  sourceOfKind,
+  withCauseOfProcess,
+  withFailedStart,
+  withLateShutdown,
+  type LostMember,
+} from './server-loss.ts'
+import { exitedNodeOf, hasClosedPortAgain } from './failed-restart.ts'
+import { isQuorumStillLost } from './recovery-proofs.ts'
+import { allServers } from './servers.ts'
+import { nextFailureRuns, shiftFailureRuns, type FailureRun } from './failure-runs.ts'
+
+const kinds = ['broker', 'zookeeper', 'controller'] as const satisfies readonly Server['kind'][]
+
+/** Servers that were lost together. Times are Unix ms, and `until` is absent while the failover lasts. */
+export interface Failover {
+  readonly from: number
+  readonly until?: number | undefined
+  readonly members: readonly LostMember[]
+  /** When the ZooKeeper ensemble or the KRaft quorum elected a new leader, if it did. */
+  readonly quorumElectedAt?: number | undefined
+  /** When another broker became the controller (ZooKeeper mode). */
+  readonly controllerElectedAt?: number | undefined
+  /** The total time without a quorum. */
+  readonly quorumLostMs: number
+  /** The time that group or transaction coordinators spent loading. Absent if no coordinator was seen loading. */
+  readonly coordinatorLoadMs?: number | undefined
+  readonly cost: FailoverCost
+  /** Absent if no data loss was detected. */
+  readonly dataLoss?: FailoverDataLoss | undefined
+}
+
+/** Committed records that were found to be gone during a failover, or right after it. */
+export interface FailoverDataLoss {
+  /** When the data loss was first detected. */
+  readonly at: number
+  readonly records: number
+  /** The affected topics, at most `maxLossTopics`. */
+  readonly topics: readonly { readonly topic: string; readonly records: number }[]
+}
+
+/**
+ * The impact of a failover on clients: the ledger's periods that overlap the failover, if it may have caused them. If
+ * several failovers may have, the impact is attributed to the newest.
+ */
+export interface FailoverCost {
+  /**
+   * The peak number of partitions that accepted no writes with acks=all. `unwritableMs` is the total time during which
+   * at least one partition accepted none.
+   */
+  readonly unwritable: number
+  readonly unwritableMs: number
+  /** An estimate of the records that clients failed to write. Available a minute after the failover at the earliest. */
+  readonly unwrittenRecords: number
+  /** Some of the consumer groups that could neither commit nor rebalance. */
+  readonly groups: readonly string[]
+}
+
+interface Tallies {
+  /** The number of server losses for each kind of server and cause. */
+  readonly losses: readonly LossCount[]
+  /** A histogram of durations for each kind of server, cause and phase that has occurred. */
+  readonly phases: readonly PhaseDurations[]
+}
+
+type LossClass = Pick<LostMember, 'kind' | 'cause'>
+
+interface LossCount extends LossClass {
+  readonly count: number
+}
+
+interface PhaseDurations extends LossClass {
+  readonly phase: string
+  readonly seconds: Histogram
+}
+
+export interface FailoverHistory {
+  /** All open failovers and the most recent finished ones, oldest first. */
+  readonly records: readonly Failover[]
+  /** The brokers that have failed, and have not been stable since. */
+  readonly runs: readonly FailureRun[]
+  /** The totals for the metrics, since the exporter started. */
+  readonly tallies: Tallies
+  /**
+   * Servers that have been up at some time. A quorum server that was never up gets no failover record, because its
+   * configured address may be wrong.
+   */
+  readonly seen: ReadonlySet<string>
+  /** How much of the ledger's time without writes has been attributed to a failover, or belongs to none. */
+  readonly attributedMs: number
+}
+
+type Moment = Situation & { readonly ledger: Ledger }
+
+const noCost: FailoverCost = { unwritable: 0, unwritableMs: 0, unwrittenRecords: 0, groups: [] }
+
+const isSameClass = (a: LossClass, b: LossClass): boolean => a.kind === b.kind && a.cause === b.cause
+
+export const noFailovers: FailoverHistory = {
+  records: [],
+  runs: [],
+  seen: new Set(),
+  attributedMs: 0,
+  // The counters start at 0, because Prometheus would otherwise miss each counter's first increase.
+  tallies: {
+    losses: kinds.flatMap((kind) => lossCauses.map((cause) => ({ kind, cause, count: 0 }))),
+    phases: [],
+  },
+}
+
+export const maxRecords = 50
+const maxGroups = 20
+const maxLossTopics = 20
+/**
+ * Data loss that is detected within this time after a failover is attributed to that failover. The time is long enough
+ * for a failed data loss check to be retried.
+ */
+const lossFoundWithinMs = 120_000
+/** An estimate of unwritten records is attributed to a failover if it arrives within this time after the failover. */
+const estimatedWithinMs = 600_000
+/** Servers that are lost within this time of each other, as on one host or in one rack, share a failover record. */
+const togetherMs = 10_000
+/** A server that fails again this soon is in a crash loop. Kubernetes waits up to five minutes between restarts. */
+const crashLoopMs = 360_000
+/**
+ * If a server is stopped cleanly twice with more than this time in between, the stops are separate operations, not a
+ * restart loop.
+ */
+const repeatedStopMs = 60_000
+/** A lost quorum shows within this time after the start, even through brokers. One that is not watched never does. */
+const firstQuorumVerdictMs = 60_000
+
+export function nextFailovers(last: FailoverHistory, previous: Moment, current: Moment): FailoverHistory {
+  // Nothing is known before the first probe of the brokers.
+  if (current.judgement.reachable === undefined) return last
+  const before = withTruncations(last, previous, current)
+  const next = withCost(withServers(before, previous, current), previous, current)
+  const lost = next.records
+    .filter(isOpen)
+    .flatMap(({ members }) => members.filter(({ overAt }) => overAt === undefined))
+  const runs = nextFailureRuns(next.runs, lost, current)
+  return runs === next.runs ? next : { ...next, runs }
+}
+
+function nextSeen(before: ReadonlySet<string>, added: readonly Server[], all: readonly Server[]): ReadonlySet<string> {
+  const current = new Set(all.map(serverKey))
+  return new Set(withoutLongGone([...before, ...added.map(serverKey)], (key) => current.has(key)))
+}
+
+/** Opens, follows and closes the records. */
+function withServers(before: FailoverHistory, previous: Moment, current: Moment): FailoverHistory {
+  const servers = allServers(current)
+  const newlySeen = servers.filter((server) => server.state === 'up' && !before.seen.has(serverKey(server)))
+  const seen = newlySeen.length === 0 ? before.seen : nextSeen(before.seen, newlySeen, servers)
+  const lost = servers.filter((server) => isNewlyLost(server, before, current))
+  const unwritten = current.ledger.unwritten.records - previous.ledger.unwritten.records
+  if (!before.records.some(isOpen) && lost.length === 0 && unwritten === 0)
+    return seen === before.seen ? before : { ...before, seen }
+
+  let records = advanceRecords(before.records, servers, unwritten, previous, current)
+  for (const server of lost)
+    records = withLoss(records, server, previous, current, isFoundLost(server, before, current))
+  const attributedMs = before.attributedMs - releasedMs(records.filter(isBlip), current.ledger)
+  records = records.filter((record) => !isBlip(record))
+  const tallies = nextTallies(before, records)
+  return { ...before, records: withoutOldest(joinRepeats(records)), seen, tallies, attributedMs }
+}
+
+/** A period that outlasts a false alarm has another cause, so the time that the false alarm held is attributed anew. */
+function releasedMs(blips: readonly Failover[], { unwritable, now }: Ledger): number {
+  const heldMs = blips.reduce((sum, { cost }) => sum + cost.unwritableMs, 0)
+  return Math.min(heldMs, now - (unwritable.cluster.from ?? now))
+}
+
+const isOpen = ({ until }: Failover): boolean => until === undefined
+
+/** Treats the lost servers of a disabled source as decommissioned, because their return would never be reported. */
+export function withoutSource(history: FailoverHistory, name: FactName, now: number): FailoverHistory {
+  const ended = (member: LostMember): LostMember =>
+    member.overAt === undefined && sourceOfKind[member.kind] === name
+      ? { ...member, isRemoved: true, overAt: now }
+      : member
+  return { ...history, records: history.records.map((record) => ({ ...record, members: record.members.map(ended) })) }
+}
+
+/** Updates the open failover records, and adds a new estimate of unwritten records to the right record. */
+function advanceRecords(
+  records: readonly Failover[],
+  servers: readonly Server[],
+  unwritten: number,
+  previous: Moment,
+  current: Moment,
+): readonly Failover[] {
+  const now = current.at.wall
+  const byKey = new Map(servers.map((server) => [serverKey(server), server]))
+  const causeOfUnwritten = records.findLast(
+    ({ cost, until = now }) => cost.unwritable > 0 && distanceMs(until, now) <= estimatedWithinMs,
+  )
+  return records.map((record) => {
+    const next = isOpen(record) ? follow(record, byKey, previous, current) : record
+    if (record !== causeOfUnwritten || unwritten === 0) return next
+    return { ...next, cost: { ...next.cost, unwrittenRecords: next.cost.unwrittenRecords + unwritten } }
+  })
+}
+
+/** Limits the number of finished records. Open records are always kept. */
+function withoutOldest(records: readonly Failover[]): readonly Failover[] {
+  const kept = new Set(records.filter((record) => !isOpen(record)).slice(-maxRecords))
+  return records.filter((record) => isOpen(record) || kept.has(record))
+}
+
+export const shiftFailovers: Shift<FailoverHistory> = (history, step) => ({
+  ...history,
+  runs: shiftFailureRuns(history.runs, step),
+  records: history.records.map((record) => (isOpen(record) ? shiftFailover(record, step) : record)),
+})
+
+/** A finished record keeps its date, so it lies in the future after the system clock was set back. */
+const distanceMs = (until: number, now: number): number => Math.abs(now - until)
+
+/** Adds new data loss to the newest broker failover that is open or just finished. Does nothing if there is none. */
+function withTruncations(history: FailoverHistory, previous: Moment, current: Moment): FailoverHistory {
+  const truncations = newEvents(previous.history.dataLoss.truncations, current.history.dataLoss.truncations)
+  if (truncations.length === 0) return history
+  const now = current.at.wall
+  const cause = history.records.findLast(
+    ({ until = now, members }) =>
+      distanceMs(until, now) <= lossFoundWithinMs && members.some(({ kind }) => kind === 'broker'),
+  )
+  if (cause === undefined) return history
+  const found = truncations.map(({ at, topic, records }) => ({ at, records, topics: [{ topic, records }] }))
+  const dataLoss = sumOfLosses([cause.dataLoss, ...found])
+  return { ...history, records: history.records.map((record) => (record === cause ? { ...record, dataLoss } : record)) }
+}
+
+/** Adds up data losses, which must be sorted oldest first. */
+function sumOfLosses(losses: readonly (FailoverDataLoss | undefined)[]): FailoverDataLoss | undefined {
+  const known = losses.filter((loss) => loss !== undefined)
+  const [first] = known
+  if (first === undefined) return undefined
+  const byTopic = new Map<string, number>()
+  for (const { topic, records } of known.flatMap(({ topics }) => topics)) {
+    byTopic.set(topic, (byTopic.get(topic) ?? 0) + records)
+  }
+  return {
+    at: first.at,
+    records: known.reduce((sum, { records }) => sum + records, 0),
+    topics: [...byTopic].slice(0, maxLossTopics).map(([topic, records]) => ({ topic, records })),
+  }
+}
+
+const shiftFailover = fieldsOf<Failover>({
+  from: time,
+  until: time,
+  members: eachOf(fieldsOf<LostMember>(lostMemberShifts)),
+  quorumElectedAt: time,
+  controllerElectedAt: time,
+  dataLoss: fieldsOf<FailoverDataLoss>({ at: time, records: fixed, topics: fixed }),
+  quorumLostMs: fixed,
+  coordinatorLoadMs: fixed,
+  cost: fixed,
+})
+
+/** Whether a server is down, and this outage is not in any open failover record yet. */
+function isNewlyLost(server: Server, { records, seen }: FailoverHistory, { judgement }: Situation): boolean {
+  if (server.state !== 'down') return false
+  const key = serverKey(server)
+  // A new broker registers before it responds. Without replicas it has nothing that could fail over.
+  const mayHaveReplicas =
+    server.kind === 'broker' &&
+    (judgement.hidesTopics || judgement.replication?.perBroker.has(Number(server.id)) !== false)
+  if (!seen.has(key) && !mayHaveReplicas) return false
+  return !records.some(({ until, members }) =>
+    members.some((member) => serverKey(member) === key && until === undefined && member.backAt === undefined),
+  )
+}
+
+/**
+ * Whether the exporter missed the moment when the server went down, because the exporter was not running or was paused.
+ */
+function isFoundLost({ kind, id, since }: Server, { seen }: FailoverHistory, { history, at }: Situation): boolean {
+  if (kind !== 'broker') return !seen.has(serverKey({ kind, id }))
+  const answeredAt = history.sessions.responseTimes.get(Number(id))?.answeredAt
+  if (answeredAt === undefined || answeredAt < history.startedAt) return true
+  return (since ?? at.mono) - answeredAt > maxJudgementGapMs
+}
+
+/** Whether a lost broker only registered again, or only responded again. */
+function hasNotServedSince({ id, relistedAt, backAt = -Infinity }: LostMember, { history, at }: Situation): boolean {
+  const unlistedAt = history.departures.unlistedAt.get(Number(id))
+  return backAt === relistedAt || (unlistedAt !== undefined && wallOf(unlistedAt, at) < backAt)
+}
+
+function withLoss(
+  records: readonly Failover[],
+  server: Server,
+  previous: Situation,
+  current: Situation,
+  isFound: boolean,
+): readonly Failover[] {
+  const { kind, id, host, reason, since, isUnregistered } = server
+  const { at } = current
+  // The time at which the server went down. If it was already down when the exporter started, the real time is unknown
+  // and this is the time of the first probe.
+  const now = wallOf(since ?? at.mono, at)
+  const isSame = (other: LostMember): boolean => other.kind === kind && other.id === id
+  const member: LostMember = {
+    kind,
+    id,
+    host,
+    cause: 'unknown',
+    losses: 1,
+    isFoundLost: isFound,
+    lostAt: now,
+    hasEnded: false,
+    lastReason: reason,
+    ...(kind === 'broker' && current.judgement.brokers.size === 1 && { isOnlyBroker: true }),
+    // The broker was out of reach and working until now, so its silence does not show that it is down.
+    ...(kind === 'broker' && isFound && current.history.unseen.aliveAt.has(Number(id)) && { neededAt: now }),
+    hadNoQuorum: isQuorumLost(previous),
+    ...(isUnregistered === true && { isUnregistered }),
+  }
+  const ongoing = records.findLast(({ until, members }) => until === undefined && members.some(isSame))
+  if (ongoing !== undefined) {
+    // The probes of a broker that exits again before its first response have failed since the previous loss.
+    const lostAgain = (earlier: LostMember): LostMember => ({
+      ...member,
+      lostAt: Math.max(now, earlier.backAt ?? now),
+      losses: earlier.losses + 1,
+      earlierCauses: causesOf(earlier),
+      ...(hasNotServedSince(earlier, current) && { hasNeverServed: true }),
+    })
+    // The controller of a combined node came up and exited, while its broker stayed down.
+    const cameUpAt = ongoing.members.find((other) => isSame(other) && other.hasEnded)?.backAt ?? -Infinity
+    const hasFailedToStart = (other: LostMember): boolean =>
+      other.kind === 'broker' && other.id === exitedNodeOf(server, current) && other.lostAt < cameUpAt
+    const members = ongoing.members.map((other) => {
+      if (isSame(other)) return lostAgain(other)
+      return hasFailedToStart(other) ? withFailedStart(other, now) : other
+    })
+    return records.map((record) => (record === ongoing ? { ...ongoing, members } : record))
+  }
+  const together = records.findLast(
+    ({ until, members }) =>
+      until === undefined &&
+      members.every(({ backAt }) => backAt === undefined) &&
+      members.some(({ lostAt }) => now - lostAt <= togetherMs),
+  )
+  if (together === undefined) return [...records, { from: now, members: [member], quorumLostMs: 0, cost: noCost }]
+  return records.map((record) => (record === together ? { ...record, members: [...record.members, member] } : record))
+}
+
+function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous: Moment, current: Moment): Failover {
+  const known = record.members
+    .map((member) => followMember(member, servers.get(serverKey(member)), current))
+    .map((member) => withLateShutdown(member, previous, current))
+    .map((member) =>
+      member.kind === 'broker' && hasClosedPortAgain(Number(member.id), previous, current)
+        ? withFailedStart(member, current.at.wall)
+        : member,
+    )
+  const voters = current.history.quorums.kraft?.voters ?? []
+  const members = known.map((member) => withCauseOfProcess(member, known, voters))
+  const hasNoQuorum = isQuorumStillLost(current, current.history.coordinator ?? 'zookeeper')
+  const isLoading =
+    pendingCoordinators(current.view, current.judgement.brokers)?.some(({ state }) => state === 'loading') === true
+  // A controller responds before the election that restores the quorum. An exporter that has just restarted has not yet
+  // seen that the quorum is still lost.
+  const quorum = current.judgement.quorums.get(current.history.coordinator ?? 'zookeeper')
+  const mayStillBeLost = quorum?.leaderId === -1 || current.at.mono - current.judgement.startedAt < firstQuorumVerdictMs
+  const awaitsQuorum = record.quorumLostMs > 0 && (hasNoQuorum || (mayStillBeLost && seemsAvailable(quorum) !== true))
+  const isOver = !isLoading && !awaitsQuorum && members.every(({ overAt }) => overAt !== undefined)
+  const controllerChanged = current.history.controllerChanges.count > previous.history.controllerChanges.count
+  return {
+    ...record,
+    members,
+    quorumLostMs: record.quorumLostMs + (hasNoQuorum ? passedMs(previous, current) : 0),
+    ...(isLoading && { coordinatorLoadMs: (record.coordinatorLoadMs ?? 0) + passedMs(previous, current) }),
+    quorumElectedAt: record.quorumElectedAt ?? electedSince(record.from, current),
+    controllerElectedAt: record.controllerElectedAt ?? (controllerChanged ? current.at.wall : undefined),
+    until: isOver ? current.at.wall : undefined,
+  }
+}
+
+/** Attributes what the ledger has gained since the last attribution. */
+function withCost(history: FailoverHistory, previous: Moment, current: Moment): FailoverHistory {
+  const { records, attributedMs } = history
+  const { unwritable, groups, now } = current.ledger
+  const totalMs = clusterMsOf(unwritable, now)
+  if (totalMs === attributedMs && unwritable.count === 0 && (groups?.open.size ?? 0) === 0) return history
+  const from = unwritable.cluster.from ?? previous.ledger.unwritable.cluster.from
+  const isRecent = from !== undefined && now - from < chronicMs
+  const overlaps = ({ until = current.at.wall }: Failover): boolean =>
+    isRecent && distanceMs(until, current.at.wall) < now - from
+  const causedMs = (record: Failover): number =>
+    now - Math.min(now, causedFrom(record, current), causedFrom(record, previous))
+  const open = records.filter(isOpen)
+  const affectedBy = (causes: readonly Failover[]): number =>
+    Math.max(affectedPartitions(causes, previous), affectedPartitions(causes, current))
+  const cause =
+    open.findLast((record) => affectedBy([record]) > 0) ??
+    records.findLast((record) => overlaps(record) && causedMs(record) > 0)
+  // Groups also stall while their coordinator loads, with every partition writable.
+  const owner = cause ?? open.at(-1)
+  // A stall can begin long before the broker that causes it is lost, so its time is kept for that failover.
+  const keepsRest = isRecent && unwritable.count > 0
+  if (owner === undefined) return keepsRest ? history : { ...history, attributedMs: totalMs }
+  const stalled = [...(groups?.open.keys() ?? [])]
+  const hasNewGroup = owner.cost.groups.length < maxGroups && stalled.some((id) => !owner.cost.groups.includes(id))
+  const newMs = totalMs - clusterMsOf(previous.ledger.unwritable, previous.ledger.now)
+  // A period that has just opened brings its backdated time with it.
+  const accruedIn = previous.ledger.unwritable.open.size === 0 ? current : previous
+  const dueMs = totalMs - attributedMs - (isOnlyCanary(owner, accruedIn) ? newMs : 0)
+  const chargedMs =
+    cause === undefined ? 0 : Math.min(dueMs, Math.max(newMs, causedMs(owner) - owner.cost.unwritableMs))
+  const cost = {
+    ...owner.cost,
+    unwritable: Math.max(owner.cost.unwritable, affectedBy([owner, ...open])),
+    unwritableMs: Math.max(0, owner.cost.unwritableMs + chargedMs),
+    groups: hasNewGroup ? [...new Set([...owner.cost.groups, ...stalled])].slice(0, maxGroups) : owner.cost.groups,
+  }
+  const next = records.map((record) => (record === owner ? { ...record, cost } : record))
+  return { ...history, records: next, attributedMs: keepsRest ? totalMs - (dueMs - chargedMs) : totalMs }
+}
+
+/**
+ * The start of the oldest open period that a failover may have caused, because it cost the quorum or a replica of that
+ * partition. Infinity if there is none.
+ */
+function causedFrom({ members, quorumLostMs }: Failover, { ledger, judgement: { partitions } }: Moment): number {
+  const { from, cluster } = ledger.unwritable
+  if (quorumLostMs > 0) return cluster.from ?? Infinity
+  if (from === undefined || partitions === undefined || partitions.layout !== ledger.booked?.health.layout)
+    return Infinity
+  const starts = oldestStarts(from, partitions.replicas)
+  return Math.min(...members.flatMap(({ kind, id }) => (kind === 'broker' ? (starts.get(Number(id)) ?? []) : [])))
+}
+
+/** The canary's partitions recover at other times than the clients'. Incidents leave them out of a broker's loss too. */
+function isOnlyCanary({ members }: Failover, { ledger: { unwritable }, view: { canaryTopic = '' } }: Moment): boolean {
+  return unwritable.open.size === 1 && unwritable.open.has(canaryTopic) && members.some(({ kind }) => kind === 'broker')
+}
+
+/** How many of the partitions without writes these failovers may have caused. All of them, if that is not known. */
+function affectedPartitions(records: readonly Failover[], { ledger, judgement: { partitions } }: Moment): number {
+  const { from, count } = ledger.unwritable
+  if (from === undefined || partitions === undefined || partitions.layout !== ledger.booked?.health.layout) return count
+  if (records.some(({ quorumLostMs }) => quorumLostMs > 0)) return count
+  const members = records.flatMap((record) => record.members)
+  const brokers = new Set(members.flatMap(({ kind, id }) => (kind === 'broker' ? [Number(id)] : [])))
+  const counts = countsByBrokers(from, partitions.replicas)
+  const key = [...brokers].join()
+  const affected = counts.get(key) ?? countWithReplicaOn(brokers, from, partitions.replicas)
+  counts.set(key, affected)
+  return affected
+}
+
+/** A cache for one booking, so that a judgement without a change visits no partition. */
+const countsByBrokers: (from: Float64Array, replicas: IntLists) => Map<string, number> = memoize(
+  () => new Map<string, number>(),
+)
+
+function countWithReplicaOn(brokers: ReadonlySet<number>, from: Float64Array, replicas: IntLists): number {
+  return from.reduce(
+    (sum, start, row) => sum + Number(!Number.isNaN(start) && listOf(replicas, row).some((id) => brokers.has(id))),
+    0,
+  )
+}
+
+/** Broker id -> the start of the oldest open period among the partitions of which it has a replica. */
+const oldestStarts = memoize((from: Float64Array, { starts, values }: IntLists): ReadonlyMap<number, number> => {
+  const oldest = new Map<number, number>()
+  from.forEach((start, row) => {
+    if (Number.isNaN(start)) return
+    for (let i = starts[row] ?? 0; i < (starts[row + 1] ?? 0); i++) {
+      const id = values[i] ?? -1
+      if (start < (oldest.get(id) ?? Infinity)) oldest.set(id, start)
+    }
+  })
+  return oldest
+})
+
+/** The time of the first leader election since `from` in Kafka's quorum (ZooKeeper or KRaft). */
+function electedSince(
+  from: number,
+  { history: { quorums, coordinator = 'zookeeper' }, at }: Situation,
+): number | undefined {
+  const elections = quorums[coordinator]?.elections.recent ?? []
+  return elections.map((election) => wallOf(election.at, at)).find((electedAt) => electedAt >= from)
+}
+
+/**
+ * Whether a finished failover record was a false alarm. That is the case if no server exited or lost its session, and
+ * the servers were unresponsive only briefly or only to the exporter.
+ */
+function isBlip({ from, until, members, dataLoss }: Failover): boolean {
+  return (
+    until !== undefined &&
+    dataLoss === undefined &&
+    members.every(
+      ({ hasEnded: hasExited, givenUpAt, losses }) => !hasExited && givenUpAt === undefined && losses === 1,
+    ) &&
+    (until - from < minOutageMs || members.every(({ cause }) => cause === 'unknown'))
+  )
+}
+
+/** Merges the newest record into an earlier one if the same servers failed in the same way soon after recovering. */
+function joinRepeats(records: readonly Failover[]): readonly Failover[] {
+  const last = records.at(-1)
+  const first = last && earlierOccurrence(records, last)
+  if (last === undefined || first === undefined) return records
+  const members = last.members.map((member) => {
+    const earlier = first.members.find((other) => serverKey(other) === serverKey(member))
+    if (earlier === undefined) return member
+    return { ...member, losses: member.losses + earlier.losses, earlierCauses: causesOf(earlier, member) }
+  })
+  const loadMs = (first.coordinatorLoadMs ?? 0) + (last.coordinatorLoadMs ?? 0)
+  const joined = {
+    ...last,
+    from: first.from,
+    members,
+    quorumLostMs: first.quorumLostMs + last.quorumLostMs,
+    ...(loadMs > 0 && { coordinatorLoadMs: loadMs }),
+    dataLoss: sumOfLosses([first.dataLoss, last.dataLoss]),
+    cost: {
+      unwritable: Math.max(first.cost.unwritable, last.cost.unwritable),
+      unwritableMs: first.cost.unwritableMs + last.cost.unwritableMs,
+      unwrittenRecords: first.cost.unwrittenRecords + last.cost.unwrittenRecords,
+      groups: [...new Set([...first.cost.groups, ...last.cost.groups])].slice(0, maxGroups),
+    },
+  }
+  return [...records.filter((record) => record !== last && record !== first), joined]
+}
+
+function earlierOccurrence(records: readonly Failover[], last: Failover): Failover | undefined {
+  if (last.members.some(({ cause }) => cause === 'unknown')) return undefined
+  const withinMs = last.members.every(({ cause }) => cause === 'clean_stop') ? repeatedStopMs : crashLoopMs
+  const signatureOf = ({ members }: Failover): string =>
+    members
+      .map((member) => `${serverKey(member)} ${member.cause} ${member.reason ?? ''}`)
+      .sort()
+      .join()
+  return records.findLast(
+    (record) =>
+      record !== last &&
+      record.until !== undefined &&
+      last.from >= record.from &&
+      last.from - record.until <= withinMs &&
+      signatureOf(record) === signatureOf(last),
+  )
+}
+
+/** The duration of each phase of a server's failover, in seconds. undefined if the start or end was not observed. */
+export function phasesOf({ kind, lostAt, givenUpAt, electedAt, overAt, isRemoved }: LostMember) {
+  const between = (from: number | undefined, to: number | undefined): number | undefined =>
+    from !== undefined && to !== undefined && to >= from ? (to - from) / 1_000 : undefined
+  const recoversFrom = kind === 'broker' ? givenUpAt && Math.max(givenUpAt, electedAt ?? 0) : lostAt
+  return {
+    detect: between(lostAt, givenUpAt),
+    elect: between(givenUpAt, electedAt),
+    recover: isRemoved === true ? undefined : between(recoversFrom, overAt),
+  }
+}
+
+const phaseBounds = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 20, 30, 60, 120, 300, 900, 3_600, 14_400]
+
+/**
+ * The lost servers whose state changed between two lists of failover records.
+ * - `settled`: the cause of the server's failure has become final.
+ * - `over`: the server's failover has finished.
+ */
+export function changedLosses(
+  before: readonly Failover[],
+  now: readonly Failover[],
+): { readonly settled: readonly LostMember[]; readonly over: readonly LostMember[] } {
+  const lossOf = ({ kind, id, lostAt }: LostMember): string => `${kind} ${id} ${lostAt}`
+  const newly = (holds: (member: LostMember) => boolean): readonly LostMember[] => {
+    const matching = (all: readonly Failover[]): readonly LostMember[] =>
+      all.flatMap(({ members }) => members.filter(holds))
+    const known = new Set(matching(before).map(lossOf))
+    return matching(now).filter((member) => !known.has(lossOf(member)))
+  }
+  return {
+    settled: newly(({ cause, overAt }) => cause !== 'unknown' || overAt !== undefined),
+    over: newly(({ overAt }) => overAt !== undefined),
+  }
+}
+
+function nextTallies({ records: before, tallies }: FailoverHistory, records: readonly Failover[]): Tallies {
+  const { settled, over } = changedLosses(before, records)
+  if (settled.length === 0 && over.length === 0) return tallies
+  const losses = tallies.losses.map((loss) => {
+    return { ...loss, count: loss.count + settled.filter((member) => isSameClass(member, loss)).length }
+  })
+  const phases = [...tallies.phases]
+  for (const member of over) {
+    for (const [phase, seconds] of Object.entries(phasesOf(member))) {
+      if (seconds === undefined) continue
+      const found = phases.findIndex((other) => isSameClass(other, member) && other.phase === phase)
+      const observed = observe(phases[found]?.seconds ?? emptyHistogram(phaseBounds), [seconds])
+      phases[found < 0 ? phases.length : found] = { kind: member.kind, cause: member.cause, phase, seconds: observed }
+    }
+  }
+  return { losses, phases }
+}

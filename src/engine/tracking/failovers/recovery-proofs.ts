@@ -1,0 +1,53 @@
+/** Decides whether the facts are fresh enough to prove that a fault is over, and that it lost no records. */
+import { seemsAvailable, type QuorumKind } from '../../subjects/quorum/quorum.ts'
+import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
+import type { SourceStatus } from '../../../model/source-status.ts'
+import type { Situation } from '../../situation.ts'
+
+type Watched = Situation & { readonly sources: ReadonlyMap<string, SourceStatus> }
+
+/** Whether the metadata was requested after the probes last changed. */
+export function isMetadataCurrent({ history: { topologyAt, changedAt } }: Pick<Situation, 'history'>): boolean {
+  return topologyAt !== undefined && topologyAt.last >= changedAt.liveness
+}
+
+/** Whether an outage is no longer detected only because the fact that showed it is gone. */
+export function isOutageOutOfSight({ view, conditions, sources }: Watched): boolean {
+  const hidden = view.topology?.value.deniedTopics.length ?? 0
+  const areOffsetsStale = sources.has('offsets') && view.offsets === undefined
+  return conditions.some(
+    ({ condition, holds, heldSince, hiddenBefore = Infinity }) =>
+      holds === undefined &&
+      (hidden > hiddenBefore || (condition === 'writes_stalled' && heldSince !== undefined && areOffsetsStale)),
+  )
+}
+
+/** The longest wait for the first verdict on stalls. Some clusters never report the offsets that it needs. */
+const firstStallsMs = 30_000
+
+/** Whether the facts that would show a fault are fresh. */
+export function isHealthProven(watched: Watched): boolean {
+  const { at, history, judgement, sources } = watched
+  if (!judgement.hasMetadata || judgement.reachable !== true || isOutageOutOfSight(watched)) return false
+  const isCountPending = judgement.underReplicated === undefined && judgement.replication?.underReplicated !== undefined
+  const areStallsPending =
+    judgement.stalls === undefined && sources.has('offsets') && at.mono - judgement.startedAt < firstStallsMs
+  const isQuorumUnproven = [...history.quorums.lost].some((kind) => decidesFailover(watched, kind))
+  if (history.stalls.unread.some(({ refusedAt }) => refusedAt !== undefined)) return false
+  return !isCountPending && !areStallsPending && !isQuorumUnproven && (judgement.health?.unjudged ?? 0) === 0
+}
+
+/** Whether every current leader has been asked for the records that were committed under earlier leaders. */
+export function lossCheckOf({ view, history, judgement, sources }: Watched): 'off' | 'pending' | 'passed' {
+  if (!sources.has('epochs') || !sources.has('offsets')) return 'off'
+  const { health } = judgement
+  const hasAllLeaders = health !== undefined && health.leaderless + health.unreachableLeader + health.unjudged === 0
+  const isCurrent = judgement.hasMetadata && view.offsets !== undefined
+  return hasAllLeaders && isCurrent && history.epochHistory?.queries?.queries.length === 0 ? 'passed' : 'pending'
+}
+
+/** Voters that are starting give no verdict, so a loss lasts until the quorum is seen again. */
+export function isQuorumStillLost({ judgement, history }: Situation, kind: QuorumKind): boolean {
+  const verdict = judgement.quorums.get(kind)
+  return verdict?.available === false || (history.quorums.lost.has(kind) && seemsAvailable(verdict) !== true)
+}

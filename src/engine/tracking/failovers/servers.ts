@@ -1,0 +1,48 @@
+/** Lists the brokers, ZooKeeper servers and controllers whose loss is a failover, and since when each has been down. */
+import { addressText } from '../../../model/helpers/address.ts'
+import { runsUnseen } from '../../subjects/brokers/brokers.ts'
+import { mayBeNextProcess } from '../../subjects/brokers/unseen.ts'
+import { serversOf, type Server } from '../../subjects/quorum/metadata-mode.ts'
+import type { Situation } from '../../situation.ts'
+import { leavesWithinMs } from './server-loss.ts'
+import { isQuorumNeeded } from '../../questions/migration/phase.ts'
+
+export function allServers(situation: Situation): readonly Server[] {
+  const { view, history, judgement } = situation
+  const brokers = [...judgement.brokers].map(([id, verdict]): Server => {
+    const isCutOff = verdict.state === 'up' && hasLostRegistration(situation, id)
+    const runs = runsUnseen(verdict) && !mayBeNextProcess(view, history, id)
+    return {
+      kind: 'broker',
+      id: String(id),
+      host: view.knownBrokers.get(id)?.address?.host ?? '',
+      state: isCutOff ? 'down' : runs ? 'up' : verdict.state,
+      reason: isCutOff ? 'no_route' : verdict.state === 'down' ? verdict.reason : undefined,
+      since: silentSinceOf(situation, id),
+      ...(isCutOff && { isUnregistered: true }),
+    }
+  })
+  // A migration or its rollback decommissions one of the quorums.
+  const quorums = (['zookeeper', 'kraft'] as const).filter((kind) => isQuorumNeeded(situation, kind))
+  return [...brokers, ...quorums.flatMap((kind) => serversOf(view, kind))]
+}
+
+/** The time (`mono` ms) since which the probes of a broker have failed. undefined if they do not fail. */
+export function silentSinceOf({ view, history }: Pick<Situation, 'view' | 'history'>, id: number): number | undefined {
+  const { address, joinedAt = -Infinity } = view.knownBrokers.get(id) ?? {}
+  const target = address && history.liveness?.targets.get(addressText(address))
+  const aliveAt = history.unseen.aliveAt.get(id) ?? -Infinity
+  return target?.up === false && target.since !== undefined ? Math.max(target.since, joinedAt, aliveAt) : undefined
+}
+
+/**
+ * Whether Kafka has dropped a running broker, which happens when it cannot reach ZooKeeper or the controllers. A broker
+ * that has just started and is not registered yet does not count.
+ */
+function hasLostRegistration({ history, at }: Situation, id: number): boolean {
+  const unlistedAt = history.registrations.unlistedSince.get(id)
+  if (unlistedAt === undefined) return false
+  const startedAt = history.sessions.responseTimes.get(id)?.silence?.to
+  const isRegisteringLate = startedAt !== undefined && unlistedAt - startedAt < leavesWithinMs
+  return at.mono - unlistedAt >= leavesWithinMs && !isRegisteringLate
+}

@@ -1,0 +1,47 @@
+/**
+ * Decides whether a fault that the judgement no longer lists has ended. A fault also drops out of the judgement when
+ * the fact that showed it goes stale, so whatever reports an end asks here first.
+ */
+import type { DegradedReason } from '../subjects/brokers/degraded.ts'
+import { isMetadataCurrent, isOutageOutOfSight } from './failovers/recovery-proofs.ts'
+import { recentMs } from '../subjects/quorum/kraft-serving.ts'
+import { decidesFailover, serversOf } from '../subjects/quorum/metadata-mode.ts'
+import { seemsAvailable, type QuorumKind } from '../subjects/quorum/quorum.ts'
+import type { Situation } from '../situation.ts'
+
+/** A broker that responds again may no longer lead what the metadata from before its return says. */
+export function wouldShowOutage(situation: Parameters<typeof isOutageOutOfSight>[0]): boolean {
+  return situation.judgement.hasMetadata && isMetadataCurrent(situation) && !isOutageOutOfSight(situation)
+}
+
+export function wouldShowStuckReplicas({ view, judgement }: Situation): boolean {
+  return judgement.degradation !== undefined && view.replicas !== undefined
+}
+
+export function wouldShowDegradation(situation: Situation, reason: DegradedReason): boolean {
+  const { view, judgement, sources } = situation
+  if (judgement.degradation === undefined) return false
+  if (reason === 'isr_flapping') return true
+  const source = reason === 'slow' || reason === 'not_writing' ? 'canary' : 'replicas'
+  // No fact would ever follow from a source that a reload has disabled.
+  return view[source] !== undefined || sources?.has(source) === false
+}
+
+/** Servers that have stopped responding no longer contradict each other, but they do not agree either. */
+export function doQuorumServersAgree(situation: Situation): boolean {
+  if (situation.history.disagreements.quorum?.count !== 0) return false
+  return [...situation.judgement.quorums].every(
+    ([kind, verdict]) => !decidesFailover(situation, kind) || seemsAvailable(verdict) === true,
+  )
+}
+
+/** A controller that has just gone down still counts as serving, until the leader misses its fetches. */
+export function wouldShowLostVoter({ view, at }: Situation, kind: QuorumKind): boolean {
+  const polledAt = (view.quorum?.at ?? at).mono
+  return !serversOf(view, kind).some(({ state, since = -Infinity }) => state === 'down' && polledAt - since < recentMs)
+}
+
+/** Elections are also no longer overdue when the brokers' sessions become unknown, or the last candidate fails. */
+export function haveElectionsResumed({ history, judgement }: Situation): boolean {
+  return judgement.hasMetadata && history.elections.waiting?.value === 0 && judgement.health?.unreachableLeader === 0
+}

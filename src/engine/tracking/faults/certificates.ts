@@ -1,0 +1,67 @@
+/** The faults and the risk that follow from the verdicts on TLS certificates. */
+import { asProbed } from '../../subjects/brokers/brokers.ts'
+import {
+  certificatesOf,
+  isLockedOut,
+  overdueCertificates,
+  rejectedCertificates,
+  type CertificateVerdict,
+} from '../../questions/servers/certificates.ts'
+import { quorumServers } from '../../questions/servers/quorum-servers.ts'
+import type { Situation } from '../../situation.ts'
+import { present, type Detection, type Subject } from './fault.ts'
+
+export function certificateExpired(situation: Situation): readonly Detection[] {
+  const rejected = rejectedCertificates(situation)
+  if (rejected.length > 0) return [{ ...present, brokers: rejected.flatMap(({ broker }) => broker ?? []) }]
+  // The stop of a server does not show that its certificate was renewed.
+  return certificatesOf(situation).some(({ isRejected }) => isRejected) ? [{ ...present, holds: undefined }] : []
+}
+
+/** It still holds once the certificate has expired, so that its alert does not resolve at that moment. */
+export function certificateExpiring(situation: Situation): readonly Detection<CertificateVerdict>[] {
+  return overdueCertificates(situation).map((detail) => ({
+    holds: true,
+    isShown: !(detail.isRejected && detail.isCurrent),
+    detail,
+  }))
+}
+
+export function areCertificatesRead(situation: Situation): boolean {
+  return certificatesOf(situation).some(({ kind, isCurrent }) => kind !== 'client' && isCurrent)
+}
+
+/** An inherited alert may be about any server, including one that has been down since before this process started. */
+export function areCertificatesChecked(situation: Situation, _: Subject, isInherited: boolean): boolean {
+  return areCertificatesRead(situation) && !(isInherited && mayHaveUnreadCertificate(situation))
+}
+
+function mayHaveUnreadCertificate(situation: Situation): boolean {
+  const { view, judgement } = situation
+  if (!judgement.hasMetadata) return true
+  const serversByKind = {
+    broker: [...judgement.brokers].map(([id, verdict]) => ({ id: String(id), state: asProbed(verdict).state })),
+    controller: quorumServers(situation, 'kraft'),
+    zookeeper: quorumServers(situation, 'zookeeper'),
+  }
+  return Object.entries(serversByKind).some(([kind, servers]) => {
+    const read = new Set(view.certificates?.value.filter((each) => each.kind === kind).map(({ member }) => member))
+    const isPlaintext = read.size === 0 && servers.some(({ state }) => state === 'up')
+    return !isPlaintext && servers.some(({ id, state }) => state === 'down' && !read.has(id))
+  })
+}
+
+/** Whether the brokers' certificates are the whole reason why no broker answers. */
+export function areAllLockedOut(situation: Situation): boolean {
+  return (
+    rejectedCertificates(situation).some(({ kind }) => kind === 'broker') &&
+    [...situation.judgement.brokers.keys()].every((id) => isLockedOut(situation, 'broker', String(id)))
+  )
+}
+
+export function certificateRisk(situation: Situation) {
+  const certificates = overdueCertificates(situation)
+  return certificates.length === 0
+    ? undefined
+    : { names: [], certificates, isManaged: situation.judgement.service.isManaged }
+}

@@ -1,0 +1,204 @@
+/**
+ * Measures how long each timed kind of fault has held, and decides when it is overdue, which fires its alert. Readings
+ * and waits are in faults/kinds.ts. maintenance.ts then exempts the conditions that are expected during maintenance.
+ */
+import type { Instant } from '../../../model/time/instant.ts'
+import type { View } from '../../../model/view.ts'
+import type { Reading, TimedRow } from './fault.ts'
+import { conditionNames, faultKinds, type ConditionName } from './kinds.ts'
+import type { Judgement } from '../../judgement.ts'
+import { isUnusable } from '../../subjects/partitions/health.ts'
+import { nothingAdded, type Adding } from '../../subjects/partitions/reassignments.ts'
+import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
+
+export type { ConditionName }
+
+const rowOf = (condition: ConditionName): TimedRow => faultKinds[condition]
+
+/**
+ * The stalls within this time count together. A follower that keeps rejoining the ISR stalls writes again and again,
+ * each time for less than the limit.
+ */
+const recurrenceWindowMs = 300_000
+/** A broker that went down at most this long before a stall was detected is taken to be its cause. */
+const stallDetectionMs = 15_000
+
+/** Maps an urgent sub-condition to its general condition. */
+export const urgentParts: ReadonlyMap<string, string> = new Map(
+  conditionNames.flatMap((name) => {
+    const { partOf } = rowOf(name)
+    return partOf === undefined ? [] : [[name, partOf] as const]
+  }),
+)
+
+export const groupStallCauses: ReadonlySet<ConditionName> = new Set(
+  conditionNames.filter((name) => rowOf(name).stallsGroups),
+)
+
+/** The state of one condition, and how long the condition has held. */
+export interface ConditionState {
+  readonly condition: ConditionName
+  /** The broker id for a per-broker condition, otherwise empty. */
+  readonly broker: string
+  /** The kind of quorum for `quorum_lost`, otherwise empty. */
+  readonly kind: string
+  /** Whether the condition holds now. undefined: unknown. */
+  readonly holds: boolean | undefined
+  /** The time (`mono` ms) at which the condition last became true. undefined if it was false when last known. */
+  readonly heldSince: number | undefined
+  /**
+   * For a condition on partitions: the time (`mono` ms) at which the longest-affected partition entered it. For other
+   * conditions this equals `heldSince`.
+   */
+  readonly since: number | undefined
+  /** The condition has lasted longer than it would in normal operation, so an alert is due. undefined: unknown. */
+  readonly isOverdue: boolean | undefined
+  /**
+   * Set while maintenance causes the condition. It is the last time (`mono` ms) at which the stopped server was in
+   * maintenance.
+   */
+  readonly plannedAt?: number | undefined
+  /** For an outage of partitions that is or was overdue: the number of topics that ACLs hid before. */
+  readonly hiddenBefore?: number | undefined
+  /** For `writes_stalled`: the recent periods in which the condition held, including the current one. */
+  readonly periods?: readonly Period[]
+}
+
+/** Both times are `mono` ms. */
+interface Period {
+  readonly from: number
+  readonly to: number
+}
+
+/**
+ * Updates the duration of each condition. The exporter tracks durations itself, because Prometheus scrapes too rarely
+ * to distinguish two short failovers from one long outage.
+ */
+export function nextConditions(
+  before: readonly ConditionState[],
+  view: View,
+  judgement: Judgement,
+  now: Instant,
+  isNeeded: (quorum: QuorumKind) => boolean,
+  adding: Adding = nothingAdded,
+): readonly ConditionState[] {
+  // This runs for every fact, and on a healthy cluster no condition has a past to look up.
+  const known = new Map(before.filter(hasPast).map((entry) => [keyOf(entry), entry]))
+  const previousOf = (entry: ConditionKey) => (known.size === 0 ? undefined : known.get(keyOf(entry)))
+  const measured = { view, judgement, isNeeded, adding }
+  const timed = (condition: ConditionName, reading: Reading): ConditionState => {
+    const { broker = '', kind = '', from, waitSeconds = rowOf(condition).waitSeconds } = reading
+    const previous = previousOf({ condition, broker, kind })
+    const holds = reading.holds === false && isMaskedByLeaderLoss(previous, judgement) ? undefined : reading.holds
+    const entry: ConditionState = {
+      condition,
+      broker,
+      kind,
+      holds,
+      heldSince: undefined,
+      since: undefined,
+      isOverdue: holds,
+    }
+    if (reading.restartsTimer === true) return entry
+    if (holds === undefined) return { ...entry, heldSince: previous?.heldSince, since: previous?.since }
+    if (!holds) return entry
+    const heldSince = previous?.heldSince ?? now.mono
+    // A partition's start time is on the wall clock, and that clock may have been adjusted since. So use the start time
+    // only if it lies between `heldSince` and now.
+    const began = from === undefined ? heldSince : from - now.wall + now.mono
+    const isPossible = began >= heldSince && began <= now.mono
+    const since = isPossible ? began : heldSince
+    const staysOverdue = reading.staysOverdue === true && previous?.isOverdue === true
+    return { ...entry, heldSince, since, isOverdue: staysOverdue || now.mono - since >= waitSeconds * 1_000 }
+  }
+  const conditions: ConditionState[] = []
+  for (const name of conditionNames) {
+    for (const reading of rowOf(name).read(measured)) conditions.push(timed(name, reading))
+  }
+  return withDependencies(
+    conditions.map((entry) =>
+      entry.condition === 'writes_stalled' ? withRecurrence(entry, previousOf(entry), conditions, now.mono) : entry,
+    ),
+  ).map((entry) => withHiddenTopics(entry, previousOf(entry), view))
+}
+
+/** A revoked ACL takes failing partitions out of the metadata. That is no recovery, so the condition is unknown. */
+function withHiddenTopics(entry: ConditionState, previous: ConditionState | undefined, view: View): ConditionState {
+  const hidden = view.topology?.value.deniedTopics.length
+  const isOutage = entry.isOverdue === true && rowOf(entry.condition).rows !== undefined
+  const hiddenBefore = previous?.hiddenBefore ?? (isOutage ? hidden : undefined)
+  if (hiddenBefore === undefined) return entry
+  if (entry.holds !== false) return { ...entry, hiddenBefore }
+  const isAllVisible = hidden !== undefined && hidden <= hiddenBefore
+  return isAllVisible ? entry : { ...entry, holds: undefined, isOverdue: undefined, hiddenBefore }
+}
+
+function hasPast({ heldSince, since, isOverdue, periods, hiddenBefore }: ConditionState): boolean {
+  return isOverdue === true || (heldSince ?? since ?? periods ?? hiddenBefore) !== undefined
+}
+
+/** Makes a stall overdue once it and the recent stalls together have lasted as long as the limit. */
+function withRecurrence(
+  entry: ConditionState,
+  previous: ConditionState | undefined,
+  conditions: readonly ConditionState[],
+  now: number,
+): ConditionState {
+  const { holds, heldSince } = entry
+  const recent = (previous?.periods ?? []).filter(({ to }) => now - to < recurrenceWindowMs)
+  const began = heldSince ?? previous?.heldSince
+  const earlier = recent.filter(({ from }) => from !== began)
+  if (holds === true && heldSince !== undefined) {
+    const periods = [...earlier, { from: heldSince, to: now }]
+    const totalMs = periods.reduce((sum, { from, to }) => sum + to - Math.max(from, now - recurrenceWindowMs), 0)
+    return { ...entry, periods, isOverdue: totalMs >= faultKinds.writes_stalled.waitSeconds * 1_000 }
+  }
+  // Forget a stall that ended with the failover of a broker, so that a series of ordinary failovers sends no page.
+  const periods = holds === false && began !== undefined && hasBrokerFailedSince(conditions, began) ? earlier : recent
+  return periods.length === 0 ? entry : { ...entry, periods }
+}
+
+function hasBrokerFailedSince(conditions: readonly ConditionState[], stallBegan: number): boolean {
+  return conditions.some(
+    ({ condition, heldSince }) =>
+      condition === 'broker_down' && heldSince !== undefined && heldSince >= stallBegan - stallDetectionMs,
+  )
+}
+
+/**
+ * Whether a condition cleared only because its partitions got worse. A partition that rejected or stalled writes and
+ * then lost its leader is no longer counted by the condition, although it has not recovered.
+ */
+function isMaskedByLeaderLoss(previous: ConditionState | undefined, { health }: Judgement): boolean {
+  if (previous === undefined || health === undefined || rowOf(previous.condition).needsLeader !== true) return false
+  if (previous.heldSince === undefined || previous.isOverdue === false) return false
+  const { state, unwritableSince, unusableSince } = health
+  const wasUnwritableFirst = (row: number): boolean =>
+    (unwritableSince[row] ?? Number.NaN) < (unusableSince[row] ?? Number.NaN)
+  return state.some((current, row) => isUnusable(current) && wasUnwritableFirst(row))
+}
+
+/** Applies the rules by which one condition makes another overdue, or keeps it from becoming overdue. */
+function withDependencies(conditions: readonly ConditionState[]): readonly ConditionState[] {
+  if (!conditions.some(({ holds }) => holds === true)) return conditions
+  const overdue = new Set<string>(
+    conditions.flatMap(({ condition, isOverdue }) => (isOverdue === true ? [condition] : [])),
+  )
+  for (const [part, whole] of urgentParts) if (overdue.has(part)) overdue.add(whole)
+  const reasons = conditions.filter(({ condition, holds }) => holds === true && groupStallCauses.has(condition))
+  if (reasons.length > 0 && !reasons.some(({ condition }) => overdue.has(condition))) overdue.delete('stalled_groups')
+  const isClusterWide = ({ broker, kind }: ConditionState): boolean => broker === '' && kind === ''
+  return conditions.map((entry) =>
+    entry.holds === true && isClusterWide(entry) ? { ...entry, isOverdue: overdue.has(entry.condition) } : entry,
+  )
+}
+
+export function isSameCondition(a: ConditionState, b: ConditionState): boolean {
+  return keyOf(a) === keyOf(b)
+}
+
+type ConditionKey = Pick<ConditionState, 'condition' | 'broker' | 'kind'>
+
+function keyOf({ condition, broker, kind }: ConditionKey): string {
+  return `${condition} ${broker} ${kind}`
+}

@@ -1,0 +1,85 @@
+/** The faults of consumer groups, transactions and their coordinators. */
+import type { CoordinatorKind } from '../../../model/facts/coordinators.ts'
+import { topicsByName } from '../../../model/facts/topology.ts'
+import { transactionTopic, type BlockedPartition } from '../../../model/facts/transactions.ts'
+import { pendingCoordinators } from '../../subjects/groups/coordinators.ts'
+import { unusableTopics, type UnusableTopic } from '../../subjects/groups/internal-topics.ts'
+import { isUnwritable } from '../../subjects/partitions/health.ts'
+import { hangingTransactions } from '../../subjects/groups/transactions.ts'
+import type { Situation } from '../../situation.ts'
+import { presentWith, type Detection, type Subject } from './fault.ts'
+import { areAllPartitionsAvailable } from './outages.ts'
+
+/** Counts partitions of `__transaction_state`, because the exporter does not know which transactional ids use them. */
+export function transactionsStalled({
+  judgement: { health },
+}: Situation): readonly Detection<{ readonly stalled: number; readonly all: number }>[] {
+  const topic = health && topicsByName(health.layout).get(transactionTopic)
+  if (health === undefined || topic === undefined) return []
+  const { first, count: all } = topic
+  let stalled = 0
+  for (let row = first; row < first + all; row++) if (isUnwritable(health, row)) stalled++
+  return stalled === 0 ? [] : presentWith({ stalled, all })
+}
+
+/**
+ * Nearly every cluster needs consumer groups. For the other topics, only their existence shows that a client wants them.
+ * The rest are notes, which raise no alert.
+ */
+export function internalTopicUnusable(situation: Situation): readonly Detection<UnusableTopic>[] {
+  return unusableTopics(situation).map((detail) => {
+    const holds = detail.cause !== 'brokers_down' && (detail.use === 'groups' || detail.exists)
+    return { subject: { topic: detail.topic }, holds, isShown: true, severity: holds ? 'warning' : 'note', detail }
+  })
+}
+
+/** A topic that is missing from the metadata may be hidden by an ACL. */
+export function isInternalTopicChecked({ view, judgement }: Situation, { topic = '' }: Subject): boolean {
+  const [topology, configs] = [view.topology?.value, view.configs?.value]
+  if (judgement.reachable !== true || topology === undefined || configs === undefined) return false
+  const isVisible = topicsByName(topology.partitions.layout).has(topic) || !judgement.hidesTopics
+  return isVisible && topology.brokers.some(({ id }) => configs.brokers.has(id))
+}
+
+/** Coordinators load briefly after every leader change, so only a longer load is a fault. */
+const slowLoadMs = 5_000
+
+/**
+ * A slow load counts even if the exporter knows of no group or transaction that the coordinator manages. It is not shown
+ * if `stalled_groups` names the coordinator already.
+ */
+export function coordinatorLoading({ at, view, judgement }: Situation): readonly Detection<CoordinatorKind>[] {
+  const named = new Set(judgement.stalledGroups?.map(({ loadingBroker }) => loadingBroker))
+  return (pendingCoordinators(view, judgement.brokers) ?? [])
+    .filter(({ state, since = at.wall }) => state === 'loading' && at.wall - since >= slowLoadMs)
+    .map(({ kind, broker }) => ({
+      holds: true,
+      isShown: kind !== 'group' || !named.has(broker),
+      brokers: [broker],
+      detail: kind,
+    }))
+}
+
+export function transactionHanging(situation: Situation): readonly Detection<readonly BlockedPartition[]>[] {
+  const blocked = hangingTransactions(situation)
+  const holds = situation.judgement.reachable === true || undefined
+  return blocked.length === 0 ? [] : [{ holds, isShown: true, detail: blocked }]
+}
+
+/**
+ * How long the exporter must run before it can rule out a hanging transaction. To recognize one, a restarted exporter
+ * must first watch the transaction stay open for `transaction.max.timeout.ms` (15 min).
+ */
+const hangingKnownAfterMs = 20 * 60_000
+const defaultMaxTimeoutMs = 15 * 60_000
+
+/** Recognizing a hanging transaction takes configs and coordinators. Only an unblocked partition shows its end. */
+export function isNoTransactionHanging(situation: Situation): boolean {
+  const { at, view, history } = situation
+  if (view.transactions === undefined || !areAllPartitionsAvailable(situation)) return false
+  const { blocked, hasUnread } = view.transactions.value
+  if (hasUnread === true) return false
+  const watchedMs = at.mono - (history.topologyAt?.first ?? at.mono)
+  const areAllRecent = blocked.every(({ since }) => at.mono - since < defaultMaxTimeoutMs)
+  return blocked.length === 0 || (watchedMs >= hangingKnownAfterMs && areAllRecent)
+}

@@ -1,0 +1,228 @@
+/** What a row of the table of faults (kinds.ts) consists of, and what its detector returns. */
+import type { SourceStatus } from '../../../model/source-status.ts'
+import type { Stop } from '../../../model/records/turns.ts'
+import type { View } from '../../../model/view.ts'
+import type { Judgement } from '../../judgement.ts'
+import type { PartitionHealth } from '../../subjects/partitions/health.ts'
+import type { Adding } from '../../subjects/partitions/reassignments.ts'
+import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
+import type { Situation } from '../../situation.ts'
+import type { FailoverHistory } from '../failovers/failovers.ts'
+import type { PremiseName } from '../../questions/what-if/objections.ts'
+
+/** Worst first. `unknown` means that the exporter cannot determine the state. A `note` is information, and never alerts. */
+export const severities = ['critical', 'unknown', 'warning', 'note'] as const
+
+export type Severity = (typeof severities)[number]
+
+/** What distinguishes the faults of one kind. These are the labels of their alerts and series. */
+export type Subject = Readonly<Record<string, string>>
+
+/** The situation, with what is known about the exporter itself and about past failures. */
+export interface Watched extends Situation {
+  readonly sources: ReadonlyMap<string, SourceStatus>
+  readonly bootstrapServers: readonly string[]
+  readonly failovers: Pick<FailoverHistory, 'runs' | 'records'>
+}
+
+/** One fault, as a detector reports it. */
+export interface Detection<Detail = undefined> {
+  readonly subject?: Subject
+  /** undefined: unknown. */
+  readonly holds: boolean | undefined
+  /** Replaces the severity of the kind. */
+  readonly severity?: Severity
+  readonly isPlanned?: boolean
+  /** By default a fault is shown while it holds. */
+  readonly isShown?: boolean
+  readonly brokers?: readonly number[]
+  /** This fault is harmless for a stop, although its kind blocks stops. */
+  readonly allowsStops?: boolean
+  /** false: the fault keeps an alert about its consumer group firing, but starts none. */
+  readonly begins?: boolean
+  /** Replaces the wait of the alert, unless the user has disabled the alert. Infinity: the fault is not confirmed. */
+  readonly waitMs?: number | undefined
+  readonly detail: Detail
+}
+
+/** A fault that holds and has no details. */
+export const present: Detection = { holds: true, detail: undefined }
+
+export function presentIf(holds: boolean): readonly Detection[] {
+  return holds ? [present] : []
+}
+
+export function presentWith<Detail>(detail: Detail | undefined): readonly Detection<Detail>[] {
+  return detail === undefined ? [] : [{ holds: true, detail }]
+}
+
+export interface Context {
+  /** The servers in maintenance. For direct alerts they include those that other exporters report. */
+  readonly maintenance: Stop
+  /** Whether the metadata and the probes show an outage. */
+  readonly isOutageInMetadata: () => boolean
+}
+
+/** The input of a timed kind's reading. The store takes readings before the situation is complete. */
+export interface Measured {
+  readonly view: View
+  readonly judgement: Judgement
+  readonly isNeeded: (quorum: QuorumKind) => boolean
+  readonly adding: Adding
+}
+
+/** Whether a timed fault holds at one moment. conditions.ts adds how long it has held. */
+export interface Reading {
+  readonly broker?: string
+  readonly kind?: string
+  /** undefined: unknown. */
+  readonly holds: boolean | undefined
+  /** Unix ms at which the fault began, if known. */
+  readonly from?: number | undefined
+  /** Replaces the wait of the kind. */
+  readonly waitSeconds?: number
+  /** Set if a fault that is overdue must remain so, although `waitSeconds` has not passed. */
+  readonly staysOverdue?: true
+  /** Set if the time for which the fault has held must be forgotten, although the fault is unknown. */
+  readonly restartsTimer?: true
+}
+
+/**
+ * Which of a cluster's exporters must see a fault before Prometheus fires its alert.
+ * - `any`: Kafka itself reports it, or only one exporter may have the source.
+ * - `all`: an exporter's own network could cause it.
+ */
+export type Agreement = 'any' | 'all'
+
+/** An alert's identity, and when it fires. */
+export interface Firing<Name extends string = string> {
+  readonly name: Name
+  readonly severity: 'critical' | 'warning'
+  readonly component: 'kafka' | 'quorum' | 'exporter'
+  /** How long the fault must hold. It is 0 for a timed kind, which has its own wait. */
+  readonly forMs: number
+  readonly agreement: Agreement
+  readonly summary: string
+  /** The labels that distinguish alerts of this name. */
+  readonly by?: readonly string[]
+  /** The limit on alerts of this name with the same routing, if clients decide how many subjects there are. */
+  readonly maxCount?: number
+  /** This alert is not sent while one of these alerts is firing. */
+  readonly inhibitedBy?: readonly string[]
+  /** This alert is not sent while one of these alerts is firing for the same broker. */
+  readonly inhibitedOnBrokerBy?: readonly string[]
+  /** This alert is not sent while one of these alerts is firing for the same topic. */
+  readonly inhibitedOnTopicBy?: readonly string[]
+  /** Set if the alert can stay pending for much longer than its consequences wait. It then inhibits them only once due. */
+  readonly inhibitsOnlyWhenDue?: true
+  /** The alert fires without its wait if its fault returns soon. Its "resolved" may not have been sent yet. */
+  readonly firesOnRelapse?: true
+  /**
+   * Whether Prometheus' alert keeps firing although its fault has been over for `overMs`. By default it does if `forMs`
+   * is set. A direct alert always does.
+   */
+  readonly lingers?: (situation: Situation, overMs: number) => boolean
+  /** The alert's condition is false while this holds. */
+  readonly unless?: (situation: Situation, subject: Subject) => boolean
+  /** An urgent alert is sent immediately, even if other alerts are already firing. */
+  readonly isUrgent?: true
+}
+
+/** What a healthy cluster means for an alert whose fault has been unknown for minutes. */
+export type IfUnknown =
+  /** Health says nothing about the fault, and a source that cannot be disabled checks it. */
+  | 'keeps_firing'
+  /** Health says nothing about the fault. It resolves the alert only if no enabled source could check it again. */
+  | { readonly isObservable: (situation: Watched, subject: Subject) => boolean }
+  /** Why health disproves the fault. `onlyIf` is a further fact that the proof needs. */
+  | { readonly refutedByHealth: string; readonly onlyIf?: (situation: Watched, subject: Subject) => boolean }
+
+/** The fact that resolves an alert. Every alert must state it, because the absence of a detection is no evidence. */
+export type Ending =
+  /** The alert reports an event, not a state. It resolves after an hour, although the records do not come back. */
+  | { readonly isAboutDataLoss: true }
+  | {
+      readonly isAboutDataLoss?: undefined
+      /**
+       * Evidence that a fault which its detector no longer lists is over. `reading`: only `holds: false` is.
+       * `isInherited`: an earlier process saw the fault, so this process does not know which server had it.
+       */
+      readonly isOver: 'reading' | ((situation: Situation, subject: Subject, isInherited: boolean) => boolean)
+      readonly ifUnknown: IfUnknown
+    }
+
+export type AlertRule<Name extends string = string> = Firing<Name> & Ending
+
+/**
+ * The stops whose safety is not known while a fault is open.
+ * - `any`: the stop of any running server.
+ * - `failover`: the stop of a running broker, unless the fault is about that broker.
+ * - `reliance`: a stop after which one of the fault's brokers may have to take over.
+ * - `reliance_unless_repair`: the same, but the fault's brokers may be restarted one at a time.
+ */
+export type BlockedStops = 'any' | 'failover' | 'reliance' | 'reliance_unless_repair'
+
+/** What a kind of fault means for may-stop. what-if/open-faults.ts applies it. */
+export type ForStop =
+  /** This premise judges the same facts, and objects if they matter for the stop. test/may-stop/covered-faults.slow.test.ts shows it. */
+  | { readonly coveredBy: PremiseName }
+  /** Why the fault makes no stop unsafe. */
+  | { readonly harmless: string }
+  /** `clause` names the fault in the answer. For a reliance it follows the brokers, as in `broker 3 (repeated failures)`. */
+  | {
+      readonly blocks: BlockedStops
+      readonly clause: string
+      /** Selects the brokers on which the fault may matter to a stop. By default, all that it is about. */
+      readonly onlyOn?: (situation: Situation, broker: number) => boolean
+    }
+
+interface CommonRow {
+  readonly severity: Severity
+  readonly forStop: ForStop
+  /**
+   * What the status shows. `steps`: advice/next-steps.ts has its steps, and status/problem-text.ts its sentence.
+   * `text`: status/notice-text.ts has its sentence. `nothing`: other kinds say it better.
+   */
+  readonly shows: 'steps' | 'text' | 'nothing'
+  /** Kinds may share an alert. It then fires for any of them. */
+  readonly alert?: AlertRule
+  /** The heading of the runbook's section. By default the name of the alert. */
+  readonly runbook?: string
+  /** Set if the kind applies while no broker responds, too. */
+  readonly withoutBrokers?: true
+  /** Set if clients are affected. `in_metadata`: the metadata and the probes show that, without offsets or the canary. */
+  readonly outage?: 'in_metadata' | 'other'
+  /** For an outage of partitions: the test for their rows in `health`. */
+  readonly rows?: (situation: Situation, health: PartitionHealth) => (row: number) => boolean
+  /** The fault is not shown during such an outage, because the outage's steps cover it. */
+  readonly yieldsTo?: 'outage' | 'unplanned_outage'
+}
+
+/**
+ * A kind that clears by itself in an ordinary failover, so that it alerts only if it persists. The store measures how
+ * long it holds, and its name is the label `trouble` of the `kafka_ha_trouble_*` series.
+ */
+export interface TimedRow extends CommonRow {
+  readonly read: (measured: Measured) => readonly Reading[]
+  /** After this time the fault is overdue. An ordinary failover, election or planned restart takes less. */
+  readonly waitSeconds: number
+  /** This is the urgent part of a more general kind. When it is overdue, that kind is overdue too. */
+  readonly partOf?: string
+  /** It can stall consumer groups. While it holds, `stalled_groups` waits until such a cause is overdue. */
+  readonly stallsGroups?: true
+  /** It counts only partitions whose leader responds. */
+  readonly needsLeader?: true
+  /** Replaces the default, by which a fault is shown while it holds. */
+  readonly isShown?: (situation: Situation, fault: Pick<Detection, 'holds' | 'brokers'>, context: Context) => boolean
+  /** The brokers that a shown fault is about, if they are not its subject. */
+  readonly brokers?: (situation: Situation) => readonly number[]
+  /** Replaces the severity of a shown fault, given the brokers that it is about. */
+  readonly severityOf?: (situation: Situation, brokers: readonly number[]) => Severity
+}
+
+/** A kind that is detected when an output asks for it. */
+export interface DetectedRow extends CommonRow {
+  readonly detect: (situation: Watched, context: Context) => readonly Detection<unknown>[]
+}
+
+export type Row = TimedRow | DetectedRow

@@ -1,0 +1,62 @@
+/** The breaches of consumer groups as faults. A subject is a group, with the labels and the severity of its entry. */
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import type { GroupLimit } from '../../../model/settings/group-limits.ts'
+import { memoize } from '../../../model/helpers/memoize.ts'
+import { isSameRouting, routingIn, routingOf } from '../../../model/settings/routing.ts'
+import { isLossOver, isWithinLimits, lagBreaches, lossBreaches, type Breach } from '../../subjects/groups/breaches.ts'
+import type { Situation } from '../../situation.ts'
+import type { Detection, Subject } from './fault.ts'
+import { areAllPartitionsAvailable } from './outages.ts'
+import { verdictOnGroup } from '../../subjects/groups/states.ts'
+
+function detectionOf({ id, limit, begins }: Breach): Detection {
+  return {
+    holds: true,
+    subject: { consumergroup: id, ...routingOf(limit) },
+    begins,
+    waitMs: limit.waitMs,
+    detail: undefined,
+  }
+}
+
+export const groupBehind = (situation: Situation): readonly Detection[] => lagBreaches(situation).map(detectionOf)
+
+export const groupLostRecords = (situation: Situation): readonly Detection[] => lossBreaches(situation).map(detectionOf)
+
+const byGroup = memoize((lag: readonly Breach[], loss: readonly Breach[]) => ({
+  lag: groupBy(lag, ({ id }) => id),
+  loss: groupBy(loss, ({ id }) => id),
+}))
+
+function ofGroup(situation: Situation, kind: 'lag' | 'loss', { consumergroup: id = '' }: Subject): readonly Breach[] {
+  return byGroup(lagBreaches(situation), lossBreaches(situation))[kind].get(id) ?? []
+}
+
+const appliesTo = (subject: Subject, limit: GroupLimit): boolean => isSameRouting(routingOf(limit), routingIn(subject))
+
+/** The worst breach behind an alert. */
+export function breachOf(situation: Situation, kind: 'lag' | 'loss', subject: Subject): Breach | undefined {
+  return ofGroup(situation, kind, subject).find(({ limit }) => appliesTo(subject, limit))
+}
+
+/**
+ * After a reload, no entry may have the alert's labels any more, which proves nothing about the lag. So the whole group
+ * must be within its limits, or have another alert.
+ */
+export function hasGroupCaughtUp(situation: Situation, subject: Subject): boolean {
+  const { consumergroup: id = '' } = subject
+  const hasBreach = ofGroup(situation, 'lag', subject).length > 0
+  // An outage can hide a group. One whose lag is known must not wait for the partitions of others.
+  const isSeen = (verdictOnGroup(situation, id)?.totals.known ?? 0) > 0
+  return (
+    (isSeen || areAllPartitionsAvailable(situation)) &&
+    isWithinLimits(situation, id, (limit) => !hasBreach || appliesTo(subject, limit))
+  )
+}
+
+export function hasGroupStoppedLosing(situation: Situation, subject: Subject): boolean {
+  const [breach] = ofGroup(situation, 'loss', subject)
+  if (breach === undefined) return isLossOver(situation, subject['consumergroup'] ?? '')
+  const { isReported, totals } = breach.verdict
+  return isReported && totals.unknown === 0 && breachOf(situation, 'loss', subject) === undefined
+}

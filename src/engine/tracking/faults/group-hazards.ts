@@ -1,0 +1,52 @@
+/** The hazards of consumer groups as faults. A subject has the labels of its entry, but neither its severity nor its wait. */
+import { isSameRouting, routingIn } from '../../../model/settings/routing.ts'
+import { holdsFor } from '../../subjects/groups/breaches.ts'
+import { hazardsOf, isRuledOut, type Hazard, type HazardKind } from '../../subjects/groups/hazards.ts'
+import { verdictOnGroup } from '../../subjects/groups/states.ts'
+import type { TopicVerdict } from '../../subjects/groups/verdict.ts'
+import type { Situation } from '../../situation.ts'
+import type { Detection, Subject } from './fault.ts'
+import { areAllPartitionsAvailable } from './outages.ts'
+
+function detectionOf({ kind, id, topic: { topic, limit }, begins, isConfirmed }: Hazard): Detection {
+  return {
+    holds: true,
+    subject: { consumergroup: id, ...(kind !== 'near_retention' && { topic }), ...limit.labels },
+    begins,
+    waitMs: isConfirmed ? undefined : Infinity,
+    detail: undefined,
+  }
+}
+
+export const detect =
+  (kind: HazardKind) =>
+  (situation: Situation): readonly Detection[] =>
+    [...hazardsOf(situation, kind).values()].flat().map(detectionOf)
+
+const isAbout = (subject: Subject, { topic }: TopicVerdict): boolean => (subject['topic'] ?? topic) === topic
+
+const hasLabelsOf = (subject: Subject, { limit }: TopicVerdict): boolean =>
+  isSameRouting(limit.labels, routingIn(subject))
+
+function ofSubject(situation: Situation, kind: HazardKind, subject: Subject): readonly Hazard[] {
+  const ofGroup = hazardsOf(situation, kind).get(subject['consumergroup'] ?? '') ?? []
+  return ofGroup.filter(({ topic }) => isAbout(subject, topic))
+}
+
+/** The worst hazard behind an alert. */
+export function hazardOf(situation: Situation, kind: HazardKind, subject: Subject): Hazard | undefined {
+  return ofSubject(situation, kind, subject).find(({ topic }) => hasLabelsOf(subject, topic))
+}
+
+/** After a reload, a topic may have other labels than its alert. It counts until an alert with the new labels takes over. */
+export const isOver =
+  (kind: HazardKind) =>
+  (situation: Situation, subject: Subject): boolean => {
+    const { consumergroup: id = '' } = subject
+    const topics = verdictOnGroup(situation, id)?.topics.filter((topic) => isAbout(subject, topic)) ?? []
+    // An outage can hide a group or a topic.
+    if (topics.length === 0 && !areAllPartitionsAvailable(situation)) return false
+    const hasOtherAlert = ofSubject(situation, kind, subject).length > 0
+    const own = topics.filter((topic) => !hasOtherAlert || hasLabelsOf(subject, topic))
+    return holdsFor(situation, id, (verdict) => verdict.isRetired || isRuledOut(situation, kind, verdict, own))
+  }

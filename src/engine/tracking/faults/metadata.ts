@@ -1,0 +1,98 @@
+/** The signs that metadata no longer flows from the controller to the brokers. Each puts the next failover in doubt. */
+import { probeResponsesOf, respondingAddresses } from '../../../model/facts/liveness.ts'
+import { metadataFetchOf } from '../../subjects/brokers/fetches.ts'
+import { settledCount, type DisagreementKind } from '../../subjects/disagreements.ts'
+import {
+  areViewsSettled,
+  controllerResponse,
+  hasTimedOut,
+  identifiedController,
+  mayBeHybrid,
+  settledAfterMs,
+} from '../../subjects/quorum/controller-response.ts'
+import { quorumProofs } from '../../subjects/quorum/proof.ts'
+import type { Situation } from '../../situation.ts'
+import { present, presentWith, type Detection } from './fault.ts'
+
+export interface SilentController {
+  /** undefined if the controller is not identified. */
+  readonly id: number | undefined
+  readonly mayBeHybrid: boolean
+}
+
+/** Left out while another fault explains the silence. A broker that is down does not, because it is not asked. */
+export function controllerSilent(situation: Situation): readonly Detection<SilentController>[] {
+  const { judgement, sources } = situation
+  const source = sources?.get('reassignments')
+  if (source === undefined || controllerResponse(situation) !== 'silent') return []
+  // One slow response of a busy controller is no fault, and the exporter's own authentication is not the controller's.
+  if (source.failures < 2 || !hasTimedOut(source) || source.refusal !== undefined) return []
+  const isExplained =
+    (judgement.controller?.up === false && !mayBeHybrid(situation)) ||
+    [...judgement.brokers.values()].some(
+      ({ state, canTakeOver, degraded }) => !canTakeOver && (state !== 'down' || degraded !== undefined),
+    ) ||
+    quorumProofs(situation).some((proof) => proof.state === 'lost' || (proof.state === 'unknown' && proof.isSuspect))
+  if (isExplained) return []
+  return presentWith({ id: identifiedController(situation), mayBeHybrid: mayBeHybrid(situation) })
+}
+
+/** A KRaft broker that does not fetch the metadata log would not learn that it has become a leader. */
+export function metadataNotFetched({ view, judgement }: Situation): readonly Detection[] {
+  if (judgement.mode !== 'kraft' || judgement.quorums.get('kraft')?.available !== true) return []
+  const brokers = [...judgement.brokers].flatMap(([id, { canTakeOver }]) =>
+    canTakeOver && metadataFetchOf(view, id) === 'stopped' ? [id] : [],
+  )
+  return brokers.length === 0 ? [] : [{ ...present, brokers }]
+}
+
+/** For each kind of disagreement, the fact that must confirm it before it is a fault, or why it is none. */
+const confirmedBy = {
+  leader: 'topology',
+  topics: 'topology',
+  controller: 'liveness',
+  registration: 'liveness',
+  // The premise `majority` covers it: only the newest leader counts, and a voter without an address is unknown.
+  quorum: undefined,
+} as const satisfies Record<DisagreementKind, 'topology' | 'liveness' | undefined>
+
+export type DisputedFact = Exclude<DisagreementKind, 'quorum'>
+
+/**
+ * Brokers keep contradicting each other or ZooKeeper. A running broker that cannot take over explains that, because it
+ * may get no updates, and no stop relies on it.
+ */
+export function metadataDisputed(situation: Situation): readonly Detection<readonly DisputedFact[]>[] {
+  const { judgement, history, view, at } = situation
+  const isLasting = (kind: DisagreementKind): kind is DisputedFact => {
+    const source = confirmedBy[kind]
+    if (source === undefined || judgement.disagreements.get(kind) === 0) return false
+    if (kind === 'controller' && !areViewsSettled(situation)) return false
+    const { differences, topics } = history.znodeDisagreements
+    return [
+      settledCount(history.disagreements[kind], view[source]?.at.mono ?? -Infinity, settledAfterMs),
+      // A different controller in ZooKeeper is `controller_disputed`.
+      kind === 'registration' ? settledCount(differences[kind], at.mono, settledAfterMs) : 0,
+      kind === 'topics' ? topics?.settled : 0,
+    ].some((count = 0) => count > 0)
+  }
+  const facts = [...judgement.disagreements.keys()].filter(isLasting)
+  if (facts.length === 0 || !judgement.service.hasQuorum || !judgement.failsOver) return []
+  if ([...judgement.brokers.values()].some(({ presence, canTakeOver }) => presence !== 'down' && !canTakeOver))
+    return []
+  return [{ holds: true, brokers: outdatedBrokers(situation, facts), detail: facts }]
+}
+
+/** The brokers whose metadata is that of a minority, or has the oldest leader epochs. */
+function outdatedBrokers({ view, judgement }: Situation, facts: readonly DisputedFact[]): readonly number[] {
+  const responses = probeResponsesOf(view.liveness?.value)
+  const views = [...respondingAddresses(view.knownBrokers, view.liveness?.value)].map(([id, address]) => {
+    const { brokerIds = [], controllerId } = responses.get(address) ?? {}
+    return { id, address, key: [facts.includes('controller') ? controllerId : '', ...brokerIds].join() }
+  })
+  const oldest = facts.includes('leader') ? view.topology?.value.respondedFrom.at(-1) : undefined
+  const isMinority = (key: string): boolean => 2 * views.filter((other) => other.key === key).length < views.length
+  const outdated = views.filter(({ address, key }) => address === oldest || isMinority(key)).map(({ id }) => id)
+  // The restart of one of several would move its partitions to another outdated broker.
+  return outdated.length === 1 && judgement.brokers.size > 1 ? outdated : []
+}

@@ -1,0 +1,125 @@
+/** The faults that affect clients or stop failover, and the brokers that each is about. */
+import { listHas } from '../../../model/helpers/int-lists.ts'
+import { differingControllers } from '../../subjects/disagreements.ts'
+import { health as states, writeStates, type PartitionHealth } from '../../subjects/partitions/health.ts'
+import { awaitedAt } from '../../subjects/partitions/partitions.ts'
+import { canaryFailures, leadersOf, unexplainedStalls } from '../../subjects/partitions/stalled-writes.ts'
+import { lostQuorum } from '../../subjects/quorum/proof.ts'
+import { hasLastedAMinute, type Situation } from '../../situation.ts'
+import { storedIsrs, surveyOf } from '../../questions/what-if/start-order.ts'
+import { present, presentIf, presentWith, type Context, type Detection, type Severity } from './fault.ts'
+
+/**
+ * The brokers of a total outage. If the exporter started during the outage, only the partition states in ZooKeeper name
+ * them. Those are not used while any broker is registered, because the exporter may then just have a wrong address.
+ */
+export function unreachableBrokers(situation: Situation): readonly number[] {
+  const { view, judgement } = situation
+  if (view.knownBrokers.size > 0)
+    return [...judgement.brokers].flatMap(([id, { state }]) => (state === 'down' ? [id] : []))
+  if (storedIsrs(situation)?.isFinal !== true) return []
+  const { inSyncCounts, behind, lastCopies } = surveyOf(situation)
+  return [...new Set([...inSyncCounts.keys(), ...behind, ...lastCopies])].sort((a, b) => a - b)
+}
+
+/** Whether every leaderless partition has a running replica with all records, so that Kafka should elect it shortly. */
+export function isElecting(situation: Situation): boolean {
+  const { judgement, history } = situation
+  const known = history.partitions
+  if (known === undefined || !judgement.hasIsr || hasLastedAMinute(situation, 'leaderless')) return false
+  const { offline } = known.partitions
+  const complete = (row: number) => [...(awaitedAt(known.memory, history.departures.returning.value, row) ?? [])]
+  const isAlive = (id: number, row: number) => judgement.brokers.get(id)?.state === 'up' && !listHas(offline, row, id)
+  return known.health.value.state.every(
+    (state, row) => state !== states.leaderless || complete(row).some((id) => isAlive(id, row)),
+  )
+}
+
+/** Whether the quorum has given up all of these brokers, so that Kafka should fail over at any moment. */
+export function haveSessionsExpired({ history }: Situation, ids: readonly number[]): boolean {
+  const { alive } = history.elections
+  return alive !== undefined && ids.every((id) => !alive.has(id))
+}
+
+export const inState =
+  (state: number) =>
+  (_: Situation, health: PartitionHealth) =>
+  (row: number): boolean =>
+    health.state[row] === state
+
+export function waitingRows(_: Situation, { writes }: PartitionHealth): (row: number) => boolean {
+  return (row) => writes[row] === writeStates.waiting || writes[row] === writeStates.stalled
+}
+
+export function stalledRows(situation: Situation): (row: number) => boolean {
+  const rows = unexplainedStalls(situation)
+  return (row) => rows.has(row)
+}
+
+export function minIsrRaised({ judgement }: Situation): readonly Detection[] {
+  return presentIf(judgement.minIsrRaised.size > 0)
+}
+
+/** If no replica is missing, `min_isr_raised` is the whole story. */
+export function lacksReplicas({ judgement }: Situation): boolean {
+  return judgement.minIsrRaised.size === 0 || judgement.replication?.underReplicated !== 0
+}
+
+/** The leaders of the stalled partitions that no other outage explains. */
+export function stalledLeaders(situation: Situation): readonly number[] {
+  return leadersOf(situation, unexplainedStalls(situation))
+}
+
+/** Only if no partition of a client is stalled, as on an idle cluster. */
+export function canaryFailing(situation: Situation, { isOutageInMetadata }: Context): readonly Detection[] {
+  if ((situation.judgement.canary?.failing.size ?? 0) === 0 || stalledLeaders(situation).length > 0) return []
+  const brokers = canaryFailures(situation, isOutageInMetadata()).map(([leader]) => leader)
+  return brokers.length === 0 ? [] : [{ ...present, brokers }]
+}
+
+export interface StalledElections {
+  /** No broker has a session with the quorum. Otherwise the controller does not act. */
+  readonly isCutOff: boolean
+  /** -1 if there is none. */
+  readonly controller: number
+  readonly isControllerABroker: boolean
+}
+
+/** The sessions of dead leaders have expired and the quorum is not lost, but no new leaders are elected. */
+export function noElections(situation: Situation): readonly Detection<StalledElections>[] {
+  const { history, judgement, view } = situation
+  const { stalled } = history.elections
+  if (stalled === undefined || lostQuorum(situation) !== undefined) return []
+  const controller = judgement.controller?.id ?? -1
+  return presentWith({
+    isCutOff: stalled === 'cut_off',
+    controller,
+    isControllerABroker: view.knownBrokers.has(controller),
+  })
+}
+
+/** The details are broker ids, or -1 for none. */
+export function controllerDisputed({
+  history,
+  view,
+  judgement,
+  at,
+}: Situation): readonly Detection<{ readonly inZookeeper: number; readonly byBrokers: number }>[] {
+  const detail = differingControllers(history.znodeDisagreements, view, judgement.controller, at.mono)
+  return detail === undefined ? [] : [{ holds: true, brokers: [detail.inZookeeper].filter((id) => id >= 0), detail }]
+}
+
+export function isControllerAgreed({ view, judgement: { reachable, controller, coordinator } }: Situation): boolean {
+  const znode = view.znodes?.value.controller
+  if (reachable !== true) return false
+  return coordinator === 'kraft' || (znode !== undefined && (znode.id ?? -1) === controller?.id)
+}
+
+export function areAllPartitionsAvailable({ view, judgement: { health } }: Situation): boolean {
+  return view.topology !== undefined && health?.leaderless === 0 && health.unreachableLeader === 0
+}
+
+/** Brokers that keep their sessions may be serving clients, although none of them answers the exporter. */
+export function severityOfUnreachable({ judgement }: Situation, ids: readonly number[]): Severity {
+  return ids.some((id) => judgement.brokers.get(id)?.session.sessionAlive === true) ? 'unknown' : 'critical'
+}

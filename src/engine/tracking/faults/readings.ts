@@ -1,0 +1,213 @@
+/** Whether each timed kind of fault holds at this moment. These run at every judgement. */
+import { isRowOf, isSpare } from '../../../model/facts/canary-topic.ts'
+import { listLength } from '../../../model/helpers/int-lists.ts'
+import type { Partitions } from '../../../model/facts/topology.ts'
+import { hasCopiesAt } from '../../../model/facts/service.ts'
+import { receivesRecords, asProbed, runsUnseen, unseenFailureOf } from '../../subjects/brokers/brokers.ts'
+import type { CanaryCause } from '../../subjects/canary/canary.ts'
+import type { Judgement } from '../../judgement.ts'
+import { health as states, ifKnown, writeStates, type PartitionHealth } from '../../subjects/partitions/health.ts'
+import { countMissing } from '../../subjects/partitions/reassignments.ts'
+import { isSmallQuorum, seemsAvailable } from '../../subjects/quorum/quorum.ts'
+import type { Measured, Reading } from './fault.ts'
+import { isRejection } from '../../../model/helpers/result.ts'
+
+type Readings = readonly Reading[]
+type RowTest = (partitions: Partitions, row: number) => boolean
+
+export function clusterUnreachable({ judgement }: Measured): Readings {
+  return [{ holds: isNot(judgement.reachable) }]
+}
+
+/** A quorum of one or two voters gets longer than others, because it is unavailable whenever a voter restarts. */
+export const smallQuorumWaitSeconds = 30
+
+export function quorumLost({ judgement, isNeeded }: Measured): Readings {
+  return [...judgement.quorums].map(([kind, verdict]) => ({
+    kind,
+    ...(isSmallQuorum(verdict) && { waitSeconds: smallQuorumWaitSeconds }),
+    // Ignore a quorum that Kafka does not need, because ZooKeeper is stopped on purpose after a migration to KRaft.
+    holds: isNot(seemsAvailable(verdict)) && isNeeded(kind),
+  }))
+}
+
+export function controllerDown({ view, judgement: { reachable, controller } }: Measured): Readings {
+  // If no broker has ever responded, that none reports a controller says nothing about the controller.
+  const isNeverReached = reachable === false && view.knownBrokers.size === 0 && controller?.id === -1
+  return [{ holds: isNeverReached ? undefined : isNot(controller?.up) }]
+}
+
+export function brokerDown({ view, judgement: { brokers, replication } }: Measured): Readings {
+  // A broker without replicas may have been decommissioned, so it raises no alert when it is down.
+  const hasNoReplicas = (id: number): boolean => {
+    const topology = view.topology?.value
+    if (topology?.deniedTopics.length !== 0 || replication === undefined || replication.perBroker.size === 0)
+      return false
+    if (topology.partitions.observers?.values.includes(id) === true) return false
+    if (view.knownBrokers.get(id)?.hasFailed === true) return false
+    // Clients are sent to every stateless broker that is listed.
+    if (view.service.isStateless) return false
+    return isSpare(topology, view.canaryTopic, id) || (replication.perBroker.get(id)?.replicas ?? 0) === 0
+  }
+  // By the probes alone, so that a rule file without KafkaHaCannotConnect still alerts on a broker that runs unseen.
+  return [...brokers].map(([id, verdict]) => {
+    const { state } = asProbed(verdict)
+    return { broker: String(id), holds: state === 'unknown' ? undefined : state === 'down' && !hasNoReplicas(id) }
+  })
+}
+
+/**
+ * True only after a broker has been missing from the metadata for a minute. It is unknown until then, while there is no
+ * controller, and while the exporter cannot reach the broker. An exporter restart starts that minute again.
+ */
+export function brokerUnregistered({ view, judgement: { brokers, controller, registrations } }: Measured): Readings {
+  const listed = new Set(view.topology?.value.brokers.map(({ id }) => id))
+  return [...brokers].map(([id, { state }]) => {
+    const isRegistered = controller?.up === true && state === 'up' && listed.has(id)
+    return { broker: String(id), holds: registrations.lost.includes(id) || (isRegistered ? false : undefined) }
+  })
+}
+
+export function brokerDegraded({ judgement: { brokers, degradation } }: Measured): Readings {
+  return [...brokers.keys()].map((id) => ({ broker: String(id), holds: degradation?.brokers.has(id) }))
+}
+
+/** The wait while the replicas' progress cannot be read. It allows for a long catch-up. */
+export const catchUpUnknownSeconds = 900
+
+/** Replicas that a reassignment is adding count only if they are known to make no progress. */
+export function underReplicated({ judgement: { brokers, outOfSync, degradation } }: Measured): Readings {
+  return [...brokers].map(([id, { state }]): Reading => {
+    const broker = String(id)
+    // A restart gives the broker the full time to catch up again.
+    if (state === 'down') return { broker, holds: undefined, restartsTimer: true }
+    if (state !== 'up' || outOfSync === undefined) return { broker, holds: undefined }
+    const replicas = outOfSync.get(id)
+    const catchUp = degradation?.catchUp.get(id)
+    if (replicas === undefined || catchUp === 'shrinking') return { broker, holds: false }
+    if (catchUp === 'not_shrinking') return { broker, holds: true }
+    // Losing sight of the replicas' progress must not resolve the alert.
+    return { broker, holds: replicas.dropped > 0, waitSeconds: catchUpUnknownSeconds, staysOverdue: true }
+  })
+}
+
+export function leaderless({ view, judgement }: Measured): Readings {
+  return longest(judgement, states.leaderless, view.topology && judgement.leaderless)
+}
+
+export function leaderlessRedundant(measured: Measured): Readings {
+  const isRedundant: RowTest = ({ replicas, layout }, row) =>
+    listLength(replicas, row) > 1 || !hasCopiesAt(measured.view.service, layout, row)
+  return longestWhere(measured, states.leaderless, measured.judgement.leaderless, isRedundant)
+}
+
+/**
+ * Also holds for a leader that is known to run, because a listener that is dead for every client looks the same as a
+ * failure of the exporter's link, unless the leader receives records. A leader that rejects the exporter's credentials
+ * has been reached.
+ */
+export function unreachableLeader({ judgement }: Measured): Readings {
+  const { health, brokers, replication } = judgement
+  const unreached = [...brokers].filter(([id, broker]) => {
+    const failure = unseenFailureOf(broker)
+    return failure !== undefined && !isRejection(failure) && (replication?.perBroker.get(id)?.leaders ?? 0) > 0
+  })
+  // The records may arrive over another listener, so they prevent the alert but do not resolve it.
+  if (health?.unreachableLeader === 0 && unreached.length > 0)
+    return [{ holds: unreached.some(([, broker]) => !receivesRecords(broker)) || undefined }]
+  return longest(judgement, states.unreachableLeader, health && ifKnown(health.unreachableLeader, health))
+}
+
+export function unreachableIsr({ judgement: { health, brokers } }: Measured): Readings {
+  if (health?.unreachableIsr !== undefined) return [{ holds: health.unreachableIsr > 0 }]
+  // The time before a follower was found to run must not count toward the next failure.
+  return [{ holds: undefined, ...([...brokers.values()].some(runsUnseen) && { restartsTimer: true }) }]
+}
+
+/** The canary's other causes of failure have their own kinds. */
+const canaryStallCauses: ReadonlySet<CanaryCause> = new Set([
+  'waiting_for_follower',
+  'leader_not_writing',
+  'not_read_back',
+])
+
+/**
+ * Ignores partitions under min ISR, although their high watermark stops too from Kafka 3.7 on. They have their own
+ * kind, with its own waits and its own exemption during maintenance.
+ */
+export function writesStalled({ judgement: { stalls, canary, health, partitions } }: Measured): Readings {
+  const isCanaryStalled = [...(canary?.failing.values() ?? [])].some(
+    ({ cause, isOwn }) => canaryStallCauses.has(cause) && isOwn !== true,
+  )
+  const counts = (row: number): boolean =>
+    health?.state[row] !== states.underMinIsr &&
+    !(isRowOf(partitions?.canary, row) && health?.writes[row] === writeStates.ok)
+  return [{ holds: isCanaryStalled || stalls?.rows.some(counts) }]
+}
+
+/** Leaves out partitions that never accepted writes with acks=all, which is a configuration and not an outage. */
+export function underMinIsr(measured: Measured): Readings {
+  const { health, replication } = measured.judgement
+  const isRejected: RowTest = (_, row) => health?.writes[row] === writeStates.rejected
+  return longestWhere(measured, states.underMinIsr, replication?.underMinIsr, isRejected)
+}
+
+export function severalMissing(measured: Measured): Readings {
+  const { minIsrRaised, replication } = measured.judgement
+  const isRaised: RowTest = ({ layout }, row) =>
+    minIsrRaised.size > 0 && minIsrRaised.has(layout.topics[layout.topicOf[row] ?? -1]?.name ?? '')
+  const includes: RowTest = (partitions, row) =>
+    countMissing(partitions, row, measured.adding) > 1 || isRaised(partitions, row)
+  return longestWhere(measured, states.underMinIsr, replication?.underMinIsr, includes)
+}
+
+export function stalledGroups({ judgement: { stalledGroups: groups } }: Measured): Readings {
+  return [{ holds: groups === undefined ? undefined : groups.length > 0, from: groups?.[0]?.since }]
+}
+
+function longestWhere(
+  { view, judgement }: Measured,
+  state: number,
+  count: number | undefined,
+  includes: RowTest,
+): Readings {
+  const partitions = view.topology?.value.partitions
+  // The topology and `health` must list the same partitions, because otherwise their rows differ.
+  if (partitions === undefined || partitions.layout !== judgement.health?.layout) return [{ holds: undefined }]
+  return longest(judgement, state, count, (row) => includes(partitions, row))
+}
+
+/** `count` is the number of partitions in `state`, if that is known. */
+function longest(
+  { health }: Judgement,
+  state: number,
+  count: number | undefined,
+  includes?: (row: number) => boolean,
+): Readings {
+  if (count === undefined || health === undefined) return [{ holds: undefined }]
+  const from = count === 0 ? undefined : oldest(health, state, includes)
+  return [{ holds: from !== undefined, from }]
+}
+
+function isNot(known: boolean | undefined): boolean | undefined {
+  return known === undefined ? undefined : !known
+}
+
+/**
+ * Among the partitions that are in `state`, the earliest time (Unix ms) at which one entered that state. Returns
+ * undefined if there are no such partitions.
+ */
+export function oldest(
+  { state: stateOf, since: sinceOf }: PartitionHealth,
+  state: number,
+  includes?: (row: number) => boolean,
+): number | undefined {
+  let earliest = Infinity
+  for (let row = 0; row < stateOf.length; row++) {
+    if (stateOf[row] !== state) continue
+    const since = sinceOf[row] ?? Infinity
+    // This runs on every tick, so `includes` is asked only about a partition that would change the result.
+    if (since < earliest && includes?.(row) !== false) earliest = since
+  }
+  return earliest === Infinity ? undefined : earliest
+}

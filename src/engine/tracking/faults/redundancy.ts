@@ -1,0 +1,134 @@
+/** The faults that reduce the redundancy of the brokers or of a quorum, and whether maintenance alone causes them. */
+import type { Stop } from '../../../model/records/turns.ts'
+import { combinedVoters } from '../../questions/servers/controllers.ts'
+import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
+import { electionWindowMs, isSmallQuorum, isUnstable, seemsAvailable, type QuorumKind } from '../../subjects/quorum/quorum.ts'
+import type { Situation } from '../../situation.ts'
+import { present, presentIf, type Context, type Detection, type Watched } from './fault.ts'
+import { minLoopFailures, type FailureRun } from '../failovers/failure-runs.ts'
+import { isQuorumNeeded } from '../../questions/migration/phase.ts'
+
+type Facts = Pick<Situation, 'view' | 'history' | 'judgement'>
+type OfQuorum = Detection<QuorumKind>
+
+const ofQuorum = (kind: QuorumKind): OfQuorum => ({ subject: { kind }, holds: true, detail: kind })
+
+export function crashLoopOf({ failovers }: Watched, id: number): FailureRun | undefined {
+  return failovers.runs.find(({ broker, failures }) => broker === id && failures >= minLoopFailures)
+}
+
+/** Also lists the brokers that are up and have no such fault, which is the evidence that ends it. */
+export function brokerCrashLoop(situation: Watched): readonly Detection<FailureRun | undefined>[] {
+  return [...situation.judgement.brokers].flatMap(([id, { state }]) => {
+    const run = crashLoopOf(situation, id)
+    if (run === undefined && state !== 'up') return []
+    return [{ subject: { broker: String(id) }, holds: run !== undefined, brokers: [id], detail: run }]
+  })
+}
+
+export function noBrokerMargin(situation: Situation, { maintenance }: Context): readonly Detection[] {
+  const { brokers, margins, reachable, underReplicated } = situation.judgement
+  // Stopping a voter of a one- or two-voter quorum also uses up the brokers' margin, because the quorum is then down
+  // and no broker can fail over. So does any KRaft voter, if brokers are voters too.
+  const usesMargin =
+    maintenance.brokers.size > 0 ||
+    stoppedSmallQuorums(situation, maintenance).length > 0 ||
+    (margins?.voters !== undefined && lacksOnlyStoppedVoters(situation, 'kraft', maintenance))
+  const isPlanned =
+    usesMargin && [...brokers].every(([id, { state }]) => state !== 'down' || maintenance.brokers.has(id))
+  if (reachable !== true || margins === undefined) return [{ ...present, holds: undefined, isPlanned }]
+  const isUsedUp = [margins.leader, margins.acksAll].some(({ redundant }) => redundant !== undefined && redundant < 1)
+  // If replicas are missing and min ISR is not known, the margin for writes may already be used up.
+  const isKnown = isUsedUp || margins.complete || underReplicated === 0
+  return [{ ...present, holds: isKnown ? isUsedUp : undefined, isPlanned }]
+}
+
+export function noQuorumMargin(situation: Situation, { maintenance }: Context): readonly OfQuorum[] {
+  return neededQuorums(situation).map(([kind, { failureMargin, configuredVoters = 0 }]) => {
+    // A negative margin means that the quorum is lost, which has its own alert. Treat the margin as unknown then, so
+    // that the alert about the margin does not resolve.
+    const isKnown = failureMargin !== undefined && failureMargin >= 0
+    const holds = isKnown ? failureMargin === 0 && configuredVoters > 2 : undefined
+    return { ...ofQuorum(kind), holds, isPlanned: lacksOnlyStoppedVoters(situation, kind, maintenance) }
+  })
+}
+
+export function votersMissing(situation: Situation, { maintenance }: Context): readonly OfQuorum[] {
+  return neededQuorums(situation).flatMap(([kind, verdict]) => {
+    // A controller with a new disk needs an operator, also in maintenance, and after its old voter was removed.
+    if (verdict.newDisks !== undefined) return [ofQuorum(kind)]
+    const { servingVoters: serving, configuredVoters: all, lagging = [] } = verdict
+    if (seemsAvailable(verdict) !== true || serving === undefined || all === undefined || serving >= all) return []
+    // Combined nodes that are down are already shown as brokers.
+    const areBrokers = kind === 'kraft' && combinedVoters(situation) !== undefined && lagging.length === 0
+    const isPlanned = lacksOnlyStoppedVoters(situation, kind, maintenance)
+    return [{ ...ofQuorum(kind), isPlanned, isShown: !areBrokers && !isPlanned }]
+  })
+}
+
+/** The servers of the other quorum are switched off one by one after a migration, or after its rollback. */
+function neededQuorums(situation: Situation) {
+  return [...situation.judgement.quorums].filter(([kind]) => isQuorumNeeded(situation, kind))
+}
+
+/** Servers were shut down cleanly during a turn or with their pod, and have not caught up yet. */
+export function inMaintenance(_: Situation, { maintenance }: Context): readonly Detection[] {
+  return isEmpty(maintenance) ? [] : [{ ...present, brokers: [...maintenance.brokers] }]
+}
+
+export function unneededQuorumLost(situation: Situation): readonly OfQuorum[] {
+  return [...situation.judgement.quorums].flatMap(([kind, { available }]) =>
+    available === false && !decidesFailover(situation, kind) ? [ofQuorum(kind)] : [],
+  )
+}
+
+/** Only while the quorum is available. Servers without a majority also retry elections, but that is a lost quorum. */
+export function quorumUnstable(situation: Situation): readonly OfQuorum[] {
+  const { judgement, history } = situation
+  return [...judgement.quorums].flatMap(([kind, { available, recentElections, configuredVoters = 0 }]) => {
+    if (available !== true || !isUnstable(recentElections)) return []
+    // A rolling restart can change the leader once for each voter, and a split vote takes several elections.
+    const leaderChanges = history.quorums[kind]?.elections.recent.length ?? 0
+    return [{ ...ofQuorum(kind), allowsStops: leaderChanges <= configuredVoters || !decidesFailover(situation, kind) }]
+  })
+}
+
+/** A rolling restart moves the controller once or twice for each voter. */
+const maxControllerChanges = 10
+
+/** A process that has run for less than the window may have missed elections, so it cannot end the fault. */
+export function controllerUnstable({ at, judgement, history }: Situation): readonly Detection[] {
+  const changes = history.controllerChanges.recent.filter((changedAt) => at.mono - changedAt < electionWindowMs)
+  const elections = [...judgement.quorums.values()].map(({ recentElections }) => recentElections)
+  if (Math.max(changes.length, ...elections) > maxControllerChanges) return [present]
+  const isWatched = judgement.reachable === true && at.mono - judgement.startedAt >= electionWindowMs
+  return [{ ...present, holds: isWatched ? false : undefined }]
+}
+
+export function votersUnconfirmed({ judgement }: Situation): readonly Detection[] {
+  return presentIf(judgement.quorums.get('kraft')?.isUnconfirmed === true)
+}
+
+/** The quorums of one or two voters that maintenance has stopped. Such a quorum needs every voter for its majority. */
+export function stoppedSmallQuorums(facts: Facts, maintenance: Stop): readonly QuorumKind[] {
+  return [...facts.judgement.quorums].flatMap(([kind, verdict]) =>
+    isSmallQuorum(verdict) && lacksOnlyStoppedVoters(facts, kind, maintenance) ? [kind] : [],
+  )
+}
+
+/** Whether some voters of this quorum are in maintenance, and no other voters are missing. */
+function lacksOnlyStoppedVoters({ view, history, judgement }: Facts, kind: QuorumKind, maintenance: Stop): boolean {
+  const absent = judgement.quorums.get(kind)?.absent.length ?? 0
+  if (kind === 'zookeeper') {
+    const servers = [...(view.zookeeper?.value.servers.values() ?? [])]
+    const missing = Math.max(absent, servers.filter(({ failure }) => failure !== undefined).length)
+    return maintenance.zookeepers.size > 0 && missing <= maintenance.zookeepers.size
+  }
+  const combined = (history.quorums.kraft?.voters ?? []).filter((id) => maintenance.brokers.has(id))
+  const stopped = new Set([...maintenance.controllers, ...combined.map(String)])
+  return stopped.size > 0 && absent <= stopped.size
+}
+
+export function isEmpty({ brokers, controllers, zookeepers }: Stop): boolean {
+  return brokers.size + controllers.size + zookeepers.size === 0
+}

@@ -1,0 +1,121 @@
+/** The faults that cost replicas without an outage: broken replication, throttles, catch-up and log directories. */
+import { rolesOf } from '../../subjects/brokers/degraded-roles.ts'
+import { hasCurrentReport, type DiskProblem } from '../../subjects/brokers/disks.ts'
+import { unnamedOfflineDirs } from '../../subjects/brokers/log-dirs.ts'
+import { health as states } from '../../subjects/partitions/health.ts'
+import { downReasonOf, isPortClosed, type Situation } from '../../situation.ts'
+import { present, presentIf, type Context, type Detection, type Severity, type Subject } from './fault.ts'
+
+/** A broker whose request threads are all blocked no longer responds to probes, but is degraded rather than down. */
+export function isDegradedAndRunning({ judgement }: Situation, id: number): boolean {
+  return judgement.degradation?.brokers.has(id) === true && !isPortClosed(downReasonOf(judgement, id))
+}
+
+function ofFollowers(faults: readonly { readonly follower: number }[] = []): readonly Detection[] {
+  return faults.length === 0 ? [] : [{ ...present, brokers: [...new Set(faults.map(({ follower }) => follower))] }]
+}
+
+export function linkBroken({ judgement }: Situation): readonly Detection[] {
+  return ofFollowers(judgement.degradation?.links)
+}
+
+export function isrNotExpanding({ judgement }: Situation): readonly Detection[] {
+  return ofFollowers(judgement.degradation?.notAdmitted)
+}
+
+export function replicasStuck({ judgement }: Situation): readonly Detection[] {
+  return ofFollowers(judgement.degradation?.replicas.toSorted((a, b) => a.follower - b.follower))
+}
+
+export function outOfSyncBrokers({ judgement: { replication, brokers } }: Situation): readonly number[] {
+  return [...(replication?.perBroker ?? [])].flatMap(([id, { replicas, inSync = replicas }]) =>
+    inSync < replicas && brokers.has(id) ? [id] : [],
+  )
+}
+
+/** A throttle is no fault while it only slows down the replicas that a reassignment is adding. */
+export function throttled(situation: Situation, { maintenance }: Context): readonly Detection[] {
+  const { degradation, underReplicated = 0 } = situation.judgement
+  if (degradation?.throttle === undefined || underReplicated === 0) return []
+  const brokers = outOfSyncBrokers(situation)
+  const isExpected = degradation.throttle.isLeftOver !== true && brokers.every((id) => maintenance.brokers.has(id))
+  return isExpected ? [] : [{ ...present, brokers }]
+}
+
+/** Partitions are under-replicated while every broker runs. `unlisted` brokers have not registered yet. */
+export function catchingUp(situation: Situation): readonly Detection<{ readonly unlisted: readonly number[] }>[] {
+  const { underReplicated = 0, registrations, brokers } = situation.judgement
+  if (underReplicated === 0 || registrations.lost.length > 0) return []
+  if ([...brokers.values()].some(({ state }) => state === 'down')) return []
+  const unlisted = [...situation.history.registrations.unlistedSince.keys()]
+  return [{ holds: true, brokers: outOfSyncBrokers(situation), detail: { unlisted } }]
+}
+
+/** Partitions are under min ISR although no replica is missing, and no change of a config caused that. */
+export function neverWritable({ judgement: { health, replication }, conditions }: Situation): readonly Detection[] {
+  if (health === undefined || (replication?.underMinIsr ?? 0) === 0) return []
+  if (conditions.some(({ condition, holds }) => condition === 'under_min_isr' && holds === true)) return []
+  return presentIf(health.state.includes(states.underMinIsr))
+}
+
+function ofDisk(disk: DiskProblem): Detection<DiskProblem> {
+  const { broker, path } = disk
+  return { subject: { broker: String(broker), log_dir: path }, holds: true, brokers: [broker], detail: disk }
+}
+
+/** Leaves out a broker that is down, because the steps that start the broker already repair its directory. */
+export function logDirOffline({ judgement: { disks, brokers } }: Situation): readonly Detection<DiskProblem>[] {
+  return disks.filter(({ broker, state }) => state !== 'filling' && brokers.get(broker)?.state !== 'down').map(ofDisk)
+}
+
+/** Until the controller learns of a failed directory, its replicas stay in the ISR, and nothing shows which they are. */
+export function listsNoOfflineReplica({ judgement }: Situation, broker: number): boolean {
+  return judgement.partitions?.offline.values.includes(broker) !== true
+}
+
+/** The disk of a broker that is down is shown as it was last seen, because it may be why the broker is down. */
+export function diskFilling({ judgement: { disks, brokers } }: Situation): readonly Detection<DiskProblem>[] {
+  return disks
+    .filter(({ state }) => state === 'filling')
+    .map((disk) => ({ ...ofDisk(disk), holds: brokers.get(disk.broker)?.state !== 'down' || undefined, isShown: true }))
+}
+
+export function replicasOffline(situation: Situation): readonly Detection<DiskProblem>[] {
+  return unnamedOfflineDirs(situation).map(ofDisk)
+}
+
+export function isRemovedBroker({ view }: Situation, { broker }: Subject): boolean {
+  return view.topology !== undefined && !view.knownBrokers.has(Number(broker))
+}
+
+/** A hidden broker is registered with other listeners. */
+export function isRegisteredBroker({ judgement }: Situation, { broker }: Subject): boolean {
+  const standing = judgement.brokers.get(Number(broker))
+  return standing !== undefined && (standing.isListed === true || standing.isHidden) && !standing.isFenced
+}
+
+export function areDisksKnown(situation: Situation, subject: Subject): boolean {
+  const { view, history, judgement } = situation
+  const broker = Number(subject['broker'])
+  // Without the ACL, a broker responds with no directories.
+  const isRead =
+    (view.disks?.value.brokers.get(broker)?.length ?? 0) > 0 &&
+    hasCurrentReport(history.disks, broker) &&
+    judgement.brokers.get(broker)?.state !== 'down'
+  return (judgement.reachable === true && isRead) || isRemovedBroker(situation, subject)
+}
+
+/** The disk must have no problem at all. It also stops filling when Kafka takes it offline, and that is no recovery. */
+export function isDiskHealthy(situation: Situation, subject: Subject): boolean {
+  const isSubject = ({ broker, path }: DiskProblem): boolean =>
+    String(broker) === subject['broker'] && path === subject['log_dir']
+  return areDisksKnown(situation, subject) && !situation.judgement.disks.some(isSubject)
+}
+
+/** A degraded broker is an outage if writes fail on the partitions that it leads. */
+export function severityOfDegraded(situation: Situation, [id = -1]: readonly number[]): Severity {
+  const degraded = situation.judgement.brokers.get(id)?.degraded
+  const roles = degraded && rolesOf(situation, id, degraded)
+  if (roles === undefined || roles.leads === 0 || roles.leaderWrites === 'succeed') return 'warning'
+  return roles.leaderWrites === 'fail' ? 'critical' : 'unknown'
+}

@@ -1,0 +1,282 @@
+/**
+ * The faults that consist in a missing fact. The cluster is healthy only if all facts needed for that are known, and an
+ * outage that the exporter can no longer observe is not over.
+ */
+import { listLength } from '../../../model/helpers/int-lists.ts'
+import { isLockedOut, rejectingTheExporter } from '../../questions/servers/certificates.ts'
+import { lacksCredentials } from '../../../model/facts/liveness.ts'
+import type { OverLimit } from '../../../model/source-status.ts'
+import type { Partitions } from '../../../model/facts/topology.ts'
+import { unseenFailureOf } from '../../subjects/brokers/brokers.ts'
+import { health as states, ifKnown } from '../../subjects/partitions/health.ts'
+import { minIsrUnknown, neededInSync } from '../../subjects/partitions/min-isr.ts'
+import type { PartitionVerdicts } from '../../subjects/partitions/partitions.ts'
+import { countMissing } from '../../subjects/partitions/reassignments.ts'
+import { areLogEndsWithheld } from '../../subjects/partitions/stalled-writes.ts'
+import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
+import { quorumProofs, type QuorumProof } from '../../subjects/quorum/proof.ts'
+import type { Situation } from '../../situation.ts'
+import { present, presentIf, presentWith, type Detection, type Watched } from './fault.ts'
+
+const justStartedMs = 15_000
+
+/** Whether the exporter started, or received its first metadata, so recently that some sources have not reported yet. */
+function isFirstReading({ at, history }: Situation): boolean {
+  return at.mono - (history.topologyAt?.first ?? history.startedAt) < justStartedMs
+}
+
+/** Whether brokers respond, and the exporter can log in to them. */
+export function isClusterSeen({ judgement, history }: Situation): boolean {
+  return judgement.reachable === true && !lacksCredentials(history.liveness)
+}
+
+/** Why it is not known whether every partition is served. undefined: it is known, or another fault says why not. */
+function gapOf(
+  situation: Watched,
+): 'not_probed' | 'over_limit' | 'address' | 'unseen' | 'first_reading' | 'stale' | undefined {
+  const { judgement, sources } = situation
+  const { health, leaderless, underReplicated, reachable } = judgement
+  if (reachable === undefined) return 'not_probed'
+  if (reachable && sources.get('topology')?.overLimit !== undefined) return 'over_limit'
+  if (!isClusterSeen(situation)) return undefined
+  const areLeadersKnown =
+    health !== undefined &&
+    (leaderless !== undefined || !sources.has('offsets')) &&
+    ifKnown(health.leaderless + health.unreachableLeader, health) !== undefined
+  if (areLeadersKnown && (judgement.hasIsr ? underReplicated !== undefined : judgement.hasMetadata)) return undefined
+  if (judgement.addresses.length > 0 && !areLeadersKnown) return 'address'
+  if (!areLeadersKnown && judgement.hasMetadata && [...judgement.brokers.values()].some(unseenFailureOf))
+    return 'unseen'
+  return isFirstReading(situation) ? 'first_reading' : 'stale'
+}
+
+/** Worst first. */
+const outages = [
+  'cluster_unreachable',
+  'leaderless',
+  'unreachable_leader',
+  'under_min_isr',
+  'unreachable_isr',
+  'writes_stalled',
+] as const
+
+export type LastOutage = (typeof outages)[number]
+
+/** The worst outage that held when it was last observed, and that may or may not be over. */
+export function outageUnresolved(situation: Watched): readonly Detection<LastOutage>[] {
+  const { conditions, judgement } = situation
+  const gap = gapOf(situation)
+  if (gap === undefined || gap === 'address' || (gap !== 'not_probed' && judgement.health !== undefined)) return []
+  const unknown = conditions.filter(({ holds, heldSince }) => holds === undefined && heldSince !== undefined)
+  return presentWith(outages.find((name) => unknown.some(({ condition }) => condition === name)))
+}
+
+/** Facts are missing that will come by themselves. */
+export function starting(situation: Watched): readonly Detection<'not_probed' | 'exporter' | 'brokers'>[] {
+  const gap = gapOf(situation)
+  if ((gap !== 'not_probed' && gap !== 'first_reading') || outageUnresolved(situation).length > 0) return []
+  if (gap === 'not_probed') return presentWith(gap)
+  return presentWith(situation.at.mono - situation.history.startedAt < justStartedMs ? 'exporter' : 'brokers')
+}
+
+export function accessRevoked({ history: { granted }, judgement: { access } }: Situation): readonly Detection[] {
+  return presentIf(granted.some((name) => (access[name] ?? 0) > 0))
+}
+
+export function overLimit({ sources }: Watched): readonly Detection<OverLimit>[] {
+  return presentWith(sources.get('topology')?.overLimit)
+}
+
+export function leadersUnprobed(situation: Watched): readonly Detection[] {
+  return presentIf(gapOf(situation) === 'address')
+}
+
+export function partitionsUnknown(situation: Watched): readonly Detection[] {
+  return presentIf(gapOf(situation) === 'stale')
+}
+
+export function blind({ view }: Situation): readonly Detection[] {
+  return [{ ...present, subject: { source: 'topology' }, holds: view.topology === undefined }]
+}
+
+/** The largest size at which bench/limits.ts requires whole scrapes, a known verdict and a kill shown in 2 s. */
+export const maxTimelyPartitions = 300_000
+
+/** The detail is the number of partitions. */
+export function tooLarge({ history }: Situation): readonly Detection<number>[] {
+  const partitions = history.topology?.partitions.leader.length ?? 0
+  return partitions > maxTimelyPartitions ? presentWith(partitions) : []
+}
+
+const runningBrokers = ({ judgement }: Situation): readonly number[] =>
+  [...judgement.brokers].flatMap(([id, { state }]) => (state === 'up' ? [id] : []))
+
+/**
+ * Why a stall would go unnoticed. Metadata alone does not prove that writes succeed. The canary does, for the brokers
+ * that it has verified.
+ */
+function writesGapOf(situation: Watched): 'disabled' | 'withheld' | 'unread' | undefined {
+  const { judgement, history, sources } = situation
+  const offsets = sources.get('offsets')
+  if (judgement.stalls !== undefined || history.topology === undefined) return undefined
+  // The first poll takes less time than the detection of a stall.
+  if (offsets !== undefined && offsets.up === undefined) return undefined
+  if (!isClusterSeen(situation) || gapOf(situation) !== undefined) return undefined
+  if (isVerifiedByCanary(situation)) return undefined
+  if (offsets === undefined) return 'disabled'
+  return areLogEndsWithheld(situation) ? 'withheld' : 'unread'
+}
+
+/** The canary writes to its own topic, so it cannot vouch for a partition that its leader refuses to report. */
+function isVerifiedByCanary(situation: Situation): boolean {
+  const running = runningBrokers(situation)
+  const { verified = [] } = situation.judgement.canary ?? {}
+  return running.length > 0 && running.every((id) => verified.includes(id)) && !omittedPartitions(situation)
+}
+
+/** The partitions that stay without offsets, although their leader reports those of others. */
+function omittedPartitions({ history: { stalls, topology }, judgement }: Situation): SomePartitions | undefined {
+  if (topology === undefined || judgement.unreadLeaders.length === 0) return undefined
+  const { layout, leader } = topology.partitions
+  const isUnread = new Uint8Array(leader.length)
+  for (const { row } of stalls.unread) isUnread[row] = 1
+  const reporting = new Set(leader.filter((_, row) => isUnread[row] === 0))
+  const leaders = new Set(judgement.unreadLeaders.filter((id) => reporting.has(id)))
+  const includes = (row: number): boolean => isUnread[row] === 1 && leaders.has(leader[row] ?? -1)
+  return leaders.size === 0 ? undefined : { layout, includes }
+}
+
+interface UnprovenWrites {
+  readonly areFewSilent: boolean
+  readonly omitted: SomePartitions | undefined
+}
+
+/** Offsets that the set-up has always hidden leave a stop "Not checked". Those that went away block it. */
+export function stallsUnwatched(situation: Watched): readonly Detection<'disabled' | 'withheld'>[] {
+  const gap = writesGapOf(situation)
+  if (gap === undefined || gap === 'unread') return []
+  const { refusal, lastSuccess } = situation.sources.get('offsets') ?? {}
+  return [{ holds: true, detail: gap, allowsStops: refusal === undefined || lastSuccess === undefined }]
+}
+
+/** If only a few leaders are silent, the exporter keeps up with the others, and the fault is in those brokers. */
+export function writesUnproven(situation: Watched): readonly Detection<UnprovenWrites>[] {
+  if (writesGapOf(situation) !== 'unread') return []
+  const brokers = situation.judgement.unreadLeaders
+  const areFewSilent = brokers.length > 0 && brokers.length < runningBrokers(situation).length / 2
+  return [{ holds: true, brokers, detail: { areFewSilent, omitted: omittedPartitions(situation) } }]
+}
+
+export interface SomePartitions extends Pick<Partitions, 'layout'> {
+  readonly includes: (row: number) => boolean
+}
+
+/** Whether a partition is under-replicated. Replicas that a reassignment is still adding do not count as missing. */
+function lacksReplicas({ partitions, reassignments }: PartitionVerdicts, row: number): boolean {
+  const isFull = listLength(partitions.isr, row) >= listLength(partitions.replicas, row)
+  return !isFull && countMissing(partitions, row, reassignments.adding.value) > 0
+}
+
+/**
+ * The under-replicated partitions whose min ISR is not known. Min ISR does not matter while the ISR is full. With
+ * `wereUnder`, only those that were under min ISR when it was last known.
+ */
+function undecided({ judgement: { health }, history }: Situation, wereUnder: boolean): SomePartitions | undefined {
+  const known = history.partitions
+  if (health === undefined || known === undefined || known.minIsr.complete) return undefined
+  const { partitions, minIsr } = known
+  const includes = (row: number): boolean =>
+    health.state[row] === states.fine &&
+    (!wereUnder || health.known[row] === states.underMinIsr) &&
+    lacksReplicas(known, row) &&
+    neededInSync(minIsr, partitions, row) === minIsrUnknown
+  return partitions.leader.some((_, row) => includes(row)) ? { layout: partitions.layout, includes } : undefined
+}
+
+export function probablyUnderMinIsr(situation: Situation): readonly Detection<SomePartitions>[] {
+  return presentWith(undecided(situation, true))
+}
+
+export function minIsrUnread(situation: Watched): readonly Detection<SomePartitions>[] {
+  const detail = undecided(situation, false)
+  if (detail === undefined || undecided(situation, true) !== undefined) return []
+  // A missing ACL and a disabled source are permanent, so `unknown` would hide every warning from the headline forever.
+  const isPermanent = (situation.view.configs?.value.deniedTopics.size ?? 0) > 0 || !situation.sources.has('configs')
+  return [{ holds: true, severity: isPermanent ? 'warning' : 'unknown', detail }]
+}
+
+/**
+ * The number of topics whose min ISR comes from the state file. That is `unknown` if one of them lacks replicas and its
+ * config can still be read.
+ */
+export function minIsrRestored({ view, history, judgement, sources }: Watched): readonly Detection<number>[] {
+  const known = history.partitions
+  const restored = known?.minIsr.restored?.byName
+  if (judgement.health === undefined || known?.minIsr.complete !== true || restored === undefined) return []
+  const refused = view.configs?.value.deniedTopics
+  const { topics, topicOf } = known.partitions.layout
+  const isAwaited = (topic: number, row: number): boolean => {
+    const name = topics[topic]?.name ?? ''
+    return lacksReplicas(known, row) && restored.has(name) && refused?.has(name) !== true
+  }
+  const severity = sources.has('configs') && topicOf.some(isAwaited) ? 'unknown' : 'note'
+  return [{ holds: true, severity, detail: restored.size }]
+}
+
+export type UnprovenQuorum = Extract<QuorumProof, { state: 'unknown' }>
+
+function unprovenQuorums(situation: Situation): readonly UnprovenQuorum[] {
+  if (!isClusterSeen(situation) || zookeeperSilent(situation).length > 0) return []
+  return quorumProofs(situation).filter((proof) => proof.state === 'unknown')
+}
+
+export function quorumSuspect(situation: Situation): readonly Detection<UnprovenQuorum>[] {
+  return unprovenQuorums(situation)
+    .filter(({ isSuspect }) => isSuspect)
+    .flatMap(presentWith)
+}
+
+/** Leaves out the cause `no_fetch_times`, which is `voters_unconfirmed`. */
+export function quorumUnwatched(situation: Situation): readonly Detection<UnprovenQuorum>[] {
+  if (isFirstReading(situation)) return []
+  return unprovenQuorums(situation)
+    .filter(({ isSuspect, flag, cause }) => !isSuspect && flag !== undefined && cause !== 'no_fetch_times')
+    .flatMap(presentWith)
+}
+
+interface SilentZookeeper {
+  readonly addresses: readonly string[]
+  readonly isAnyAnswering: boolean
+  /** A broker has recently read from ZooKeeper, so the fault is probably in the exporter's addresses or network. */
+  readonly isProvenByBrokers: boolean
+  /** Servers that have served the exporter now close its connections. A broker that restarts needs a new one too. */
+  readonly closesConnections: boolean
+}
+
+/** No configured ZooKeeper server serves the exporter: they are down or full, or the addresses are wrong. */
+export function zookeeperSilent(situation: Situation): readonly Detection<SilentZookeeper>[] {
+  const { view, judgement } = situation
+  const ensemble = view.zookeeper?.value
+  const isKnown = judgement.quorums.get('zookeeper')?.available !== undefined
+  if (ensemble === undefined || isKnown || isFirstReading(situation) || !decidesFailover(situation, 'zookeeper'))
+    return []
+  const { addresses, servers, whyUnknown } = ensemble
+  const isSilent = (address: string): boolean => servers.get(address)?.failure !== undefined
+  const isLost = (address: string): boolean =>
+    isSilent(address) || whyUnknown?.has(address) === true || servers.get(address)?.state === 'not_serving'
+  if (addresses.length === 0 || !addresses.every(isLost)) return []
+  // The finding about the certificate has the cause and the fix.
+  const isOfCertificate = (address: string): boolean =>
+    isLockedOut(situation, 'zookeeper', address) || rejectingTheExporter(situation).some(({ id }) => id === address)
+  if (addresses.every(isOfCertificate)) return []
+  const isProvenByBrokers = quorumProofs(situation).some(
+    ({ kind, state }) => kind === 'zookeeper' && state === 'proven',
+  )
+  const answered = situation.history.quorums.zookeeper?.voters.answered
+  const closesConnections = addresses.some(
+    (address) => answered?.has(address) === true && servers.get(address)?.failure?.reason === 'closed',
+  )
+  const detail = { addresses, isAnyAnswering: !addresses.every(isSilent), isProvenByBrokers, closesConnections }
+  // Otherwise only the quorum is in question, which the premise `failover` judges.
+  return [{ holds: true, detail, allowsStops: !closesConnections }]
+}

@@ -1,0 +1,319 @@
+/**
+ * The ledger: every period in which partitions took no writes or no reads, and in which groups were stalled. Only this
+ * file dates such a period. The counters, the failover records and the incidents all read their durations from here.
+ *
+ * The ledger has a clock of its own. It follows the monotonic clock, and stands still while nothing is observed.
+ */
+import { offsetsTopic } from '../../../model/facts/groups.ts'
+import { emptyHistogram, observe, type Histogram } from '../../../model/helpers/histogram.ts'
+import { lacksCredentials } from '../../../model/facts/liveness.ts'
+import { sources } from '../../../model/sources.ts'
+import { truncate } from '../../../model/text/text.ts'
+import { mapRows, topicsByName, type Layout } from '../../../model/facts/topology.ts'
+import { isMetadataCurrent } from '../failovers/recovery-proofs.ts'
+import { leavesWithinMs } from '../failovers/server-loss.ts'
+import { silentSinceOf } from '../failovers/servers.ts'
+import type { StalledGroup } from '../../subjects/groups/stalled-groups.ts'
+import { isUnusable, isUnwritable, type PartitionHealth } from '../../subjects/partitions/health.ts'
+import type { Situation } from '../../situation.ts'
+import { book, emptyAccount, partitionMsOf, type Account, type Periods } from './account.ts'
+import { maxIsrDelayMs, nextLateIsr, type LateIsr } from './late-isr.ts'
+import { nextUnwritten, nothingUnwritten, type Unwritten } from './unwritten-records.ts'
+
+/** Times are ms on the ledger's clock. */
+export interface Ledger {
+  readonly now: number
+  /** Whether the partitions' availability is known. If not, the clock stands still and nothing is booked. */
+  readonly isKnown: boolean
+  /** The end of the last time in which nothing was observed. No period is backdated beyond it. */
+  readonly observedFrom: number
+  /** When the process continued after a pause (`mono` ms), until the partitions' availability is known again. */
+  readonly resumedAt: number | undefined
+  /**
+   * No open period will turn out to have ended before this time. A counter cannot take anything back, so the counters
+   * include the open periods only up to here.
+   */
+  readonly settledUntil: number
+
+  /** The verdicts of the last booking. */
+  readonly booked: { readonly health: PartitionHealth; readonly down: ReadonlySet<number> } | undefined
+  /** Partitions that take no writes with acks=all, for any reason. */
+  readonly unwritable: Account
+  /** Partitions without a leader that answers. */
+  readonly unavailable: Account
+  /** undefined: unknown. */
+  readonly groups: (Periods & { readonly stalled: readonly StalledGroup[] }) | undefined
+  /** A broker was down during the open period without writes. */
+  readonly hasLostBroker: boolean
+  readonly lateIsr: LateIsr | undefined
+
+  /** Topic -> the sum of its closed periods without writes. */
+  readonly closedMs: ReadonlyMap<string, number>
+  /** Since when (`mono` ms) the metadata has lacked a topic of `closedMs`. */
+  readonly unlistedSince: ReadonlyMap<string, number>
+  /** The settled partition-seconds. */
+  readonly partitionSeconds: { readonly unwritable: number; readonly unavailable: number }
+  /** The length in seconds of each closed period in which a partition was unavailable. */
+  readonly unavailableFor: Histogram
+  readonly unwritten: Unwritten
+}
+
+export const emptyLedger: Ledger = {
+  now: 0,
+  isKnown: false,
+  observedFrom: 0,
+  resumedAt: undefined,
+  settledUntil: 0,
+  booked: undefined,
+  unwritable: emptyAccount,
+  unavailable: emptyAccount,
+  groups: undefined,
+  hasLostBroker: false,
+  lateIsr: undefined,
+  closedMs: new Map(),
+  unlistedSince: new Map(),
+  partitionSeconds: { unwritable: 0, unavailable: 0 },
+  unavailableFor: emptyHistogram([1, 2.5, 5, 10, 20, 30, 60, 120, 300, 600, 1_800]),
+  unwritten: nothingUnwritten,
+}
+
+type Moment = Omit<Situation, 'conditions'>
+
+/** The exporter judges at least this often. A longer gap means that it was paused and observed nothing. */
+export const maxJudgementGapMs = 5_000
+/** No fault is detected later than this after its first sign. */
+export const maxBackdatingMs = 30_000
+/** A fault that has lasted this long is the state of the cluster, and no part of the next failure. */
+export const chronicMs = 3_600_000
+
+/** The time between two judgements, or 0 if the exporter was paused in between. */
+export function passedMs(last: Pick<Moment, 'at'>, now: Pick<Moment, 'at'>): number {
+  const ms = now.at.mono - last.at.mono
+  return ms <= maxJudgementGapMs ? ms : 0
+}
+
+/** For how long at least one partition of a topic has taken no writes in total. The value never decreases. */
+export function unwritableSecondsOf({ closedMs, unwritable, settledUntil }: Ledger, topic: string): number {
+  const openMs = Math.max(0, settledUntil - (unwritable.open.get(topic)?.from ?? settledUntil))
+  return ((closedMs.get(topic) ?? 0) + openMs) / 1_000
+}
+
+/** Assumes that the state at `last` held until `current`. Scans the partitions only after a change. */
+export function nextLedger(before: Ledger, last: Moment, current: Moment): Ledger {
+  const advanced = advance(before, last, current)
+  const ledger = settle(advanced.isKnown ? withBookings(advanced, last, current) : advanced, current)
+  const topics = {
+    affectedBefore: before.unwritable.open,
+    affected: ledger.unwritable.open,
+    secondsOf: (topic: string) => unwritableSecondsOf(ledger, topic),
+  }
+  return { ...ledger, unwritten: nextUnwritten(before.unwritten, topics, last, current) }
+}
+
+function advance(before: Ledger, last: Moment, current: Moment): Ledger {
+  const wasPaused = current.at.mono - last.at.mono > maxJudgementGapMs
+  const resumedAt = wasPaused && before.booked !== undefined ? current.at.mono : before.resumedAt
+  const { judgement, history } = current
+  // Metadata from before a pause may show a fault that is over.
+  const isOutdated =
+    resumedAt !== undefined && judgement.reachable !== false && (history.topologyAt?.last ?? -Infinity) < resumedAt
+  const isKnown = !isOutdated && isAvailabilityKnown(current)
+  const isContinuous = before.isKnown && !wasPaused
+  const now = before.now + (isContinuous ? current.at.mono - last.at.mono : 0)
+  return {
+    ...before,
+    now,
+    isKnown,
+    resumedAt: isKnown ? undefined : resumedAt,
+    observedFrom: isContinuous ? before.observedFrom : now,
+    settledUntil: isContinuous ? before.settledUntil : now,
+  }
+}
+
+/**
+ * Availability normally needs fresh metadata. There are two exceptions: no broker responds, or a broker has just come
+ * back and new metadata is on its way.
+ */
+function isAvailabilityKnown({ at, view, history, judgement }: Moment): boolean {
+  if (view.liveness === undefined || judgement.health === undefined) return false
+  const isChanging = at.mono - history.changedAt.liveness <= sources.topology.pace.maxAgeMs
+  return view.topology !== undefined || judgement.reachable === false || isChanging
+}
+
+function withBookings(ledger: Ledger, last: Moment, current: Moment): Ledger {
+  const { health, brokers } = current.judgement
+  if (health === undefined || health === ledger.booked?.health) return withGroups(ledger, current)
+  const down = new Set([...brokers].flatMap(([id, { state }]) => (state === 'down' ? [id] : [])))
+  const lost = [...down].filter((id) => ledger.booked?.down.has(id) !== true)
+  const lostTimes = lost.map((id) => silentSinceOf(current, id) ?? current.history.changedAt.liveness)
+  if (isMetadataBehind(ledger, health, lostTimes, current)) return ledger
+  if (lost.length === 0 && areProbesBehind(ledger, health, current)) return ledger
+  // Probes take time to fail, so a fault that shows together with a broker's loss began with that loss.
+  const lostAgoMs = current.at.mono - Math.min(current.at.mono, ...lostTimes)
+  const booked = withPartitions(ledger, health, { lostAgoMs, last, current })
+  const hasLostBroker = booked.unwritable.count > 0 && (ledger.hasLostBroker || down.size > 0)
+  const groupsEndedAt = booked.unwritable.closed.get(offsetsTopic)
+  return withGroups({ ...booked, booked: { health, down }, hasLostBroker }, current, lostAgoMs, groupsEndedAt)
+}
+
+/**
+ * The probes notice that a broker has gone or come back before the metadata does. The booking then waits for new
+ * metadata, and loses nothing by that, because the periods are backdated.
+ * - A broker that stops cleanly has handed over its partitions, but the old metadata still lists it as their leader.
+ * - A broker that is back may no longer lead the partitions that the old metadata gives it.
+ */
+function isMetadataBehind(
+  { booked }: Ledger,
+  health: PartitionHealth,
+  lostTimes: readonly number[],
+  { at, history, judgement }: Moment,
+): boolean {
+  // No metadata is on its way while every broker rejects the exporter.
+  if (booked === undefined || lacksCredentials(history.liveness)) return false
+  const readAt = history.topologyAt?.last ?? -Infinity
+  const mayBeCleanStop = lostTimes.some((lostAt) => readAt < lostAt && at.mono - lostAt < leavesWithinMs)
+  if (mayBeCleanStop && judgement.reachable === true) return true
+  const unavailableIn = ({ leaderless, unreachableLeader }: PartitionHealth): number => leaderless + unreachableLeader
+  return !isMetadataCurrent({ history }) && unavailableIn(health) < unavailableIn(booked.health)
+}
+
+/** A broker that is down is probed again within this time. */
+const nextProbeMs = 1_000
+
+/** The reverse: the metadata names a returning broker as leader before a probe has found its port open. */
+function areProbesBehind({ booked, unwritable }: Ledger, health: PartitionHealth, { at }: Moment): boolean {
+  if (booked === undefined || booked.down.size === 0 || unwritable.count > 0) return false
+  if (health.unreachableLeader === 0 || health.leaderless > 0) return false
+  const isJustElected = (since: number, row: number): boolean =>
+    isUnusable(health.state[row]) && Math.abs(at.wall - since) < nextProbeMs
+  return health.unwritableSince.every((since, row) => !isUnwritable(health, row) || isJustElected(since, row))
+}
+
+interface Change {
+  readonly lostAgoMs: number
+  readonly last: Moment
+  readonly current: Moment
+}
+
+function withPartitions(ledger: Ledger, health: PartitionHealth, { lostAgoMs, last, current }: Change): Ledger {
+  const { now, lateIsr } = ledger
+  const { layout } = health
+  const healthBefore = ledger.booked?.health
+  const common = {
+    at: now,
+    wallMs: current.at.wall,
+    earliest: Math.max(ledger.observedFrom, now - maxBackdatingMs),
+    layout,
+    rowsBefore: healthBefore && healthBefore.layout !== layout ? mapRows(healthBefore.layout, layout) : undefined,
+    canaryTopic: current.view.canaryTopic,
+  }
+  const backdated = (since = current.at.wall): number => now - Math.max(current.at.wall - since, lostAgoMs)
+  const recoveredAt = recoveryTime(ledger, last, current)
+  const unwritable = book(ledger.unwritable, {
+    ...common,
+    isAffected: (row) => isUnwritable(health, row),
+    startOf: (row, rowBefore) => {
+      const wasConfiguredSo = !Number.isNaN(healthBefore?.unwritableSince[rowBefore] ?? Number.NaN)
+      return backdated(wasConfiguredSo ? undefined : health.unwritableSince[row])
+    },
+    endOf: (rowBefore) => {
+      const caughtUpAt = lateIsr?.caughtUpAt[rowBefore] ?? Number.NaN
+      const end = Number.isNaN(caughtUpAt) ? recoveredAt : Math.max(caughtUpAt, now - maxIsrDelayMs)
+      return Math.max(end, ledger.settledUntil)
+    },
+  })
+  const hadAllLeaders = ledger.unavailable.count === 0
+  const hasAllLeaders = health.leaderless + health.unreachableLeader + health.unjudged === 0
+  const unavailable =
+    hadAllLeaders && hasAllLeaders
+      ? { account: ledger.unavailable, partitionLengths: [] }
+      : book(ledger.unavailable, {
+          ...common,
+          isAffected: (row) => isUnusable(health.known[row]) && isUnwritable(health, row),
+          startOf: (row) => Math.max(backdated(health.unusableSince[row]), unwritable.account.from?.[row] ?? now),
+          endOf: () => now,
+        })
+  const finished = unavailable.partitionLengths.map((ms) => ms / 1_000)
+  const next = {
+    ...ledger,
+    unwritable: unwritable.account,
+    unavailable: unavailable.account,
+    closedMs: withLengths(ledger.closedMs, unwritable.topicLengths, layout),
+    unavailableFor: finished.length === 0 ? ledger.unavailableFor : observe(ledger.unavailableFor, finished),
+  }
+  return healthBefore?.layout === layout ? next : withoutDeletedTopics(next, layout, current.at.mono)
+}
+
+/**
+ * A stall ends at some time between two polls of the offsets. If it also began with a poll, the two delays cancel out.
+ * After a broker's loss the start is exact, so the end is put halfway between the polls.
+ */
+function recoveryTime({ now, hasLostBroker, unwritable }: Ledger, last: Moment, current: Moment): number {
+  const polledAt = last.view.offsets?.at.mono
+  const isByOffsets = polledAt !== undefined && (current.view.offsets?.at.mono ?? polledAt) !== polledAt
+  return hasLostBroker && isByOffsets ? Math.max(now - (current.at.mono - polledAt) / 2, unwritable.bookedAt) : now
+}
+
+const maxTopics = 200_000
+
+/** Keeps the totals of topics that the metadata lacks, because it may be incomplete and a counter must never decrease. */
+function withLengths(totals: Ledger['closedMs'], lengths: Ledger['closedMs'], layout: Layout): Ledger['closedMs'] {
+  if (lengths.size === 0) return totals
+  const next = new Map(totals)
+  for (const [name, ms] of lengths) next.set(name, (next.get(name) ?? 0) + ms)
+  for (const name of next.keys()) {
+    if (next.size <= maxTopics) break
+    if (!topicsByName(layout).has(name)) next.delete(name)
+  }
+  return next
+}
+
+/** A topic that the metadata has lacked for this long was deleted. If it returns, its counter is a new series. */
+const deletedAfterMs = 86_400_000
+
+function withoutDeletedTopics(ledger: Ledger, layout: Layout, mono: number): Ledger {
+  const unlistedSince = new Map<string, number>()
+  let remaining: Map<string, number> | undefined
+  for (const name of ledger.closedMs.keys()) {
+    if (topicsByName(layout).has(name)) continue
+    const since = ledger.unlistedSince.get(name) ?? mono
+    if (mono - since < deletedAfterMs) unlistedSince.set(name, since)
+    else (remaining ??= new Map(ledger.closedMs)).delete(name)
+  }
+  return { ...ledger, closedMs: remaining ?? ledger.closedMs, unlistedSince }
+}
+
+/** `endedAt`: when `__consumer_offsets` took writes again (Unix ms), if that has just been booked. */
+function withGroups(ledger: Ledger, { at, judgement }: Moment, lostAgoMs = 0, endedAt = at.wall): Ledger {
+  const { stalledGroups: stalled } = judgement
+  const { groups: before } = ledger
+  if (stalled === before?.stalled) return ledger
+  if (stalled === undefined) return { ...ledger, groups: undefined }
+  const open = new Map(
+    stalled.map(({ id, since }) => {
+      const period = { since: Math.min(since, at.wall - lostAgoMs), partitions: 0, isInternal: false }
+      return [truncate(id), before?.open.get(truncate(id)) ?? period]
+    }),
+  )
+  const ended = [...(before?.open.keys() ?? [])].filter((id) => !open.has(id))
+  return { ...ledger, groups: { stalled, open, closed: new Map(ended.map((id) => [id, endedAt])) } }
+}
+
+/** Advances `settledUntil` as far as no later fact can date the end of a period before it, and the counters with it. */
+function settle(ledger: Ledger, current: Moment): Ledger {
+  const { now, booked, partitionSeconds } = ledger
+  const { at, view, judgement } = current
+  const lateIsr = nextLateIsr(ledger.lateIsr, booked?.health, current, now)
+  const mayHaveCaughtUpAt = Math.max(lateIsr?.firstCaughtUpAt ?? now, now - maxIsrDelayMs)
+  const isStalled = ledger.hasLostBroker && (judgement.stalls?.rows.length ?? 0) > 0
+  const mayHaveResumedAt = isStalled ? now - (at.mono - (view.offsets?.at.mono ?? at.mono)) : now
+  const settledUntil = Math.max(ledger.settledUntil, Math.min(now, mayHaveCaughtUpAt, mayHaveResumedAt))
+  const secondsOf = (kind: keyof typeof partitionSeconds, until: number): number =>
+    Math.max(partitionSeconds[kind], partitionMsOf(ledger[kind], until) / 1_000)
+  return {
+    ...ledger,
+    lateIsr,
+    settledUntil,
+    partitionSeconds: { unwritable: secondsOf('unwritable', settledUntil), unavailable: secondsOf('unavailable', now) },
+  }
+}

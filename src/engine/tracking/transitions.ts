@@ -1,0 +1,124 @@
+/** Compares two consecutive situations, and reports what the newer one has learned. */
+import { addressText } from '../../model/helpers/address.ts'
+import { probeResponsesOf, type TargetState } from '../../model/facts/liveness.ts'
+import type { LogEvent } from '../../model/facts/log-event.ts'
+import type { LogFile } from '../../model/facts/logs.ts'
+import type { Failure } from '../../model/helpers/result.ts'
+import { isNonBrokerSession, type SessionHistory } from '../subjects/brokers/sessions.ts'
+import { isRebuilt, isReplaced } from '../subjects/data-loss/rebuilt-cluster.ts'
+import type { Situation } from '../situation.ts'
+
+/** The first response of a broker after none had responded. undefined if nothing has changed in that respect. */
+export function firstResponse(
+  before: Situation,
+  after: Situation,
+): { readonly clusterId: string | undefined } | undefined {
+  if (probeResponsesOf(before.history.liveness).size > 0) return undefined
+  const [response] = probeResponsesOf(after.history.liveness).values()
+  return response && { clusterId: response.clusterId }
+}
+
+export interface ProbeChange {
+  readonly address: string
+  /** undefined for a bootstrap server that is not known to be a broker. */
+  readonly broker: number | undefined
+  /** undefined if the address responds. */
+  readonly failure: Failure | undefined
+}
+
+/**
+ * The addresses whose probe has a new outcome. A bootstrap server responds before the metadata is read, so it is
+ * reported a second time once its broker id is known.
+ */
+export function changedProbes(before: Situation, after: Situation): readonly ProbeChange[] {
+  const known = before.history.liveness?.targets
+  const [idsBefore, ids] = [brokersByAddress(before), brokersByAddress(after)]
+  return [...(after.history.liveness?.targets ?? [])].flatMap(([address, target]) => {
+    const previous = known?.get(address)
+    const broker = ids.get(address)
+    const isIdentified = target.up && broker !== undefined && !idsBefore.has(address)
+    if (previous !== undefined && outcomeOf(previous) === outcomeOf(target) && !isIdentified) return []
+    return [{ address, broker, failure: target.up ? undefined : target.failure }]
+  })
+}
+
+export function wasProbed({ history }: Situation, address: string): boolean {
+  return history.liveness?.targets.has(address) === true
+}
+
+function outcomeOf(target: TargetState): string {
+  return target.up ? 'up' : target.failure.reason
+}
+
+function brokersByAddress({ view }: Situation): ReadonlyMap<string, number> {
+  return new Map(
+    [...view.knownBrokers].flatMap(([id, { address }]) => (address ? [[addressText(address), id] as const] : [])),
+  )
+}
+
+/** The members of the cluster according to one metadata response. */
+export interface Listing {
+  readonly clusterId: string | undefined
+  /** The cluster has just started without its earlier metadata. */
+  readonly isRebuilt: boolean
+  /** The brokers that are registered or have replicas. */
+  readonly brokers: readonly number[]
+  /** Without the internal topics. */
+  readonly topics: readonly string[]
+  /** Topics that were requested by name, and that the ACLs hide. */
+  readonly deniedTopics: readonly string[]
+}
+
+/** undefined unless metadata has just been read. */
+export function newListing(before: Situation, after: Situation): Listing | undefined {
+  const { topology, knownBrokers } = after.view
+  if (topology === undefined || topology === before.view.topology) return undefined
+  const { clusterId, partitions, deniedTopics } = topology.value
+  // The known brokers include brokers that left recently, so take only those in the latest metadata.
+  const lastListedAt = Math.max(...[...knownBrokers.values()].map((broker) => broker.lastListedAt))
+  return {
+    clusterId,
+    isRebuilt: isRebuilt(before.history, topology.value, before.view.canaryTopic),
+    brokers: [...knownBrokers].flatMap(([id, broker]) => (broker.lastListedAt === lastListedAt ? [id] : [])),
+    topics: partitions.layout.topics.flatMap(({ name, internal }) => (internal ? [] : [name])),
+    deniedTopics,
+  }
+}
+
+/** Whether new metadata shows another cluster, and it is not known what became of the records. */
+export function isUncheckedReplacement({ history }: Situation, after: Situation): boolean {
+  const { topology, topologyAt } = after.history
+  if (topology === undefined || topologyAt?.last === history.topologyAt?.last) return false
+  return isReplaced(history, topology) && !isRebuilt(history, topology, after.view.canaryTopic)
+}
+
+/** The ZooKeeper sessions of brokers that have just expired or been closed. */
+export function newSessionEnds(before: Situation, after: Situation): SessionHistory['ends']['newest'] {
+  const [known, newest] = [before.history.sessions.ends.newest, after.history.sessions.ends.newest]
+  if (newest === known) return []
+  const seen = new Set(known)
+  return newest.filter((end) => !seen.has(end))
+}
+
+export interface LogNews {
+  /** All followed files. */
+  readonly files: readonly LogFile[]
+  readonly truncated: readonly LogFile[]
+  /** Without the expired ZooKeeper sessions of clients that are not brokers. */
+  readonly events: readonly LogEvent[]
+}
+
+/** undefined unless the followed logs have just been polled with a new result. */
+export function logNews(before: Situation, after: Situation): LogNews | undefined {
+  const logs = after.view.logs?.value
+  if (logs === undefined || logs === before.view.logs?.value) return undefined
+  const { files, newest, totalEvents } = logs
+  const known = before.history.logs
+  const truncationsBefore = new Map(known?.files.map(({ path, truncations }) => [path, truncations]))
+  const fresh = newest.slice(Math.max(0, newest.length - (totalEvents - (known?.totalEvents ?? 0))))
+  return {
+    files,
+    truncated: files.filter(({ path, truncations }) => truncations > (truncationsBefore.get(path) ?? 0)),
+    events: fresh.filter((event) => !isNonBrokerSession(event, after.history.sessions)),
+  }
+}

@@ -1,0 +1,20 @@
+/**
+ * A connection that failed only because the broker limits the rate of new connections, as Amazon MSK does with IAM.
+ * That is neither a broker failure nor a problem with the credentials.
+ */
+import { failed, type Failure, type Result } from '../helpers/result.ts'
+
+interface ThrottledFailure extends Failure {
+  readonly isThrottled: true
+}
+
+/** Sets `isExporterSide`, so that the broker's state becomes unknown instead of down. */
+export function throttled(cause: string): Result<never> {
+  const { failure: plain } = failed('auth', `the broker limits the rate of new connections: ${cause}`)
+  const failure: ThrottledFailure = { ...plain, isExporterSide: true, isThrottled: true }
+  return { ok: false, failure }
+}
+
+export function isThrottled(failure: Failure): boolean {
+  return 'isThrottled' in failure
+}

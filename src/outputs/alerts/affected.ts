@@ -1,0 +1,103 @@
+/** Names the clients that the cluster's faults affect now, whether or not an alert fires for those faults yet. */
+import { offsetsTopic } from '../../model/facts/groups.ts'
+import { brokers, fullList, nameText } from '../../model/text/text.ts'
+import type { State } from '../../engine/store.ts'
+import type { TypedFinding } from '../../answers/status/finding.ts'
+import { marginSuffix } from '../../answers/status/margin-text.ts'
+import { affectedRows, faultsOf, shownFaults } from '../../engine/tracking/faults/faults.ts'
+import type { FaultKind } from '../../engine/tracking/faults/kinds.ts'
+import { canaryRows } from '../../engine/subjects/partitions/table.ts'
+
+const maxNamed = 3
+const notKnown = 'not known whether all clients are served'
+const withoutReads: readonly FaultKind[] = ['leaderless', 'unreachable_leader']
+const withoutWrites: readonly FaultKind[] = ['under_min_isr', 'unreachable_isr', 'writes_stalled']
+/** Warnings beside which some writes may fail. */
+const doubts: readonly TypedFinding['kind'][] = ['min_isr_unread', 'internal_topic_unusable']
+
+/**
+ * What follows "Affected:". Empty if no client is, or if only a finding's own text can say who is. It is never good
+ * news: Alertmanager prints it beside the texts of other alerts, which can be minutes younger or older.
+ */
+export function affectedText(state: State, findings: readonly TypedFinding[]): string {
+  const harm = [...lostText(state), unavailableText(state, findings) ?? ''].filter((text) => text !== '')
+  if (harm.length > 0) return `${harm.join('; ')}.`
+  const hasNoMargin = faultsOf(state, ['no_broker_margin']).some(({ holds }) => holds === true)
+  return hasNoMargin && isUnaffected(state, findings) ? `redundancy.${marginSuffix(state)}` : ''
+}
+
+/** The good news, for a message that is of one moment. Empty unless all clients are known to be served. */
+export function unaffectedText(state: State, findings: readonly TypedFinding[]): string {
+  return isUnaffected(state, findings) ? `no partition is unavailable.${marginSuffix(state)}` : ''
+}
+
+function isUnaffected(state: State, findings: readonly TypedFinding[]): boolean {
+  const isInDoubt = findings.some(({ kind, severity }) => severity === 'critical' || doubts.includes(kind))
+  // A group's diagnosis rests on these counts, whether or not the status has a finding for them.
+  const { waiting = 0, leaderless = 0, unreachableLeader = 0 } = state.judgement.health ?? {}
+  if (waiting + leaderless + unreachableLeader > 0) return false
+  return !isInDoubt && lostText(state).length === 0 && unavailableText(state, findings) === undefined
+}
+
+function lostText(state: State): readonly string[] {
+  const truncated = new Set(shownFaults(state, ['records_truncated']).map(({ detail }) => detail.topic))
+  return named('consumers of', [...truncated]).map((consumers) => `${consumers} (lost records)`)
+}
+
+/** undefined if no client is seen to be affected. */
+function unavailableText(state: State, findings: readonly TypedFinding[]): string | undefined {
+  const { reachable, health, stalledGroups = [], minIsrRaised, unreadable = 0 } = state.judgement
+  const severityOf = (kind: FaultKind) => findings.find((finding) => finding.kind === kind)?.severity
+  if (severityOf('cluster_unreachable') === 'critical') return 'all clients, unless only the exporter is cut off'
+  if (reachable !== true || health === undefined) return notKnown
+  const isShown = (kind: FaultKind): boolean => severityOf(kind) !== undefined
+  const offline = topicsIn(state, withoutReads.filter(isShown))
+  const unwritable = new Set([...topicsIn(state, withoutWrites.filter(isShown)), ...minIsrRaised.keys()])
+  const [all, producers] = [offline, unwritable].map((topics) =>
+    [...topics].filter((topic) => !coordinated.has(topic) && (topics === offline || !offline.has(topic))),
+  )
+  const groups = stalledGroups.map(({ id }) => id)
+  const others = [...coordinated].filter(
+    ([topic]) => (offline.has(topic) || unwritable.has(topic)) && (topic !== offsetsTopic || groups.length === 0),
+  )
+  const closed = shownFaults(state, ['no_new_connections']).flatMap((fault) => fault.brokers)
+  // Such a broker still serves its last metadata, in which it leads partitions.
+  const dropped = shownFaults(state, ['broker_unregistered']).flatMap((fault) => fault.brokers)
+  const clients = [
+    ...named('producers and consumers of', all),
+    ...named('acks=all producers of', producers),
+    ...(unreadable > 0 && (producers?.length ?? 0) > 0 ? ['consumers of the blocked records'] : []),
+    ...named(groups.length === 1 ? 'consumer group' : 'consumer groups', groups),
+    ...others.map(([, users]) => users),
+    ...(closed.length === 0 ? [] : [`clients that open a connection to ${brokers(closed)}`]),
+    ...(dropped.length === 0 ? [] : [`clients that get their metadata from ${brokers(dropped)}`]),
+  ]
+  if (clients.length > 0) return clients.join('; ')
+  return findings.some(({ severity }) => severity === 'unknown') || isShown('cannot_connect') ? notKnown : undefined
+}
+
+/** The internal topics, with the clients that depend on them. */
+const coordinated: ReadonlyMap<string, string> = new Map([
+  [offsetsTopic, 'offset commits'],
+  ['__transaction_state', 'transactional producers'],
+  ['__share_group_state', 'share groups'],
+])
+
+function topicsIn(state: State, kinds: readonly FaultKind[]): ReadonlySet<string> {
+  const layout = state.judgement.health?.layout
+  const tests = kinds.flatMap((kind) => affectedRows(state, kind) ?? [])
+  const topics = new Set<string>()
+  if (layout === undefined || tests.length === 0) return topics
+  const isCanary = canaryRows(state)
+  for (let row = 0; row < layout.partition.length; row++) {
+    if (tests.some((matches) => matches(row)) && !isCanary(row))
+      topics.add(layout.topics[layout.topicOf[row] ?? -1]?.name ?? '')
+  }
+  return topics
+}
+
+function named(what: string, names: readonly string[] = []): readonly string[] {
+  const shown = names.slice(0, maxNamed).map((name) => nameText(name, 40))
+  const more = names.length > maxNamed ? [`${names.length - maxNamed} more`] : []
+  return names.length === 0 ? [] : [`${what} ${fullList([...shown, ...more])}`]
+}

@@ -1,0 +1,65 @@
+/**
+ * An alert in about 60 words, for a pager or a chat: its own sentences, and the cluster's first steps. Alertmanager's
+ * templates print the former for each alert, and the latter once.
+ */
+import { cautionsOfAlert, cautionsOfAlerts } from '../../answers/advice/alert-cautions.ts'
+import { steadyAdviceOf } from '../../answers/advice/full-advice.ts'
+import { downBrokers } from '../../answers/advice/recovery.ts'
+import { textOf, withoutReason, type Caution } from '../../answers/advice/sentences.ts'
+import type { Alert } from '../../engine/tracking/alert-lifecycle/alerts.ts'
+import { memoize } from '../../model/helpers/memoize.ts'
+import { truncate } from '../../model/text/text.ts'
+import type { State } from '../../engine/store.ts'
+import { alertRules } from '../../engine/tracking/faults/alerts.ts'
+import { isFixedByNextSteps, type AlertText } from './alert-text.ts'
+import { chatSafe } from './chat-safe.ts'
+
+/** By annotation. An empty one is absent. */
+export interface Brief {
+  /** The alert's own sentences, with the advice that applies only to it. */
+  readonly problem: string
+  /** The same for all alerts of a severity that the cluster's steps fix. */
+  readonly first_steps: string
+  /** Set if the fault is over. The alert fires a little longer so that it does not flap, but a message should not list it. */
+  readonly ended: 'true' | ''
+}
+
+/** About 35 words. The first step and the cautions are given even if they are longer. */
+const maxStepsLength = 220
+
+/** PagerDuty shows 1,024 characters, and must not cut the cautions that follow the problem. */
+const maxProblemLength = 300
+
+/** Such a caution does not guard a step on a server, so it stays with the alert about the consumers. */
+const isAboutConsumers = ({ scope }: Caution): boolean => scope === 'consumers'
+
+const firstStepsOf = memoize((state: State): string => {
+  const pointer = 'The status page has more steps.'
+  const cautions = cautionsOfAlerts(state).filter((each) => !isAboutConsumers(each))
+  const steps = steadyAdviceOf(state, { maxLength: maxStepsLength, omitsReasons: true, cautions, pointer })
+  return steps && `To do: ${steps}`
+})
+
+/** A page is about partitions or the quorum. The alerts about the brokers behind it go to the chat. */
+function downBrokersText(state: State): string {
+  const { reachable, brokers } = state.judgement
+  const down = downBrokers(state).length
+  if (reachable !== true || down === 0) return ''
+  return `${down} of ${brokers.size} brokers ${down === 1 ? 'does' : 'do'} not answer.`
+}
+
+const joined = (...texts: readonly string[]): string => texts.filter((text) => text !== '').join(' ')
+
+export function briefOf({ name, holds }: Alert, { text, advice }: AlertText, state: State): Brief {
+  const steps = holds === true && isFixedByNextSteps(name) ? firstStepsOf(state) : ''
+  if (steps === '')
+    return { problem: chatSafe(joined(text, advice)), first_steps: '', ended: holds === false ? 'true' : '' }
+
+  const cautions = cautionsOfAlert(state, name).filter(isAboutConsumers).map(withoutReason)
+  const cause = alertRules[name].severity === 'critical' ? downBrokersText(state) : ''
+  return {
+    problem: chatSafe(joined(truncate(text, maxProblemLength), advice, textOf(cautions))),
+    first_steps: chatSafe(joined(cause, steps)),
+    ended: '',
+  }
+}

@@ -1,0 +1,99 @@
+/** Where a fault is and how large it is, for the alerts whose first sentence would not say so. A pager may show no more. */
+import { downBrokers } from '../../answers/advice/recovery.ts'
+import type { Labels } from '../../engine/tracking/alert-lifecycle/conditions.ts'
+import { exitCauseText } from '../../answers/incidents/exit-cause-text.ts'
+import type { FailureReason } from '../../model/helpers/result.ts'
+import { brokers, count } from '../../model/text/text.ts'
+import { partitionsIn } from '../../answers/status/problem-text.ts'
+import type { AlertName, AlertSubject } from '../../engine/tracking/faults/alerts.ts'
+import { health } from '../../engine/subjects/partitions/health.ts'
+import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
+import { downReasonOf, type Situation } from '../../engine/situation.ts'
+
+/** undefined if it is not known. */
+type Extent = (situation: Situation, labels: Labels) => string | undefined
+
+const symptoms: Readonly<Record<FailureReason, string>> = {
+  refused: 'connection refused',
+  closed: 'connection closed',
+  timeout: 'connection timed out',
+  no_route: 'host unreachable',
+  hung: 'no response after the TCP handshake',
+  tls: 'TLS fails',
+  auth: 'authentication failed',
+  protocol: 'protocol error',
+}
+
+function whyDown({ judgement }: Situation, id: number): string | undefined {
+  if (judgement.brokers.get(id)?.session.isStarting === true) return 'starting'
+  const exit = judgement.exitCauses.get(id)
+  if (exit?.failedStartAt !== undefined) return `cannot start: ${exitCauseText[exit.cause](exit.detail)}`
+  if (exit !== undefined) return exitCauseText[exit.cause]()
+  const reason = downReasonOf(judgement, id)
+  return reason && symptoms[reason]
+}
+
+const extents: Readonly<Partial<Record<AlertName, Extent>>> = {
+  KafkaBrokerDown: (situation, { broker }) => whyDown(situation, Number(broker)),
+  KafkaHaClusterUnreachable: (situation) => {
+    const ids = downBrokers(situation)
+    if (ids.length === 0) return undefined
+    const [why, ...others] = new Set(ids.map((id) => whyDown(situation, id)))
+    return why === undefined || others.length > 0 ? brokers(ids) : `${brokers(ids)}: ${why}`
+  },
+  KafkaQuorumLost: (situation, { kind }) => {
+    const servers = quorumServers(situation, kind === 'kraft' ? 'kraft' : 'zookeeper')
+    const down = servers.filter(({ state }) => state === 'down').length
+    return down === 0 ? undefined : `no response from ${down} of ${count(servers.length, 'server')}`
+  },
+  KafkaPartitionsUnderReplicated: ({ judgement }, { broker }) => {
+    const dropped = judgement.outOfSync?.get(Number(broker))?.dropped ?? 0
+    return dropped === 0 ? undefined : `${count(dropped, 'replica')} out of sync on broker ${Number(broker)}`
+  },
+}
+
+const ofPartitions =
+  (state: number): Extent =>
+  (situation) => {
+    const partitions = partitionsIn(situation, state)
+    return partitions.count === 0 ? undefined : partitions.text
+  }
+
+/** A finding has these figures itself, but the status has no finding for a fault that another one explains. */
+const extentsWithoutFinding: typeof extents = {
+  ...extents,
+  KafkaPartitionsUnderReplicated: ({ judgement }, { broker }) => {
+    const dropped = judgement.outOfSync?.get(Number(broker))?.dropped ?? 0
+    return dropped === 0 ? undefined : count(dropped, 'partition')
+  },
+  KafkaPartitionsLeaderless: ofPartitions(health.leaderless),
+  KafkaPartitionLeadersUnreachable: ofPartitions(health.unreachableLeader),
+  KafkaPartitionsUnderMinIsr: ofPartitions(health.underMinIsr),
+  KafkaAcksAllWritesStalled: ({ judgement }) => {
+    // The two sets can overlap.
+    const stalled = Math.max(judgement.health?.unreachableIsr ?? 0, judgement.stalls?.rows.length ?? 0)
+    return stalled === 0 ? undefined : `at least ${count(stalled, 'partition')}`
+  },
+  KafkaControllerUnableToAct: ({ judgement: { lostQuorums, coordinator, controller, brokers: all } }) => {
+    if (coordinator !== undefined && lostQuorums.has(coordinator))
+      return `the ${coordinator === 'kraft' ? 'KRaft' : 'ZooKeeper'} quorum is lost`
+    const id = controller?.id ?? -1
+    return all.get(id)?.state === 'down' ? `the last one was broker ${id}` : undefined
+  },
+  KafkaNoBrokerFailureMargin: ({ judgement: { underReplicated = 0, outOfSync } }) => {
+    const ids = [...(outOfSync ?? [])].flatMap(([id, { dropped }]) => (dropped > 0 ? [id] : [])).sort((a, b) => a - b)
+    if (underReplicated === 0 || ids.length === 0) return undefined
+    return `${count(underReplicated, 'partition')} out of sync on ${brokers(ids)}`
+  },
+}
+
+/** Ends the first sentence of `text` with the extent, in parentheses. */
+export function withExtent(
+  text: string,
+  { name, labels }: AlertSubject,
+  situation: Situation,
+  isFinding: boolean,
+): string {
+  const extent = (isFinding ? extents : extentsWithoutFinding)[name]?.(situation, labels)
+  return extent === undefined ? text : text.replace(/\.(?= |$)/, () => ` (${extent}).`)
+}

@@ -1,0 +1,52 @@
+/** During a repair the next step changes, although no alert does. This decides when a webhook gets the new step. */
+import { nextSteps } from '../../answers/advice/next-steps.ts'
+import type { Instant } from '../../model/time/instant.ts'
+import { memoize } from '../../model/helpers/memoize.ts'
+import type { State } from '../../engine/store.ts'
+
+/** A starting server passes through states whose steps would be outdated on arrival. */
+const settleMs = 10_000
+/** A step that was sent before must last this many times longer, so that a flapping server does not flood the channel. */
+const repeatFactor = 4
+const maxRemembered = 100
+
+/** Identifies the first action and the waits before it, whatever their wording. Empty if no step is an action. */
+export const nextActionOf = memoize((state: State): string => {
+  const steps = nextSteps(state)
+  return steps
+    .slice(0, steps.findIndex(({ action }) => action !== 'wait') + 1)
+    .map(({ action, kind, targets }) => `${action} ${kind} ${targets.map(({ id }) => id).join()}`)
+    .join('; ')
+})
+
+export class StepChanges {
+  #current = { action: '', since: 0 }
+  #lastSent = ''
+  readonly #timesSent = new Map<string, number>()
+
+  get lastSent(): string {
+    return this.#lastSent
+  }
+
+  restore(lastSent: string): void {
+    this.#lastSent = lastSent
+  }
+
+  observe(action: string, { mono }: Instant): void {
+    if (action !== this.#current.action) this.#current = { action, since: mono }
+  }
+
+  isDue({ mono }: Instant): boolean {
+    const { action, since } = this.#current
+    if (action === '' || action === this.#lastSent) return false
+    return mono - since >= settleMs * repeatFactor ** (this.#timesSent.get(action) ?? 0)
+  }
+
+  /** `isOver`: the message has no open alert that the steps are for. */
+  recordMessage(isOver: boolean): void {
+    const { action } = this.#current
+    if (isOver || this.#timesSent.size >= maxRemembered) this.#timesSent.clear()
+    if (action !== this.#lastSent) this.#timesSent.set(action, (this.#timesSent.get(action) ?? 0) + 1)
+    this.#lastSent = action
+  }
+}

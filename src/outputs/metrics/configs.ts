@@ -1,0 +1,106 @@
+/** Families for topic and broker configs, the risks that they create, and missing ACLs. */
+import { configMaxAgeMs, type Configs } from '../../model/facts/configs.ts'
+import type { Instant } from '../../model/time/instant.ts'
+import { topicsByName } from '../../model/facts/topology.ts'
+import { faultsOf } from '../../engine/tracking/faults/faults.ts'
+import { effectiveMinIsr } from '../../engine/subjects/partitions/min-isr.ts'
+import {
+  aggregation,
+  bounded,
+  columnGauge,
+  firstOf,
+  gauge,
+  series,
+  maxSeries,
+  type Bounded,
+  type Family,
+  type Row,
+} from './family.ts'
+import type { TopicLabels } from './labels.ts'
+
+/** The configs that affect failover. */
+export function configFamilies(labels: TopicLabels): readonly Family[] {
+  return [
+    columnGauge(
+      'kafka_ha_topic_min_insync_replicas',
+      `Effective min.insync.replicas of the topic. If brokers differ, the highest value among its leaders. ${aggregation.max}`,
+      ['topic'],
+      ({ view, judgement: { partitions }, at }) => {
+        const configs = view.configs?.value
+        const layout = view.topology?.value.partitions.layout
+        if (configs === undefined || layout === undefined || partitions === undefined) return undefined
+        const value = (t: number): number => {
+          const config = configs.topics.get(layout.topics[t]?.name ?? '')
+          const isKnown = config?.minInsyncReplicas !== undefined && isFresh(config, at)
+          return isKnown ? effectiveMinIsr(partitions.minIsr, partitions, t) : Number.NaN
+        }
+        return { labels: labels.of(layout).topics, value }
+      },
+    ),
+    gauge(
+      'kafka_ha_broker_config',
+      `A numeric broker config that affects failover, in the unit of its key. ${aggregation.max}`,
+      ['broker', 'key'],
+      ({ view, at }) => [...settings(view.configs?.value, at)],
+    ),
+    gauge(
+      'kafka_ha_internal_topic_unusable',
+      `1 if the configs keep Kafka from creating or writing __consumer_offsets, or from writing another internal topic that exists. ${aggregation.max}`,
+      ['topic'],
+      (state) =>
+        faultsOf(state, ['internal_topic_unusable']).flatMap(({ holds, subject }) =>
+          holds === true ? [series(subject, 1)] : [],
+        ),
+    ),
+    gauge(
+      'kafka_ha_access_denied',
+      `Resources that this exporter may not access, by the missing ACL. Metrics that depend on them are absent. ${aggregation.max}`,
+      ['resource', 'operation'],
+      ({ judgement: { access } }) =>
+        [
+          denied('topic', 'describe', access.hiddenTopics),
+          denied('topic', 'describe_configs', access.topicConfigs),
+          denied('group', 'describe', access.groups),
+          denied('cluster', 'describe', access.reassignments),
+          denied('cluster', 'describe_configs', access.brokerConfigs),
+        ].flat(),
+    ),
+  ]
+}
+
+/** The topic filter does not hide internal topics, because consumer groups and transactions depend on them. */
+export function configRisk(wantsTopic: (topic: string) => boolean): Bounded {
+  return bounded(
+    'kafka_ha_config_risk',
+    `1 for each config that makes the next failure worse (at most ${maxSeries}). ${aggregation.max}`,
+    ['scope', 'name', 'risk'],
+    ({ judgement, view }) => {
+      const layout = view.topology?.value.partitions.layout
+      const isInternal = (name: string): boolean =>
+        layout !== undefined && topicsByName(layout).get(name)?.internal === true
+      const wanted = (judgement.risks ?? []).filter(
+        ({ scope, name }) => scope !== 'topic' || wantsTopic(name) || isInternal(name),
+      )
+      return firstOf(wanted, ({ scope, name, risk }) => series({ scope, name, risk }, 1))
+    },
+  )
+}
+
+/** Topic and broker configs are read at different times, so each entry has its own age. */
+function isFresh({ observedAt }: { readonly observedAt: number }, at: Instant): boolean {
+  return at.mono - observedAt <= configMaxAgeMs
+}
+
+function* settings(configs: Configs | undefined, at: Instant): Iterable<Row> {
+  const brokers = [...(configs?.brokers ?? [])].sort(([a], [b]) => a - b)
+  for (const [broker, config] of brokers) {
+    if (!isFresh(config, at)) continue
+    for (const [key, text] of config.values) {
+      if (/^-?\d{1,15}$/.test(text)) yield series({ broker, key }, Number(text))
+    }
+  }
+}
+
+function denied(resource: string, operation: string, value: number | undefined): readonly Row[] {
+  return value === undefined ? [] : [series({ resource, operation }, value)]
+}

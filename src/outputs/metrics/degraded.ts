@@ -1,0 +1,28 @@
+/** The families for brokers that respond but do not work, and for replicas that are stuck or throttled. */
+import { stuckLinks } from '../../engine/subjects/partitions/stuck-links.ts'
+import { aggregation, gauge, maxSeries, perKey, series, type Family } from './family.ts'
+
+export const degradedFamilies: readonly Family[] = [
+  gauge(
+    'kafka_ha_broker_degraded',
+    `1 for a broker that is registered but causes failed replication, or slow or failed writes. ${aggregation.max}`,
+    ['broker', 'reason'],
+    ({ judgement }) =>
+      [...(judgement.degradation?.brokers ?? [])].map(([broker, { reason }]) => series({ broker, reason }, 1)),
+  ),
+  gauge(
+    'kafka_ha_stuck_replicas',
+    `Replicas on this broker that copy nothing from this leader although they are behind or out of sync (at most ${maxSeries} series). ${aggregation.max}`,
+    ['broker', 'leader'],
+    (state) =>
+      stuckLinks(state)
+        .slice(0, maxSeries)
+        .map(({ follower, leader, stuckCount }) => series({ broker: follower, leader }, stuckCount)),
+  ),
+  gauge(
+    'kafka_ha_throttled_replicas',
+    `Out-of-sync replicas on this broker to which a replication throttle applies. ${aggregation.max}`,
+    ['broker'],
+    ({ judgement }) => perKey('broker', judgement.degradation?.throttle?.replicas ?? [], (replicas) => replicas),
+  ),
+]

@@ -1,0 +1,88 @@
+/** The verdict on each consumer group, and its limits. No family has a series for each partition. */
+import { clockStepMs, wallOf, type Instant } from '../../model/time/instant.ts'
+import type { Situation } from '../../engine/situation.ts'
+import { labelsOf } from '../../engine/subjects/groups/limits.ts'
+import { exceeds, isKnownInUse } from '../../engine/subjects/groups/breaches.ts'
+import { diagnosisTraits, groupLevels } from '../../engine/subjects/groups/diagnosis.ts'
+import { judgeGroups } from '../../engine/subjects/groups/states.ts'
+import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
+import { aggregation, counter, gauge, series, type Family, type Row } from './family.ts'
+
+const levels = groupLevels.toReversed()
+
+const forEachGroup =
+  (rowsOf: (verdict: GroupVerdict, situation: Situation) => readonly Row[]): Family['rows'] =>
+  (state) =>
+    (judgeGroups(state) ?? []).flatMap((verdict) => rowsOf(verdict, state))
+
+/** A value that is not finite has no series. */
+const valueOfGroup = (valueOf: (verdict: GroupVerdict, situation: Situation) => number): Family['rows'] =>
+  forEachGroup((verdict, situation) => {
+    const value = valueOf(verdict, situation)
+    return Number.isFinite(value) ? [series({ consumergroup: verdict.id }, value)] : []
+  })
+
+/** Each reading of the two clocks differs by a millisecond, which would pass for progress. One serves until the clock is set. */
+let clockReading: Instant | undefined
+
+function unixSecondsOf(mono: number, now: Instant): number {
+  if (clockReading === undefined || clockStepMs(clockReading, now) !== 0) clockReading = now
+  return Math.floor(wallOf(mono, clockReading) / 1_000)
+}
+
+export const groupVerdictFamilies: readonly Family[] = [
+  gauge(
+    'kafka_ha_consumergroup_diagnosis',
+    `The group's diagnosis, with its level: ${levels.map((level, i) => `${i} ${level}`).join(', ')}. ${aggregation.max}`,
+    ['consumergroup', 'diagnosis', 'cause'],
+    forEachGroup(({ id, level, diagnosis: { kind } }) => [
+      series({ consumergroup: id, diagnosis: kind, cause: diagnosisTraits[kind].cause ?? '' }, levels.indexOf(level)),
+    ]),
+  ),
+  gauge(
+    'kafka_ha_consumergroup_over_limit',
+    `1 if the group is over a limit for its lag, or is expected and missing. Abandoned groups count too. ${aggregation.max}`,
+    ['consumergroup'],
+    valueOfGroup((verdict) => Number(exceeds(verdict))),
+  ),
+  gauge(
+    'kafka_ha_consumergroup_in_use',
+    `1 if the group's consumers are running or are missed; 0 if it was short-lived, or is retired or abandoned. Absent if the exporter has never seen its consumers. ${aggregation.max}`,
+    ['consumergroup'],
+    valueOfGroup((verdict, { view, at }) => Number(isKnownInUse(verdict, (view.groups?.at ?? at).mono))),
+  ),
+  gauge(
+    'kafka_ha_consumergroup_last_progress_timestamp_seconds',
+    `When the exporter last saw a committed offset of the group advance. Absent if it never has. A group with nothing to read makes no progress. ${aggregation.max}`,
+    ['consumergroup'],
+    valueOfGroup(({ use: { advancedAt = Number.NaN } }, { at }) => unixSecondsOf(advancedAt, at)),
+  ),
+  gauge(
+    'kafka_ha_consumergroup_lag_limit_seconds',
+    `The strictest limit for the age of the group's oldest unconsumed record. Absent if the group is ignored. ${aggregation.max}`,
+    ['consumergroup'],
+    valueOfGroup(
+      ({ limits }) => Math.min(...limits.map((limit) => (limit.isIgnored ? Infinity : limit.maxLagMs))) / 1_000,
+    ),
+  ),
+  gauge(
+    'kafka_ha_consumergroup_lag_limit_records',
+    `The strictest limit for the group's lag in records, if one is configured. ${aggregation.max}`,
+    ['consumergroup'],
+    valueOfGroup(({ limits }) => Math.min(...limits.map(({ maxRecords = Infinity }) => maxRecords))),
+  ),
+  counter(
+    'kafka_ha_consumergroup_skipped_records_total',
+    `Records that the group skipped because Kafka had already deleted them. An estimate for running consumers. ${aggregation.max}`,
+    ['consumergroup'],
+    valueOfGroup(({ use }) => use.skippedTotal),
+  ),
+  gauge(
+    'kafka_ha_consumergroup_label',
+    `1 for each label that group.limits gives the group. ${aggregation.max}`,
+    ['consumergroup', 'name', 'value'],
+    forEachGroup(({ id, limits }) =>
+      labelsOf(limits).map(([name, value]) => series({ consumergroup: id, name, value }, 1)),
+    ),
+  ),
+]

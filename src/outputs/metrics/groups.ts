@@ -1,0 +1,301 @@
+/** Consumer group families: committed offsets, consumer lag, lost records and members. */
+import type { Commits, Group, GroupLayout } from '../../model/facts/groups.ts'
+import type { Layout } from '../../model/facts/topology.ts'
+import { memoize } from '../../model/helpers/memoize.ts'
+import type { State } from '../../engine/store.ts'
+import {
+  assignedPartitions,
+  currentCommits,
+  currentGroups,
+  lagSeconds,
+  retentionUsed,
+} from '../../engine/subjects/groups/commits.ts'
+import {
+  aggregation,
+  bounded,
+  columnGauge,
+  firstOf,
+  gauge,
+  labelText,
+  series,
+  maxSeries,
+  scalarGauge,
+  type Bounded,
+  type Columns,
+  type Omitting,
+  type Family,
+  type Row,
+  type Worst,
+} from './family.ts'
+import { groupVerdictFamilies } from './group-verdicts.ts'
+import { LabelColumn } from './labels.ts'
+import { smallest } from './partitions.ts'
+
+/** Whether lag is exported for every partition, or only for the worst partition of each topic or group. */
+export type Granularity = 'partition' | 'topic' | 'group'
+
+const ofPartition = ['consumergroup', 'topic', 'partition'] as const
+
+/** Each member series adds about 200 bytes to the exposition. */
+const maxMembers = 10_000
+
+interface GroupFamilies {
+  /** kafka_exporter's families first, then this exporter's. */
+  readonly families: readonly Family[]
+  /** The families that may omit series. */
+  readonly bounded: readonly Omitting[]
+}
+
+export function groupFamilies(granularity: Granularity, wantsTopic: (topic: string) => boolean): GroupFamilies {
+  const perPartition = (name: string, help: string, value: CommitValue): Family =>
+    columnGauge(name, `${help} ${aggregation.max}`, ofPartition, (state) => partitionColumns(state, value, granularity))
+  const perTopic = (name: string, help: string, value: CommitValue): Family =>
+    columnGauge(name, `${help} ${aggregation.max}`, ['consumergroup', 'topic'], (state) => sumColumns(state, value))
+  const perGroup = (name: string, help: string, labels: readonly string[], row: (group: Group) => Row | undefined) =>
+    gauge(name, `${help} ${aggregation.max}`, labels, (state) =>
+      currentGroups(state).flatMap((group) => row(group) ?? []),
+    )
+
+  const offset: CommitValue = ({ committed }, row) => committed[row] ?? Number.NaN
+  const lag: CommitValue = ({ lag }, row) => lag[row] ?? Number.NaN
+  const lost = bounded(
+    'kafka_ha_consumergroup_lost_records',
+    `Records deleted before the group had read them, excluding aborted ones (largest ${maxSeries}). ${aggregation.max}`,
+    ofPartition,
+    lostRecords,
+  )
+  const member = bounded(
+    'kafka_ha_consumergroup_member',
+    `1 if the partition is assigned to this member. Needs --group.members (at most ${maxMembers}). ${aggregation.max}`,
+    [...ofPartition, 'client_id', 'host'],
+    (state) => memberRows(currentGroups(state), wantsTopic),
+  )
+  const stalledSince = bounded(
+    'kafka_ha_consumergroup_stalled_since_timestamp_seconds',
+    `Unix time since which the group's partition of __consumer_offsets has accepted no writes (oldest ${maxSeries}). ${aggregation.none}`,
+    ['consumergroup', 'offsets_partition'],
+    ({ judgement: { stalledGroups = [] } }) =>
+      firstOf(stalledGroups, ({ id, offsetsPartition, since }) =>
+        series({ consumergroup: id, offsets_partition: offsetsPartition }, since / 1_000),
+      ),
+  )
+  // While the groups are unknown, the number of omitted series is unknown too.
+  const omitting = [lost, member, stalledSince].map(({ family, omitted }: Bounded) => ({
+    family,
+    omitted: (state: State) => (state.view.groups === undefined ? undefined : omitted(state)),
+  }))
+  const commits = {
+    family: { name: 'kafka_consumergroup_current_offset' },
+    omitted: ({ view }: State) => view.groups?.value.omitted,
+  }
+  return {
+    bounded: [commits, ...omitting],
+    families: [
+      ...(granularity === 'partition'
+        ? [
+            perPartition('kafka_consumergroup_current_offset', 'Offset that the group committed.', offset),
+            perPartition(
+              'kafka_consumergroup_lag',
+              'Consumer lag in records. Negative if the log was truncated below the committed offset.',
+              lag,
+            ),
+          ]
+        : []),
+      perTopic('kafka_consumergroup_current_offset_sum', 'Sum of the offsets that the group committed.', offset),
+      perTopic('kafka_consumergroup_lag_sum', 'Consumer lag in records, summed over the topic.', (commits, row) =>
+        Math.max(0, commits.lag[row] ?? Number.NaN),
+      ),
+      perGroup('kafka_consumergroup_members', 'Members of the group.', ['consumergroup'], ({ id, members }) =>
+        members === undefined ? undefined : series({ consumergroup: id }, members),
+      ),
+      perGroup(
+        'kafka_ha_consumergroup_state',
+        "1 for the group's state as Kafka reports it, such as Stable, Empty or PreparingRebalance.",
+        ['consumergroup', 'state'],
+        ({ id, state }) => (state === undefined ? undefined : series({ consumergroup: id, state }, 1)),
+      ),
+      perPartition(
+        'kafka_ha_consumergroup_lag_seconds',
+        'Consumer lag in time: the age of the oldest unconsumed record, or 0 without lag.',
+        lagSeconds,
+      ),
+      perPartition(
+        'kafka_ha_consumergroup_retention_used_ratio',
+        'Experimental estimate: lag as a share of the retained records. At 1, the next deletion loses records. Absent with unlimited retention.',
+        retentionUsed,
+      ),
+      scalarGauge(
+        'kafka_ha_stalled_consumergroups',
+        `Groups that can neither commit nor rebalance, because their partition of __consumer_offsets accepts no writes. ${aggregation.min}`,
+        ({ judgement }) => judgement.stalledGroups?.length,
+      ),
+      perPartition(
+        'kafka_ha_consumergroup_uncommitted_records',
+        'Records in an assigned partition that has no committed offset.',
+        ({ committed, end, start }, row) => {
+          const kept = (end[row] ?? Number.NaN) - (start[row] ?? Number.NaN)
+          return Number.isNaN(committed[row]) && kept > 0 ? kept : Number.NaN
+        },
+      ),
+      columnGauge(
+        'kafka_ha_consumergroup_assigned_partitions',
+        `Partitions of the topic that are assigned to the group's members. 0: the group has members, but has abandoned the topic. ${aggregation.max}`,
+        ['consumergroup', 'topic'],
+        assignedColumns,
+      ),
+      lost.family,
+      member.family,
+      stalledSince.family,
+      ...groupVerdictFamilies,
+    ],
+  }
+}
+
+/** Computes a family's value for one committed offset (one group in one partition). NaN means no series. */
+type CommitValue = (commits: Commits, row: number, state: State) => number
+
+function topicAt({ topics, topicOf }: Layout, partition = -1): string {
+  return topics[topicOf[partition] ?? -1]?.name ?? ''
+}
+
+// Building label text is most of the cost of a scrape, so it is memoized for as long as the same groups commit in the
+// same partitions.
+
+const labelsOf = memoize(({ ids, groupOf, partitionOf, partitions }: GroupLayout): LabelColumn => {
+  return new LabelColumn(groupOf.length, (row) => {
+    const partition = partitionOf[row] ?? -1
+    return labelText({
+      consumergroup: ids[groupOf[row] ?? -1] ?? '',
+      topic: topicAt(partitions, partition),
+      partition: partitions.partition[partition] ?? -1,
+    })
+  })
+})
+
+/**
+ * Splits the committed offsets by (group, topic) pair. Pair p covers the indexes from `starts[p]` up to, but not
+ * including, `starts[p + 1]`.
+ */
+const pairsOf = memoize(({ ids, groupOf, partitionOf, partitions }: GroupLayout) => {
+  const topicOf = (row: number): number => partitions.topicOf[partitionOf[row] ?? -1] ?? -1
+  const starts: number[] = []
+  for (let row = 0; row < groupOf.length; row++) {
+    if (row === 0 || groupOf[row] !== groupOf[row - 1] || topicOf(row) !== topicOf(row - 1)) starts.push(row)
+  }
+  const labels = new LabelColumn(starts.length, (pair) => {
+    const row = starts[pair] ?? -1
+    return labelText({ consumergroup: ids[groupOf[row] ?? -1] ?? '', topic: topicAt(partitions, partitionOf[row]) })
+  })
+  return { starts: Int32Array.from([...starts, groupOf.length]), labels }
+})
+
+function partitionColumns(state: State, value: CommitValue, granularity: Granularity): Columns | undefined {
+  const current = currentCommits(state)
+  if (current === undefined) return undefined
+  const { commits, isValid } = current
+  const known = (row: number): number => (isValid(row) ? value(commits, row, state) : Number.NaN)
+  const labels = labelsOf(commits.layout)
+  if (granularity === 'partition') return { labels, value: known }
+  const shown = worstOf(commits.layout, known, granularity)
+  return { labels, value: (row) => (shown[row] === 1 ? known(row) : Number.NaN) }
+}
+
+/**
+ * Sums over the partitions that have a commit. If any value is unknown, the sum is absent, because a partial sum would
+ * be too small.
+ */
+function sumColumns(state: State, value: CommitValue): Columns | undefined {
+  const known = currentCommits(state)
+  if (known === undefined) return undefined
+  const { commits, isValid } = known
+  const { starts, labels } = pairsOf(commits.layout)
+  return {
+    labels,
+    value: (pair) => {
+      let sum: number | undefined
+      for (let row = starts[pair] ?? 0; row < (starts[pair + 1] ?? 0); row++) {
+        if (Number.isNaN(commits.committed[row])) continue
+        sum = (sum ?? 0) + (isValid(row) ? value(commits, row, state) : Number.NaN)
+      }
+      return sum ?? Number.NaN
+    },
+  }
+}
+
+function lostRecords(state: State): Worst {
+  const known = currentCommits(state)
+  if (known === undefined) return { rows: [], omitted: 0 }
+  const { commits, isValid } = known
+  const { worst, omitted } = lostOf(commits)
+  const { text } = labelsOf(commits.layout)
+  const rows = worst.filter(({ row }) => isValid(row)).map(({ row, value }) => ({ labels: text(row) ?? '', value }))
+  return { rows, omitted }
+}
+
+/**
+ * The number of assigned partitions for each consumer group and topic. A group whose assignment is unknown has no
+ * series.
+ */
+function assignedColumns(state: State): Columns | undefined {
+  const commits = currentCommits(state)?.commits
+  if (commits === undefined) return undefined
+  const { starts, labels } = pairsOf(commits.layout)
+  return { labels, value: (pair) => assignedPartitions(commits, starts[pair] ?? -1, state) }
+}
+
+function memberRows(groups: readonly Group[], wantsTopic: (topic: string) => boolean): Worst {
+  // Deduplicate series by their labels, because two members of a share group may read the same partition from one host.
+  const rows = new Map<string, Row>()
+  let omitted = 0
+  for (const { id: consumergroup, memberList = [] } of groups) {
+    for (const { clientId: client_id, host, assignment = [] } of memberList) {
+      for (const [topic, partitions] of assignment) {
+        if (!wantsTopic(topic)) continue
+        const shown = partitions.slice(0, maxMembers - rows.size)
+        omitted += partitions.length - shown.length
+        for (const partition of shown) {
+          const row = series({ consumergroup, topic, partition, client_id, host: host.replace(/^.*\//, '') }, 1)
+          rows.set(row.labels, row)
+        }
+      }
+    }
+  }
+  return { rows: [...rows.values()], omitted }
+}
+
+/**
+ * The (group, partition) pairs that lost the most unread records, and how many other pairs lost records. Memoized,
+ * because each scrape calls it twice, and abandoned groups may have lost records in every partition.
+ */
+const lostOf = memoize(({ lost }: Commits) => {
+  const rows: number[] = []
+  for (let row = 0; row < lost.length; row++) if ((lost[row] ?? 0) > 0) rows.push(row)
+  if (rows.length === 0) return { worst: [], omitted: 0 }
+  const ahead = lost.map((records) => -records)
+  const worst = smallest(rows, ahead, maxSeries).map((row) => ({ row, value: lost[row] ?? 0 }))
+  return { worst: worst.sort((a, b) => b.value - a.value), omitted: rows.length - worst.length }
+})
+
+/**
+ * Finds the partition with the highest value in each (group, topic) pair or in each group, depending on `granularity`.
+ * The returned array has 1 for those partitions and 0 for all others.
+ */
+function worstOf(layout: GroupLayout, value: (row: number) => number, granularity: Granularity): Uint8Array {
+  const { starts } = pairsOf(layout)
+  const shown = new Uint8Array(layout.groupOf.length)
+  let [worst, highest] = [-1, -Infinity]
+  for (let pair = 0; pair + 1 < starts.length; pair++) {
+    const first = starts[pair] ?? 0
+    if (granularity === 'topic' || layout.groupOf[first] !== layout.groupOf[first - 1]) {
+      if (worst >= 0) shown[worst] = 1
+      worst = -1
+      highest = -Infinity
+    }
+    for (let row = first; row < (starts[pair + 1] ?? 0); row++) {
+      const known = value(row)
+      if (known > highest) [worst, highest] = [row, known]
+    }
+  }
+  if (worst >= 0) shown[worst] = 1
+  return shown
+}

@@ -1,0 +1,48 @@
+/** The families that expose the next steps, for dashboards and earlier releases' rules. */
+import { aggregation, fitsLabel, gauge, maxLabelBytes, maxSeries, series } from './family.ts'
+import { cautionsBeside, steadyAdviceOf } from '../../answers/advice/full-advice.ts'
+import { nextSteps } from '../../answers/advice/next-steps.ts'
+import { sessionWaitBefore } from '../../answers/advice/recovery.ts'
+import type { State } from '../../engine/store.ts'
+
+export const nextStepFamily = gauge(
+  'kafka_ha_next_step',
+  `1 for each recommended step. Steps with the same order are done together or are alternatives; the status page says which. ${aggregation.none} Follow the exporter that reaches the most brokers.`,
+  ['order', 'action', 'kind', 'target', 'reason'],
+  (state) =>
+    nextSteps(state)
+      .flatMap((step) => [sessionWaitBefore(step) ?? [], step].flat())
+      .flatMap(({ action, kind, targets, reason }, i) =>
+        targets.map(({ id: target }) => series({ order: i + 1, action, kind, target, reason }, 1)),
+      )
+      .slice(0, maxSeries),
+)
+
+export const adviceFamily = gauge(
+  'kafka_ha_advice_info',
+  `1, with as many of the first steps and their cautions as fit ${maxLabelBytes} bytes. The wording may change. Absent if there is nothing to do. ${aggregation.none}`,
+  ['advice'],
+  (state) => {
+    const advice = steadyAdviceOf(state, {
+      maxLength: maxLabelBytes,
+      omitsCommands: true,
+      // The rules that read this family add their alerts' cautions themselves.
+      cautions: [],
+      pointer: 'More: status page.',
+    })
+    return advice === '' ? [] : [series({ advice: fitsLabel(advice) ? advice : onlyCautions(state) }, 1)]
+  },
+)
+
+/** A step without its cautions may do harm. So the cautions stay, and one sentence covers those that do not fit. */
+function onlyCautions(state: State): string {
+  const cautions = cautionsBeside(state, []).map(({ text }) => text)
+  const all = ['Follow the steps on the status page.', ...cautions].join(' ')
+  if (fitsLabel(all)) return all
+  return cautions
+    .toSorted((a, b) => a.length - b.length)
+    .reduce(
+      (text, caution) => (fitsLabel(`${text} ${caution}`) ? `${text} ${caution}` : text),
+      'Start, stop or change nothing before you have read the steps on the status page.',
+    )
+}

@@ -1,0 +1,105 @@
+/** Families that put several of the engine's answers into one series, so that a dashboard only has to display it. */
+import { faultsOf } from '../../engine/tracking/faults/faults.ts'
+import { asProbed } from '../../engine/subjects/brokers/brokers.ts'
+import type { Broker } from '../../engine/subjects/brokers/standing.ts'
+import { exceeds, areAllGroupsKnown } from '../../engine/subjects/groups/breaches.ts'
+import { labelsOf } from '../../engine/subjects/groups/limits.ts'
+import { judgeGroups } from '../../engine/subjects/groups/states.ts'
+import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
+import { writeStates } from '../../engine/subjects/partitions/health.ts'
+import type { State } from '../../engine/store.ts'
+import { aggregation, gauge, scalarGauge, series, type Family, type Row } from './family.ts'
+
+/** In the order of their values in `kafka_ha_broker_verdict`, which never change. */
+export const brokerVerdicts = ['up', 'maintenance', 'degraded', 'down'] as const
+
+export const summaryFamilies: readonly Family[] = [
+  gauge(
+    'kafka_ha_broker_verdict',
+    `The broker's state: ${brokerVerdicts.map((name, i) => `${i} ${name}`).join(', ')}. The reason is that of kafka_ha_broker_degraded, or else of kafka_ha_broker_down_reason. ${aggregation.max}`,
+    ['broker', 'reason'],
+    brokerRows,
+  ),
+  scalarGauge(
+    'kafka_ha_down_brokers',
+    `Expected brokers that do not respond to this exporter, including those in maintenance. Absent instead of 0 while a broker's state is unknown. ${aggregation.min}`,
+    downBrokers,
+  ),
+  scalarGauge(
+    'kafka_ha_stalled_write_partitions',
+    `Partitions that have a leader and meet their min ISR, but whose acks=all writes do not complete. Absent instead of 0 while a stall would go unnoticed, or only the canary sees one. ${aggregation.max}`,
+    stalledWrites,
+  ),
+  gauge(
+    'kafka_ha_over_limit_consumergroups',
+    `Groups that are over a limit for their lag, or are expected and missing, by the label team in group.limits. Idle groups do not count. Absent instead of 0 while a group or its lag is unknown. ${aggregation.max}`,
+    ['group_team'],
+    groupsOverLimit,
+  ),
+]
+
+/** A fault counts once it is seen, but "none" needs every fact. */
+const countIf = (isComplete: boolean, count: number): number | undefined =>
+  count > 0 || isComplete ? count : undefined
+
+/** The last verdicts on brokers outlast their probes. They are then no evidence that a broker is up. */
+const isProbing = ({ view }: State): boolean => view.liveness !== undefined
+
+function brokerRows(state: State): readonly Row[] {
+  const planned = faultsOf(state, ['broker_down']).filter(({ isPlanned }) => isPlanned)
+  return [...state.judgement.brokers].flatMap(([id, broker]) => {
+    const isPlanned = planned.some(({ subject }) => subject['broker'] === String(id))
+    const verdict = verdictOn(broker, isPlanned)
+    const probed = asProbed(broker)
+    // A hung disk is the cause of its broker's timeouts, so the reason for being degraded comes first.
+    const reason = broker.degraded?.reason ?? (probed.state === 'down' ? probed.reason : undefined) ?? ''
+    if (verdict === undefined || (verdict === 'up' && !isProbing(state))) return []
+    return [series({ broker: id, reason }, brokerVerdicts.indexOf(verdict))]
+  })
+}
+
+function verdictOn(broker: Broker, isPlanned: boolean): (typeof brokerVerdicts)[number] | undefined {
+  const { state } = asProbed(broker)
+  if (isPlanned) return 'maintenance'
+  if (state === 'down') return 'down'
+  if (broker.degraded !== undefined) return 'degraded'
+  return state === 'up' ? 'up' : undefined
+}
+
+function downBrokers(state: State): number | undefined {
+  const probed = [...state.judgement.brokers.values()].map((broker) => asProbed(broker).state)
+  const areAllJudged = isProbing(state) && probed.length > 0 && !probed.includes('unknown')
+  return countIf(areAllJudged, probed.filter((each) => each === 'down').length)
+}
+
+function stalledWrites(state: State): number | undefined {
+  const { health, stalls, reachable } = state.judgement
+  if (health === undefined) return undefined
+  let count = 0
+  for (const writes of health.writes) if (writes === writeStates.stalled || writes === writeStates.waiting) count++
+  const isWatched = reachable === true && stalls !== undefined && health.unreachableIsr !== undefined
+  return countIf(isWatched && faultsOf(state, ['writes_stalled']).every(({ holds }) => holds === false), count)
+}
+
+function groupsOverLimit(state: State): readonly Row[] {
+  const groups = judgeGroups(state)
+  if (groups === undefined) return []
+  let isComplete = areAllGroupsKnown(state)
+  const counts = new Map([[noTeam, 0]])
+  for (const group of groups) {
+    const isOver = group.level === 'idle' ? false : exceeds(group)
+    if (isOver === undefined) isComplete = false
+    for (const team of teamsOf(group)) counts.set(team, (counts.get(team) ?? 0) + Number(isOver === true))
+  }
+  return [...counts].flatMap(([team, count]) =>
+    countIf(isComplete, count) === undefined ? [] : [series({ group_team: team }, count)],
+  )
+}
+
+const noTeam = ''
+
+/** The limits of a group's topics may name different teams. */
+function teamsOf({ limits }: GroupVerdict): readonly string[] {
+  const teams = labelsOf(limits).flatMap(([name, value]) => (name === 'team' ? [value] : []))
+  return teams.length === 0 ? [noTeam] : teams
+}

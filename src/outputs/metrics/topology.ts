@@ -1,0 +1,84 @@
+/**
+ * kafka_exporter's families for brokers, topics and partitions. This exporter's additional families are in
+ * partitions.ts and configs.ts.
+ */
+import { addressText } from '../../model/helpers/address.ts'
+import { listLength } from '../../model/helpers/int-lists.ts'
+import { hiddenLeader, noLeader, type Partitions } from '../../model/facts/topology.ts'
+import { isPreferred, isUnderReplicated } from '../../engine/subjects/partitions/replication.ts'
+import { currentOffsets } from '../../engine/subjects/partitions/current-offsets.ts'
+import { aggregation, columnGauge, gauge, series, scalarGauge, type Family } from './family.ts'
+import type { TopicLabels } from './labels.ts'
+
+const ofPartition = ['topic', 'partition'] as const
+
+export function topicFamilies(labels: TopicLabels, offsetsMaxAgeMs: number): readonly Family[] {
+  const perPartition = (
+    name: string,
+    help: string,
+    value: (partitions: Partitions, row: number) => number,
+    { needsIsr = false, isLiteral = false } = {},
+  ): Family =>
+    columnGauge(name, `${help} ${aggregation.max}`, ofPartition, ({ view }) => {
+      const topology = view.topology?.value
+      if (needsIsr && view.service.replication === 'raft') return undefined
+      const partitions = (isLiteral ? topology?.reported : undefined) ?? topology?.partitions
+      return partitions && { labels: labels.of(partitions.layout).partitions, value: (row) => value(partitions, row) }
+    })
+  const offset = (name: string, help: string, column: 'latest' | 'earliest'): Family =>
+    columnGauge(name, `${help} Absent without a responding leader. ${aggregation.max}`, ofPartition, (state) => {
+      const offsets = currentOffsets(state, column, offsetsMaxAgeMs)
+      return offsets && { labels: labels.of(offsets.layout).partitions, value: offsets.offsetAt }
+    })
+  return [
+    scalarGauge(
+      'kafka_brokers',
+      `Brokers registered in the cluster metadata; see kafka_ha_broker_up for whether they respond. ${aggregation.max}`,
+      ({ view }) => view.topology?.value.brokers.length,
+    ),
+    gauge(
+      'kafka_broker_info',
+      `A broker registered in the cluster metadata, and its address. ${aggregation.max}`,
+      ['id', 'address'],
+      ({ view }) =>
+        (view.topology?.value.brokers ?? []).map((broker) =>
+          series({ id: broker.id, address: addressText(broker) }, 1),
+        ),
+    ),
+    columnGauge('kafka_topic_partitions', `Partitions of the topic. ${aggregation.max}`, ['topic'], ({ view }) => {
+      const layout = view.topology?.value.partitions.layout
+      return layout && { labels: labels.of(layout).topics, value: (t) => layout.topics[t]?.count ?? Number.NaN }
+    }),
+    offset('kafka_topic_partition_current_offset', 'High watermark of the partition.', 'latest'),
+    offset('kafka_topic_partition_oldest_offset', 'Log start offset of the partition.', 'earliest'),
+    perPartition(
+      'kafka_topic_partition_leader',
+      "Leader's broker id; -1 if the partition is offline.",
+      ({ leader }, row) => (leader[row] === hiddenLeader ? Number.NaN : (leader[row] ?? noLeader)),
+    ),
+    perPartition(
+      'kafka_topic_partition_leader_is_preferred',
+      '1 if the preferred replica is the leader, otherwise 0.',
+      (partitions, row) =>
+        partitions.leader[row] === hiddenLeader ? Number.NaN : Number(isPreferred(partitions, row)),
+    ),
+    perPartition(
+      'kafka_topic_partition_replicas',
+      'Replicas of the partition.',
+      ({ replicas }, row) => listLength(replicas, row),
+      { isLiteral: true },
+    ),
+    perPartition(
+      'kafka_topic_partition_in_sync_replica',
+      'In-sync replicas of the partition.',
+      ({ isr }, row) => listLength(isr, row),
+      { needsIsr: true, isLiteral: true },
+    ),
+    perPartition(
+      'kafka_topic_partition_under_replicated_partition',
+      '1 if the partition is under-replicated, otherwise 0.',
+      (partitions, row) => Number(isUnderReplicated(partitions, row)),
+      { needsIsr: true },
+    ),
+  ]
+}

@@ -1,0 +1,212 @@
+/** Lays out one incident as an HTML fragment, for the exporter's page and for `analyze`. Needs the CSS of style.ts. */
+import { joinHtml, markup, type Html, type HtmlValue } from '../../model/text/html.ts'
+import type { Evidence, Incident } from '../../model/records/incident.ts'
+import { capitalize, count } from '../../model/text/text.ts'
+import type { Amount } from './amount.ts'
+import type { TimeZone } from '../../model/time/time-zone.ts'
+import { withPlannedPauses } from './planned-lanes.ts'
+import { sentence } from './sentence.ts'
+import {
+  briefText,
+  categories,
+  chronologyOf,
+  downtimeOf,
+  figuresOf,
+  isOngoing,
+  notesOf,
+  openingOf,
+  openText,
+  periodOf,
+  spanText,
+  statementsOf,
+  timesOf,
+  type Entry,
+  type Statement,
+  type ReportOptions,
+} from './summary.ts'
+import { groupsTable, lostRecordsTable, topicsTable, type AmountTable } from './tables.ts'
+import { utc, zoneText } from './time.ts'
+import { timelineSvg } from './timeline.ts'
+
+export interface HtmlOptions extends ReportOptions {
+  /** The level of the title: 1 (the default) if the incident is the whole page, 2 if it is one of several. */
+  readonly headingLevel?: 1 | 2 | undefined
+  /** Shown below the summary. */
+  readonly links?: readonly { readonly text: string; readonly href: string }[] | undefined
+}
+
+interface Context {
+  readonly incident: Incident
+  readonly now: number
+  readonly zone: TimeZone
+  readonly level: number
+}
+
+/** Further rows of a table go into a fold-out, so that the chronology stays near. */
+const maxOpenRows = 10
+/** Keeps the page of a rolling restart of 100 brokers, or of a broker that flaps for a day, under 200 kB. */
+const maxEntriesAtEachEnd = 200
+/** The chart shows this fraction of the incident's duration before and after it. */
+const chartMargin = 0.05
+
+export function incidentHtml(incident: Incident, now: number, options: HtmlOptions = {}): Html {
+  const context = { incident, now, zone: options.zone ?? utc, level: options.headingLevel ?? 1 }
+  const lost = amountsCard(context, 'Data loss', 'lost', lostRecordsTable(incident))
+  const topics = amountsCard(context, 'Topics', 'topics', topicsTable(incident))
+  const groups = amountsCard(context, 'Consumer groups', 'groups', groupsTable(incident))
+  const parts = [
+    columns(headOf(context, options), figuresHtml(context)),
+    timelineCard(context),
+    columns(stack(lost, topics), stack(serversOf(context), groups)),
+    chronologyHtml(context),
+    notesHtml(context),
+  ]
+  return markup`<article class="ir" id="incident-${incident.id}">\n${joinHtml(parts, '\n')}\n</article>`
+}
+
+/** The category of an incident, and whether it can still change. */
+export function badgesOf(incident: Incident): Html {
+  const { name, tone, symbol } = categories[incident.category]
+  const open = openText(incident)
+  return markup`<span class="ir-badge ir-${tone}" data-symbol="${symbol}">${name}</span>${open !== undefined && markup` <span class="ir-badge ir-open">${open}</span>`}`
+}
+
+type Part = Html | false
+
+const wrap = (name: string, parts: readonly Part[]): Part =>
+  parts.some((part) => part !== false) && markup`<div class="${name}">${parts}</div>`
+const columns = (...parts: Part[]): Part => wrap('ir-columns', parts)
+const stack = (...parts: Part[]): Part => wrap('ir-stack', parts)
+
+function card({ level }: Context, heading: string, content: HtmlValue): Html {
+  return markup`<section class="ir-card"><h${level + 1} class="ir-heading">${heading}</h${level + 1}>\n${content}</section>\n`
+}
+
+const statementHtml = ({ name, text }: Statement): Html => markup`<p><b>${name}:</b> ${sentence(text)}</p>\n`
+
+function headOf({ incident, now, zone, level }: Context, { links = [], cluster }: HtmlOptions): Html {
+  const statements = statementsOf(incident, now, zone, cluster).map(statementHtml)
+  const anchors = links.map(({ text, href }) => markup`<a href="${href}">${text}</a>`)
+  return markup`<div class="ir-card ir-head ir-${categories[incident.category].tone}">
+<div>${badgesOf(incident)} <span class="ir-quiet ir-period">${periodOf(incident, zone)}</span></div>
+<h${level} class="ir-title">${incident.title}</h${level}>
+<div class="ir-opening">${openingOf(incident).map((text) => markup`<p>${sentence(text)}</p>\n`)}</div>
+${statements}${anchors.length > 0 && markup`<p class="ir-links">${joinHtml(anchors, ' ')}</p>`}</div>\n`
+}
+
+function figuresHtml({ incident }: Context): Html {
+  const figures = figuresOf(incident).map(({ name, value, isLowerBound, tone }) => {
+    const bound = isLowerBound && markup`<small>at least</small> `
+    return markup`<div${tone && markup` class="ir-${tone}"`}><dt>${name}</dt><dd>${bound}<span class="ir-amount">${value}</span></dd></div>`
+  })
+  return markup`<dl class="ir-card ir-figures">${figures}</dl>\n`
+}
+
+function timelineCard(context: Context): Html {
+  const { incident, now, zone } = context
+  return card(context, 'Timeline', [chartOf(context), timesOf(incident, now, zone).map(statementHtml)])
+}
+
+function chartOf({ incident, now, zone }: Context): Part {
+  if (incident.lanes.length === 0) return false
+  const end = Math.max(incident.from, incident.until ?? now)
+  const margin = (end - incident.from) * chartMargin
+  // A margin that no lane covers would be drawn as time that was not observed.
+  const first = Math.min(incident.from, ...incident.lanes.map(({ segments }) => segments[0]?.from ?? end))
+  const last = Math.max(end, ...incident.lanes.map(({ segments }) => segments.at(-1)?.until ?? end))
+  const window = { from: Math.max(first, incident.from - margin), until: Math.min(last, end + margin) }
+  const options = { zone, id: `periods-${incident.id}`, isPast: !isOngoing(incident) }
+  return timelineSvg(withPlannedPauses(incident.lanes, [incident]), window, options)
+}
+
+/** The first cell of a row names it, and the others are amounts. */
+function table(id: string, header: readonly string[], rows: readonly (readonly HtmlValue[])[]): Html {
+  const [subject, ...amounts] = header
+  const head = markup`<thead><tr><th scope="col">${subject}</th>${amounts.map((name) => markup`<th scope="col" class="ir-number">${name}</th>`)}</tr></thead>`
+  const rowHtml = ([name, ...cells]: readonly HtmlValue[]): Html =>
+    markup`<tr><th scope="row">${name}</th>${cells.map((cell) => markup`<td class="ir-number">${cell}</td>`)}</tr>\n`
+  const tableOf = (some: typeof rows): Html =>
+    markup`<table${amounts.length > 1 && markup` class="ir-wide"`}>${head}<tbody>\n${some.map(rowHtml)}</tbody></table>`
+  const rest = rows.slice(maxOpenRows)
+  const fold = rest.length > 0 && foldOut(id, `${rest.length} more`, tableOf(rest))
+  return markup`${tableOf(rows.slice(0, maxOpenRows))}${fold}`
+}
+
+/** A refresh of the page keeps a fold-out open by its id. */
+export function foldOut(id: string | undefined, summary: string, content: Html): Html {
+  return markup`<details class="ir-fold"${id !== undefined && markup` id="${id}"`}><summary>${summary}</summary>${content}</details>`
+}
+
+/** Log lines in a fold-out. */
+export function evidenceOf(evidence: readonly Evidence[] = []): Part {
+  const lines = evidence.map(({ file, line, text }) => markup`<b>${file}:${line}</b> ${text}`)
+  return (
+    lines.length > 0 && foldOut(undefined, count(lines.length, 'log line'), markup`<pre>${joinHtml(lines, '\n')}</pre>`)
+  )
+}
+
+const quiet = (text: string): Html => markup`<p class="ir-quiet">${text}</p>`
+
+/** Allows a line break after "at least", but not inside the duration. */
+function amountOf(amount: Amount): Html {
+  return typeof amount === 'string'
+    ? markup`<span class="ir-amount">${amount}</span>`
+    : markup`<span class="ir-quiet">at least </span>${amountOf(amount.atLeast)}`
+}
+
+function amountsCard(context: Context, heading: string, id: string, amounts: AmountTable): Part {
+  return amounts.rows.length > 0 && card(context, heading, amountsHtml(`${id}-${context.incident.id}`, amounts))
+}
+
+export function amountsHtml(id: string, { header, rows, notes }: AmountTable): HtmlValue {
+  const cells = rows.map(({ name, tag, amounts, evidence }) => [
+    [name, tag !== undefined && markup` <span class="ir-quiet">${tag}</span>`, evidenceOf(evidence)],
+    ...amounts.map(amountOf),
+  ])
+  return [table(id, header, cells), notes.map(quiet)]
+}
+
+function serversOf(context: Context): Part {
+  const { incident, now, zone } = context
+  const rows = incident.servers
+    .filter(({ isBrief }) => isBrief !== true)
+    .map((server) => [
+      markup`<b>${sentence(capitalize(server.name))}</b> <span class="ir-quiet">${spanText(server, incident, zone)}</span><div>${capitalize(server.causeText)}</div>${evidenceOf(server.evidence)}`,
+      amountOf(downtimeOf(server, incident, now)),
+    ])
+  return (
+    rows.length > 0 && card(context, 'Servers', table(`servers-${incident.id}`, ['server and cause', 'duration'], rows))
+  )
+}
+
+function chronologyHtml(context: Context): Part {
+  const { incident, zone } = context
+  const all = chronologyOf(incident, zone)
+  const brief = all.filter(({ isBrief }) => isBrief)
+  const lasting = entryList(all.filter(({ isBrief }) => !isBrief))
+  const folded = brief.length > 0 && foldOut(`brief-${incident.id}`, briefText(brief.length), entryList(brief))
+  return all.length > 0 && card(context, `What happened (${zoneText(incident.from, zone)})`, [lasting, folded])
+}
+
+function entryList(all: readonly Entry[]): Html {
+  const omitted = all.length - 2 * maxEntriesAtEachEnd
+  const entries =
+    omitted <= 0
+      ? all.map(entryHtml)
+      : [
+          ...all.slice(0, maxEntriesAtEachEnd).map(entryHtml),
+          markup`<li class="ir-omitted"><b>Not listed: ${count(omitted, 'event')}. The JSON has all.</b></li>\n`,
+          ...all.slice(-maxEntriesAtEachEnd).map(entryHtml),
+        ]
+  return markup`<ol class="ir-rows ir-events">\n${entries}</ol>`
+}
+
+function entryHtml({ time, offset, source, text, tone, evidence }: Entry): Html {
+  const when = markup`<time>${time}</time> <span class="ir-quiet nowrap">${offset}</span>`
+  return markup`<li>${when} <span class="ir-source${tone && ` ir-${tone}`}">${sentence(source)}</span> <div class="ir-what">${sentence(text)}${evidenceOf(evidence)}</div></li>\n`
+}
+
+function notesHtml(context: Context): Part {
+  const notes = notesOf(context.incident).map((note) => markup`<li>${sentence(note)}</li>`)
+  return notes.length > 0 && card(context, 'Limits of this report', markup`<ul>${notes}</ul>`)
+}

@@ -1,0 +1,141 @@
+/** Lays out one incident as Markdown, with all the facts that a postmortem needs. */
+import type { Evidence, Incident } from '../../model/records/incident.ts'
+import { capitalize } from '../../model/text/text.ts'
+import { amountText } from './amount.ts'
+import type { TimeZone } from '../../model/time/time-zone.ts'
+import { codeBlock, markdownTable, markdownText } from './markdown-text.ts'
+import {
+  briefText,
+  categories,
+  chronologyOf,
+  downtimeOf,
+  figuresOf,
+  isOngoing,
+  lengthText,
+  notesOf,
+  openingOf,
+  periodOf,
+  spanText,
+  statementsOf,
+  timesOf,
+  type Entry,
+  type Statement,
+  type ReportOptions,
+} from './summary.ts'
+import { groupsTable, lostRecordsTable, topicsTable, type AmountTable } from './tables.ts'
+import { utc, zoneText } from './time.ts'
+import { openAt } from './timeline-rows.ts'
+
+export interface MarkdownOptions extends ReportOptions {
+  /** The level of the title: 1 (the default) if the incident is the whole document, 2 if it is one of several. */
+  readonly headingLevel?: 1 | 2 | undefined
+}
+
+export function incidentMarkdown(incident: Incident, now: number, options: MarkdownOptions = {}): string {
+  const { zone = utc, headingLevel = 1 } = options
+  const marks = '#'.repeat(headingLevel)
+  const section = (heading: string, blocks: readonly string[]): string[] =>
+    blocks.length === 0 ? [] : [`${marks}# ${heading}`, ...blocks]
+  const entries = chronologyOf(incident, zone)
+  // Many wikis and chats show an HTML fold-out as source, so what the page folds away is only counted.
+  const chronology = entries.filter(({ isBrief }) => !isBrief)
+  const brief = entries.length - chronology.length
+  const blocks = [
+    `${marks} ${markdownText(incident.title)}`,
+    markdownText(openingOf(incident).join(' ')),
+    summaryOf(incident, now, zone, options.cluster),
+    ...section('Impact', [
+      figuresTable(incident),
+      statementList(timesOf(incident, now, zone)),
+      ...[topicsTable(incident), groupsTable(incident)].flatMap(amountsOf),
+    ]),
+    ...section('Periods', periodsOf(incident, now, zone)),
+    ...section('Data loss', amountsOf(lostRecordsTable(incident))),
+    ...section('Servers', serversOf(incident, now, zone)),
+    ...section(`What happened (${zoneText(incident.from, zone)})`, [
+      ...chronologyTable(chronology),
+      ...(brief > 0 ? [`Not listed: ${briefText(brief)}.`] : []),
+    ]),
+    ...section('Limits of this report', bullets(notesOf(incident).map(markdownText))),
+    ...section('Evidence', evidenceOf(incident, chronology)),
+  ]
+  return `${blocks.join('\n\n')}\n`
+}
+
+const bullets = (items: readonly string[]): string[] =>
+  items.length === 0 ? [] : [items.map((item) => `- ${item}`).join('\n')]
+
+const tableOf = (header: readonly string[], rows: readonly (readonly string[])[]): string[] =>
+  rows.length === 0 ? [] : [markdownTable(header, rows)]
+
+function summaryOf(incident: Incident, now: number, zone: TimeZone, cluster: string | undefined): string {
+  const origin = incident.origin === 'logs' ? 'reconstructed from log files' : 'recorded by kafka-ha-exporter'
+  const statements = [
+    { name: categories[incident.category].name, text: `${periodOf(incident, zone)}.` },
+    ...statementsOf(incident, now, zone, cluster),
+    { name: 'Source', text: `Incident ${incident.id}, ${origin}.` },
+  ]
+  return statementList(statements)
+}
+
+function statementList(statements: readonly Statement[]): string {
+  return statements.map(({ name, text }) => `- **${name}:** ${markdownText(text)}`).join('\n')
+}
+
+function figuresTable(incident: Incident): string {
+  const figures = figuresOf(incident)
+  const values = figures.map(({ value, isLowerBound }) => (isLowerBound ? `at least ${value}` : value))
+  const names = figures.map(({ name }) => name)
+  return markdownTable(names, [values])
+}
+
+function amountsOf({ header, rows, notes }: AmountTable): string[] {
+  const cells = rows.map(({ name, tag, amounts }) => [
+    tag === undefined ? name : `${name} (${tag})`,
+    ...amounts.map(amountText),
+  ])
+  return cells.length === 0 ? [] : [markdownTable(header, cells), ...notes]
+}
+
+/** What the chart shows besides servers: when writes, groups and the quorum were affected, and how badly. */
+function periodsOf(incident: Incident, now: number, zone: TimeZone): string[] {
+  const lanes = isOngoing(incident) ? openAt(incident.lanes, now) : incident.lanes
+  const rows = lanes
+    .filter(({ kind }) => kind !== 'server')
+    .flatMap(({ name, segments }) => segments.map((segment) => ({ name, ...segment })))
+    .filter(({ state }) => state === 'critical' || state === 'warning')
+    .filter(({ from, until = Infinity }) => until > incident.from && from <= (incident.until ?? now))
+    .sort((a, b) => a.from - b.from)
+    .map((period) => [period.name, period.label, spanText(period, incident, zone), lengthText(period, incident, now)])
+  return tableOf(['affected', 'extent', 'when', 'duration'], rows)
+}
+
+function serversOf(incident: Incident, now: number, zone: TimeZone): string[] {
+  const rows = incident.servers
+    .filter(({ isBrief }) => isBrief !== true)
+    .map((server) => [
+      server.name,
+      server.causeText,
+      spanText(server, incident, zone),
+      amountText(downtimeOf(server, incident, now)),
+    ])
+  return tableOf(['server', 'cause', 'when', 'duration'], rows)
+}
+
+function chronologyTable(entries: readonly Entry[]): string[] {
+  const rows = entries.map(({ time, offset, source, text }) => [time, offset, source, text])
+  return tableOf(['time', 'after', 'about', 'event'], rows)
+}
+
+/** A table cell cannot hold a code block, so the log lines follow at the end, under the statement that they prove. */
+function evidenceOf({ servers, topics }: Incident, entries: readonly Entry[]): string[] {
+  const proof = (statement: string, evidence: readonly Evidence[] = []): string[] =>
+    evidence.length === 0
+      ? []
+      : [markdownText(statement), codeBlock(evidence.map(({ file, line, text }) => `${file}:${line} ${text}`))]
+  return [
+    ...servers.flatMap(({ name, causeText, evidence }) => proof(`${capitalize(name)}: ${causeText}`, evidence)),
+    ...topics.flatMap(({ topic, evidence }) => proof(`Topic ${topic}`, evidence)),
+    ...entries.flatMap(({ time, source, text, evidence }) => proof(`${time} ${source}: ${text}`, evidence)),
+  ]
+}

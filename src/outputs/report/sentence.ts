@@ -1,0 +1,25 @@
+/**
+ * Puts a sentence into HTML. Commands become code, and no line breaks inside a flag (`--kafka.server`), a port or an
+ * amount (`3 min 31 s`).
+ */
+import { markup, type HtmlValue } from '../../model/text/html.ts'
+
+const amount = String.raw`\d[\d.,]{0,12} (?:ms|s|min|h|days|%|[KMGTP]iB)(?![\w-])`
+const unbreakable = new RegExp(String.raw`(--[\w.-]{0,60}\w|:\d{4,5}\b|\+?\b${amount}(?: ${amount})?)`)
+
+/** The markup of `code` in advice/sentences.ts. Backticks inside a word, as in a group's name, are text. */
+const command = /(?<=^|[ (])`([^` ]+ [^`]+)`(?=$|[ .,:;)])/
+
+export function sentence(text: string): HtmlValue {
+  return text
+    .split(command)
+    .map((part, index) => (index % 2 === 1 ? markup`<code>${keptTogether(part)}</code>` : keptTogether(part)))
+}
+
+/** An element and not a no-break space, so that copied text can be searched and used in a command. */
+function keptTogether(text: string): HtmlValue {
+  // With a capture group, `split` puts the matches at the odd indexes.
+  return text
+    .split(unbreakable)
+    .map((part, index) => (index % 2 === 1 ? markup`<span class="nowrap">${part}</span>` : part))
+}

@@ -1,0 +1,367 @@
+/**
+ * What a report says about an incident: its summary, key figures and chronology. The HTML and the Markdown only lay
+ * this out, so they always agree.
+ */
+import { elapsedText } from '../../model/text/elapsed.ts'
+import type {
+  AlertEvent,
+  Category,
+  Event,
+  Evidence,
+  Incident,
+  Segment,
+  ServerEpisode,
+  Span,
+  TopicImpact,
+  UndeliveredReason,
+} from '../../model/records/incident.ts'
+import { capitalize, count, records, thousands } from '../../model/text/text.ts'
+import { amountText, type Amount } from './amount.ts'
+import type { TimeZone } from '../../model/time/time-zone.ts'
+import { clockText, dateText, momentText, preciseClockText, timeSince, zoneText } from './time.ts'
+
+export type Tone = Segment['state']
+
+export interface ReportOptions {
+  /** The default is UTC. */
+  readonly zone?: TimeZone | undefined
+  /** The name of the cluster, or else its id. */
+  readonly cluster?: string | undefined
+}
+
+interface CategoryLook {
+  readonly name: string
+  readonly tone: Tone
+  /** Marks the category where there is no room for its name. */
+  readonly symbol: string
+}
+
+/** Only an outage is red. */
+export const categories: Readonly<Record<Category, CategoryLook>> = {
+  outage: { name: 'Outage', tone: 'critical', symbol: '✕' },
+  failover: { name: 'Routine failover', tone: 'warning', symbol: '↻' },
+  reduced_redundancy: { name: 'Reduced redundancy', tone: 'warning', symbol: '▲' },
+  unconfirmed: { name: 'Not confirmed', tone: 'unknown', symbol: '?' },
+  failover_test: { name: 'Failover test', tone: 'maintenance', symbol: 'T' },
+  maintenance: { name: 'Maintenance', tone: 'maintenance', symbol: '◆' },
+}
+
+/** The opening paragraph of a postmortem. */
+export const openingOf = ({ summary }: Incident): readonly string[] => [summary.impact, summary.cause, summary.end]
+
+/** A span without an end lasts until the end of its incident, or else until `now`. */
+export const lengthOf = (span: Span, incident: Incident, now: number): number =>
+  Math.max(0, (span.until ?? incident.until ?? now) - span.from)
+
+/** undefined once the incident is final. */
+export function openText({ until, origin, isProvisional }: Incident): string | undefined {
+  if (until !== undefined) return isProvisional ? 'Provisional' : undefined
+  return origin === 'logs' ? 'End not in the logs' : 'Ongoing'
+}
+
+/** A lower bound of nothing says nothing. */
+const lowerBound = (ms: number): Amount => (Math.round(ms) > 0 ? { atLeast: elapsedText(ms) } : 'not known')
+
+export const atLeast = (ms: number): string => amountText(lowerBound(ms))
+
+/** A duration that was measured during the incident: `at least 91 s` if part of the incident was not observed. */
+export function measured(ms: number, incident: Incident): Amount {
+  if (Math.round(ms) === 0) return 'none seen'
+  return incident.isLowerBound ? lowerBound(ms) : elapsedText(ms)
+}
+
+export const measuredText = (ms: number, incident: Incident): string => amountText(measured(ms, incident))
+
+/** `03:12:04 to 03:15:21`, or `since 03:12:04`. */
+export function spanText({ from, until }: Span, incident: Incident, zone: TimeZone): string {
+  const time = (at: number): string => timeSince(incident.from, at, zone)
+  if (until !== undefined) return `${time(from)} to ${time(until)}`
+  return isOngoing(incident) ? `since ${time(from)}` : `from ${time(from)}, end not seen`
+}
+
+export const isOngoing = ({ until, origin }: Incident): boolean => until === undefined && origin === 'exporter'
+
+/** The exporter's first polls after a gap report what happened during it. They come within this time. */
+const firstPollsMs = 5_000
+/** No server starts and fails again in less time. */
+const minRestartMs = 5_000
+
+/**
+ * The length of a finished span, as far as the exporter saw it. An end that was noticed right after a gap may lie
+ * anywhere in that gap, so only the time before the gap is certain.
+ */
+function seenLength(from: number, until: number, incident: Incident): { ms: number; isLowerBound: boolean } {
+  const ms = Math.max(0, until - from)
+  if (incident.origin !== 'exporter' || incident.kind === 'unconfirmed') return { ms, isLowerBound: false }
+  const isHiddenBy = (gap: Span, at: number): boolean => at >= gap.from && at <= (gap.until ?? at) + firstPollsMs
+  const gap = incident.gaps.find((other) => other.from > from && isHiddenBy(other, until))
+  if (gap !== undefined) return { ms: gap.from - from, isLowerBound: true }
+  const isFirst = incident.isLowerBound && from <= incident.from + firstPollsMs
+  return { ms, isLowerBound: isFirst || incident.gaps.some((other) => isHiddenBy(other, from)) }
+}
+
+/** How long a span lasted, or has lasted so far. */
+export const lengthText = (span: Span, incident: Incident, now: number): string =>
+  amountText(durationOf(span, incident, now))
+
+function durationOf(span: Span, incident: Incident, now: number): Amount {
+  if (span.until !== undefined) {
+    const { ms, isLowerBound } = seenLength(span.from, span.until, incident)
+    return isLowerBound ? lowerBound(ms) : elapsedText(ms)
+  }
+  const ms = lengthOf(span, incident, now)
+  if (isOngoing(incident)) return `${elapsedText(ms)} so far`
+  // In a closed incident the span may have ended at any time, so not even a lower bound is known.
+  return incident.until === undefined ? lowerBound(ms) : 'not known'
+}
+
+/** A server may have run while nothing was observed, so that time is no part of a lower bound. */
+export function downtimeOf(server: ServerEpisode, incident: Incident, now: number): Amount {
+  const { from, until = isOngoing(incident) ? now : undefined } = server
+  if (until === undefined || incident.origin !== 'exporter' || server.cause === 'unconfirmed')
+    return durationOf(server, incident, now)
+  const { ms } = seenLength(from, until, incident)
+  const unseenMs = incident.gaps
+    .map((gap) => Math.min(gap.until ?? now, from + ms) - Math.max(gap.from, from))
+    .reduce((sum, gapMs) => sum + (gapMs >= minRestartMs ? gapMs : 0), 0)
+  return unseenMs > 0 ? lowerBound(ms - unseenMs) : durationOf(server, incident, now)
+}
+
+/** `2026-12-26 03:12:04 to 03:17:40 UTC`. */
+export function periodOf({ from, until }: Incident, zone: TimeZone): string {
+  const start = momentText(from, zone)
+  if (until === undefined) return `since ${start}`
+  if (zone(from) !== zone(until)) return `${start} to ${momentText(until, zone)}`
+  return `${dateText(from, zone)} ${clockText(from, zone)} to ${timeSince(from, until, zone)} ${zoneText(from, zone)}`
+}
+
+export interface Statement {
+  readonly name: string
+  readonly text: string
+}
+
+function statements(texts: Readonly<Record<string, string | undefined>>): Statement[] {
+  return Object.entries(texts).flatMap(([name, text]) => (text === undefined ? [] : [{ name, text }]))
+}
+
+/** What follows the opening paragraph. */
+export function statementsOf(incident: Incident, now: number, zone: TimeZone, cluster?: string): Statement[] {
+  return statements({
+    Provisional: provisionalText(incident, now, zone),
+    'Data loss': dataLossText(incident),
+    'Not observed': incident.gaps.length > 0 ? gapsText(incident, now) : undefined,
+    Cluster: cluster,
+  })
+}
+
+/** These stay out of a report's head, so that it has one duration to quote. */
+export function timesOf(incident: Incident, now: number, zone: TimeZone): Statement[] {
+  const { worst } = incident
+  return statements({
+    'Worst moment': worst && `${worst.text} (${spanText(worst, incident, zone)}).`,
+    'Clients affected': periodsText(incident, now, zone),
+    'Whole incident': `${capitalize(lengthText(incident, incident, now))}.`,
+  })
+}
+
+function provisionalText(
+  { until, origin, isProvisional, category }: Incident,
+  now: number,
+  zone: TimeZone,
+): string | undefined {
+  const asOf = `This report is as of ${momentText(now, zone)}`
+  if (until !== undefined && !isProvisional) return undefined
+  if (origin === 'logs') return `${asOf}, where the logs end.`
+  if (until === undefined) return `${asOf}. The incident is still open.`
+  return `${asOf}. It can still change if ${category === 'maintenance' ? 'another restart follows' : 'the fault returns'} or lost records are found.`
+}
+
+/** A record from an earlier release, or from logs, can be an outage without any times of impact. */
+export const isImpactUnknown = ({ impact, kind }: Incident): boolean =>
+  impact === undefined && (kind === 'outage' || kind === 'unconfirmed')
+
+const maxPeriodsListed = 5
+
+function periodsText(incident: Incident, now: number, zone: TimeZone): string | undefined {
+  const { impactPeriods: periods } = incident
+  if (periods.length === 0) return undefined
+  const texts = periods.slice(0, maxPeriodsListed).map((period) => {
+    const when = spanText(period, incident, zone)
+    return periods.length === 1 ? when : `${when} (${lengthText(period, incident, now)})`
+  })
+  const more = periods.length - texts.length
+  return `${capitalize(texts.join(', '))}${more > 0 ? `, and ${count(more, 'later period')}` : ''}.`
+}
+
+/** The sum of the periods in which clients were affected. */
+export function impactText(incident: Incident): string {
+  return isImpactUnknown(incident) ? 'not known' : measuredText(incident.impactMs, incident)
+}
+
+/** undefined if no topic lost writes. */
+export function worstTopicText(incident: Incident): string | undefined {
+  const worst = worstTopic(incident)
+  if (worst === undefined) return undefined
+  return `Writes to ${worst.topic} were affected for ${measuredText(worst.unwritableMs, incident)}.`
+}
+
+function dataLossText({ dataLoss }: Incident): string {
+  const amount = dataLoss.records === undefined ? 'Records were lost' : `${records(dataLoss.records)} lost`
+  const verdict = { none_seen: 'None seen', unknown: 'Not known', lost: amount }[dataLoss.state]
+  return `${verdict}. ${dataLoss.basis}`.trim()
+}
+
+function gapsText(incident: Incident, now: number): string {
+  const total = incident.gaps.reduce((sum, gap) => sum + lengthOf(gap, incident, now), 0)
+  const consequence = incident.isLowerBound ? ' Durations and counts are lower bounds.' : ''
+  return `${elapsedText(total)} in ${count(incident.gaps.length, 'period')}.${consequence}`
+}
+
+export interface Figure {
+  readonly name: string
+  readonly value: string
+  readonly isLowerBound: boolean
+  /** undefined for a figure that is neither good nor bad news. */
+  readonly tone: Tone | undefined
+}
+
+export function figuresOf(incident: Incident): Figure[] {
+  const { topics, moreTopics, groups, moreGroups, dataLoss } = incident
+  const harm = (name: string, amount: number | undefined, format: (amount: number) => string): Figure => {
+    if (amount === undefined) return { name, value: 'not known', isLowerBound: false, tone: 'unknown' }
+    if (amount === 0) return { name, value: 'none seen', isLowerBound: false, tone: undefined }
+    return {
+      name,
+      value: format(amount),
+      isLowerBound: incident.isLowerBound,
+      tone: categories[incident.category].tone,
+    }
+  }
+  const number = thousands
+  // An outage without a known topic must not read as "no topic was affected".
+  const areTopicsKnown = topics.length > 0 || (incident.kind !== 'outage' && incident.kind !== 'unconfirmed')
+  // As in the opening sentence, internal topics count only if no user topic was affected.
+  const topicCount = (topics.filter(({ isInternal }) => !isInternal).length || topics.length) + moreTopics
+  const byTopic = (amount: number): number | undefined => (areTopicsKnown ? amount : undefined)
+  const lost = { none_seen: 0, unknown: undefined, lost: dataLoss.records ?? Infinity }[dataLoss.state]
+  return [
+    harm('clients affected', isImpactUnknown(incident) ? undefined : incident.impactMs, elapsedText),
+    harm(topicCount === 1 ? 'topic affected' : 'topics affected', byTopic(topicCount), number),
+    harm(groups?.length === 1 ? 'group stalled' : 'groups stalled', groups && groups.length + moreGroups, number),
+    { ...harm('records lost', lost, (amount) => (amount === Infinity ? 'some' : number(amount))), isLowerBound: false },
+  ]
+}
+
+/** The topic that took no writes for longest. An internal topic counts only if no user topic was affected. */
+function worstTopic({ topics }: Incident): TopicImpact | undefined {
+  const affected = topics.filter(({ unwritableMs }) => unwritableMs > 0)
+  return affected.sort((a, b) => Number(a.isInternal) - Number(b.isInternal) || b.unwritableMs - a.unwritableMs)[0]
+}
+
+export interface Entry {
+  readonly at: number
+  /** `03:12:04`, with milliseconds if the incident is from logs. */
+  readonly time: string
+  /** The time since the start of the incident: `+91 s`. */
+  readonly offset: string
+  /** A server's name, or `cluster`, `clients`, `advice`, `alert` or `observation`. */
+  readonly source: string
+  readonly text: string
+  readonly tone: Tone | undefined
+  readonly evidence: readonly Evidence[]
+  /** Advice or a symptom of a few seconds. */
+  readonly isBrief: boolean
+}
+
+type Happening = Event & { readonly source: string; readonly tone?: Tone | undefined }
+
+/** The ledger's times are converted from another clock, so an impact can seem to begin just before its cause. */
+const placeOf = ({ at, source, tone }: Happening): number => (source === 'clients' && tone !== undefined ? at + 2 : at)
+
+/** Everything that has a time, in order. At equal times a cause precedes its effects. */
+export function chronologyOf(incident: Incident, zone: TimeZone): Entry[] {
+  const { from, until, impactPeriods, category, isProvisional } = incident
+  const forNow =
+    incident.dataLoss.state === 'lost'
+      ? 'The cluster serves again, without the lost records.'
+      : 'The cluster has recovered for now.'
+  const end = isProvisional ? forNow : 'The incident ended.'
+  const happenings: Happening[] = [
+    ...incident.servers.flatMap(serverHappenings),
+    ...incident.events.map((event) => ({ ...event, source: 'cluster' })),
+    ...impactPeriods.flatMap((period) =>
+      bothEnds(period, 'clients', categories[category].tone, 'Impact on clients began.', 'Impact on clients ended.'),
+    ),
+    ...incident.gaps.flatMap((gap) =>
+      bothEnds(gap, 'observation', 'unknown', 'Observation was interrupted.', 'Observation resumed.'),
+    ),
+    ...incident.advice.map((event) => ({ ...event, source: 'advice' })),
+    ...incident.alerts.map((alert) => ({
+      at: alert.at,
+      source: 'alert',
+      text: alertText(alert),
+      tone: alertTone(alert),
+    })),
+    ...(until === undefined ? [] : [{ at: until, source: 'cluster', text: end }]),
+  ]
+  const format = incident.origin === 'logs' ? preciseClockText : clockText
+  return happenings
+    .sort((a, b) => placeOf(a) - placeOf(b))
+    .map(({ at, source, text, tone, evidence = [], isBrief = false }) => ({
+      at,
+      time: timeSince(from, at, zone, format),
+      offset: `${at < from ? '-' : '+'}${elapsedText(Math.abs(at - from))}`,
+      source,
+      text: capitalize(text).replace(/(?<![.?!])$/, '.'),
+      tone,
+      evidence,
+      isBrief,
+    }))
+}
+
+/** The cause stands in for the first phase if no phase marks the start. */
+function serverHappenings({ name, from, causeText, phases, isBrief }: ServerEpisode): Happening[] {
+  const start: Event[] = phases.some(({ at }) => at <= from) ? [] : [{ at: from, text: causeText }]
+  return [...start, ...phases].map((event) => ({ ...event, source: name, isBrief: isBrief === true || event.isBrief }))
+}
+
+function bothEnds(span: Span | undefined, source: string, tone: Tone, began: string, ended: string): Happening[] {
+  if (span === undefined) return []
+  const end = span.until === undefined ? [] : [{ at: span.until, source, text: ended }]
+  return [{ at: span.from, source, tone, text: began }, ...end]
+}
+
+const alertTone = ({ state }: AlertEvent): Tone | undefined => (state === 'firing' ? 'warning' : undefined)
+
+const undeliveredTexts: Readonly<Record<UndeliveredReason | 'unknown', string>> = {
+  not_accepted: "Not delivered: a receiver did not accept messages. The exporter's log has the error",
+  rate_limit: 'Held back: another message had just been sent',
+  already_reported: 'Held back: an earlier message had reported the problem',
+  no_longer_seen: 'Held back: the problem was no longer seen',
+  never_announced: 'Held back: no message had announced the alert',
+  other_alerts: 'Held back: other problems were not over yet',
+  left_to_alertmanager: "Held back: Alertmanager did not list the alert as this exporter's",
+  unknown: 'No delivery is recorded',
+}
+
+function alertText({ name, subject, state, isDelivered, undeliveredReason }: AlertEvent): string {
+  const alert = subject === '' ? name : `${name} (${subject})`
+  if (isDelivered === undefined) return `${alert}: alert condition ${state === 'firing' ? 'met' : 'cleared'}.`
+  const delivery = isDelivered ? 'Delivered' : undeliveredTexts[undeliveredReason ?? 'unknown']
+  return `${alert} ${state === 'firing' ? 'fired' : 'resolved'}. ${delivery}.`
+}
+
+/** What is not known, and how to read the report. */
+export function notesOf(incident: Incident): string[] {
+  const notes = [...incident.notes]
+  if (incident.alerts.some(({ isDelivered }) => isDelivered === undefined)) {
+    notes.push(
+      'The exporter sent no alerts itself. Prometheus and Alertmanager show which alerts fired and were delivered.',
+    )
+  }
+  return notes
+}
+
+/** Names the entries that a report folds away. */
+export const briefText = (entries: number): string =>
+  `${count(entries, 'event')} about symptoms or advice that lasted only seconds`

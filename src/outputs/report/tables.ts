@@ -1,0 +1,58 @@
+/** The tables of amounts in an incident's report. The HTML and the Markdown only lay them out, so they always agree. */
+import type { Evidence, Incident } from '../../model/records/incident.ts'
+import { count, records, truncate, thousands } from '../../model/text/text.ts'
+import type { Amount } from './amount.ts'
+import { measured } from './summary.ts'
+
+export interface AmountRow {
+  readonly name: string
+  /** A word that qualifies the name, such as `internal`. */
+  readonly tag?: string | undefined
+  readonly amounts: readonly Amount[]
+  readonly evidence?: readonly Evidence[] | undefined
+}
+
+export interface AmountTable {
+  readonly header: readonly string[]
+  readonly rows: readonly AmountRow[]
+  /** Sentences below the table. */
+  readonly notes: readonly string[]
+}
+
+const notListed = (number: number, what: string): string[] =>
+  number === 0 ? [] : [`Not listed: ${count(number, `more ${what}`)}.`]
+
+export const topicsTable = (incident: Incident): AmountTable => ({
+  header: ['topic', 'no writes', 'no reads', 'partitions'],
+  rows: incident.topics.map(({ topic, isInternal, unwritableMs, unreadableMs, partitions, evidence }) => ({
+    name: topic,
+    tag: isInternal ? 'internal' : undefined,
+    amounts: [measured(unwritableMs, incident), measured(unreadableMs, incident), thousands(partitions)],
+    evidence,
+  })),
+  notes: [
+    ...notListed(incident.moreTopics, 'topic'),
+    'Time during which at least one partition took no writes with acks=all, or could not be read. Partitions are counted at the peak.',
+  ],
+})
+
+/** Kafka limits a topic's name to this length, but a group id may have 32,767 characters. */
+const maxNameLength = 249
+
+export const groupsTable = (incident: Incident): AmountTable => ({
+  header: ['consumer group', 'stalled'],
+  rows: (incident.groups ?? []).map(({ group, stalledMs }) => ({
+    name: truncate(group, maxNameLength),
+    amounts: [measured(stalledMs, incident)],
+  })),
+  notes: notListed(incident.moreGroups, 'group'),
+})
+
+export const lostRecordsTable = ({ dataLoss }: Incident): AmountTable => ({
+  header: ['topic', 'lost'],
+  rows: dataLoss.topics.map(({ topic, records: lost }) => ({
+    name: topic,
+    amounts: [lost === undefined ? 'number not known' : records(lost)],
+  })),
+  notes: [],
+})

@@ -1,0 +1,162 @@
+/** The rules for the alerts that the exporter decides. They are derived from the table of faults. */
+import { fixedCautionOf } from '../../answers/advice/alert-cautions.ts'
+import { adviceWithoutSteps, isFixedByNextSteps } from '../alerts/alert-text.ts'
+import {
+  alertingKinds,
+  alertNames,
+  alertRules,
+  isAboutGroup,
+  subjectLabels,
+  type AlertName,
+} from '../../engine/tracking/faults/alerts.ts'
+import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
+import { ofGroup } from './consumers.ts'
+import { descriptionOf, lookups } from './lookups.ts'
+import { cluster, group } from './placeholders.ts'
+import { alertLabelsRule, firingWithLabels } from './routing.ts'
+import type { Alerting, Rule } from './rule.ts'
+
+/** Their rules look further back than the exporter can, so they are written in PromQL. */
+const needsHistory: readonly AlertName[] = ['KafkaDiskFullSoon']
+const decided = alertNames.filter((name) => !needsHistory.includes(name))
+
+/** The time of the last event, by the alert that lasts for an hour after it. */
+const eventTimes: Readonly<Partial<Record<AlertName, string>>> = {
+  KafkaRecordsTruncated: 'kafka_ha_last_truncation_timestamp_seconds',
+  KafkaCanaryRecordsLost: 'kafka_ha_last_canary_loss_timestamp_seconds',
+  KafkaUncleanLeaderElection: 'kafka_ha_last_unclean_election_timestamp_seconds',
+}
+
+/** An exporter whose probes have stalled decides nothing, so Prometheus has to notice that. */
+export const undecidable: Readonly<Partial<Record<AlertName, string>>> = {
+  KafkaHaBlind: `0 * (max by (${cluster}, source) (max_over_time(kafka_ha_source_up{source="liveness"}[2m])) == 0)
+and on (${cluster}) max by (${cluster}) (min_over_time(kafka_ha_cluster_reachable[2m])) == 1`,
+}
+
+/** Identifies an alert in the exporter's series. */
+export const alertLabels = `${cluster}, alertname, ${subjectLabels.join(', ')}, routing_id`
+
+/** These wait for minutes. A veto that is two minutes old cannot delay them much, unlike an alert about an outage. */
+const slowWithVeto = alertingKinds
+  .map((kind) => faultKinds[kind].alert)
+  .filter(({ agreement, forMs }) => agreement === 'all' && forMs > 0)
+  .map(({ name }) => name)
+const slowStates = `last_over_time(kafka_ha_alert_state{alertname=~"${slowWithVeto.join('|')}"}[2m])`
+
+export const sharedRules: readonly Rule[] = [
+  {
+    record: 'kafka_ha:alert:state',
+    comment: `
+      What the exporters of a cluster say together: 0 inactive, 1 pending, 2 firing. Absent if none of them knows.
+      One exporter is enough for what Kafka reports. What an exporter's own network could cause needs all of them.
+      For the alerts that wait for minutes, all must see the fault, but only one must have waited: another may have restarted.
+      last_over_time bridges a missed scrape.`,
+    expr: `
+      max by (${alertLabels}, agreement) (
+        last_over_time(kafka_ha_alert_state{agreement="any"}[2m])
+      )
+      or
+      max by (${alertLabels}, agreement) (${slowStates})
+      * (min by (${alertLabels}, agreement) (${slowStates}) > bool 0)
+      or
+      min by (${alertLabels}, agreement) (kafka_ha_alert_state{agreement="all"})`,
+  },
+  {
+    record: 'kafka_ha:alert:active',
+    comment: `
+      An alert begins at state 2, unless the exporter that granted a turn explains it by maintenance, or after a deferred wait.
+      It then lasts until state 0, also while its state is unknown or an exporter restarts. It also ends if its cluster
+      is retired, or if no exporter has reported its subject for 5 minutes although they check every subject.`,
+    expr: `
+      (
+        kafka_ha:alert:state == 2
+        unless on (${alertLabels}, agreement) (
+          present_over_time(kafka_ha_alert_planned[2m]) unless kafka_ha_alert_state == 2
+        )
+        or
+        2 + 0 * (
+          time() - kafka_ha:alert:deferred_since
+          >= min by (${ofGroup}) (kafka_ha_alert_deferred_wait_seconds)
+        )
+        or
+        kafka_ha:alert:active{alertname!~"${Object.keys(eventTimes).join('|')}"}
+        unless kafka_ha:alert:state == 0
+        unless (
+          kafka_ha:alert:active
+          and on (${cluster}, alertname)
+          min by (${cluster}, alertname) (kafka_ha_alert_all_checked) == 1
+          unless on (${alertLabels}, agreement)
+          present_over_time(kafka_ha_alert_state[5m])
+          unless on (${ofGroup})
+          present_over_time(kafka_ha_alert_deferred_wait_seconds[2m])
+        )
+      )
+      unless on (${cluster}) kafka_ha:cluster:retired`,
+  },
+  alertLabelsRule,
+  {
+    record: 'kafka_ha:alert:firing',
+    comment: `
+      The value is the id under which annotations look up their text, or 0 if no exporter has one.
+      Of the exporters that see the fault, the text comes from the one that sees the most of the cluster.`,
+    expr: `
+      max by (${alertLabels}) (
+        kafka_ha_alert_text_id
+        and topk by (${alertLabels}) (1, kafka_ha_alert_text_rank)
+      )
+      and on (${alertLabels}) kafka_ha:alert:active
+      or 0 * max without (agreement) (kafka_ha:alert:active)`,
+  },
+]
+
+const { problem, ended, first_steps, affected, steps, steps_at, incident_url, page_url } = lookups
+
+export const stepAnnotations = { affected, steps, steps_at, incident_url, status_url: page_url }
+
+/** The description for when no exporter has a text. */
+export function fixedDescriptionOf(name: AlertName): string {
+  const { by = [], summary } = alertRules[name]
+  const subject = by.map((label) => (label === 'consumergroup' ? group : `${label}={{ $labels.${label} }}`)).join(', ')
+  const doubt = eventTimes[name] === undefined && 'This may be out of date: no exporter has details now.'
+  return [summary, subject && `(${subject})`, doubt, adviceWithoutSteps(name), fixedCautionOf(name)]
+    .filter(Boolean)
+    .join(' ')
+}
+
+function ruleOf(name: AlertName): Alerting {
+  const { by = [], severity, component, summary } = alertRules[name]
+  const labels = [cluster, ...by].join(', ')
+  const firing = isAboutGroup(name)
+    ? firingWithLabels(name)
+    : `max by (${labels}) (kafka_ha:alert:firing{alertname="${name}"})`
+  const time = eventTimes[name]
+  const withoutDecision =
+    time === undefined ? undecidable[name] : `0 * group by (${labels}) (time() - max_over_time(${time}[1h]) < 3600)`
+  // The exporter's steps have the cautions that the facts call for.
+  const caution = fixedCautionOf(name)
+  return {
+    alert: name,
+    expr: withoutDecision === undefined ? firing : `${firing}\nor ${withoutDecision}`,
+    severity,
+    component,
+    summary,
+    description: descriptionOf(fixedDescriptionOf(name)),
+    moreAnnotations: isFixedByNextSteps(name)
+      ? { problem, ended, first_steps, ...(caution !== '' && { caution }), ...stepAnnotations }
+      : { problem, ended, steps_at, [isAboutGroup(name) ? 'group_url' : 'status_url']: page_url },
+  }
+}
+
+/** `group.limits` can make these critical, so their rules must not take an evaluation longer than the other critical ones. */
+const mayBeCritical: readonly AlertName[] = ['KafkaConsumerGroupBehind', 'KafkaRecordsLost']
+
+type Section = Alerting['severity'] | 'consumers'
+
+function sectionOf(name: AlertName): Section {
+  if (mayBeCritical.includes(name)) return 'critical'
+  return isAboutGroup(name) ? 'consumers' : alertRules[name].severity
+}
+
+export function decidedRules(section: Section): readonly Rule[] {
+  return decided.filter((name) => sectionOf(name) === section).map(ruleOf)
+}

@@ -1,0 +1,101 @@
+/**
+ * The places in the rules at which a user's settings go. The `rules` command fills them in here, and the Helm chart in
+ * templates/_rules.tpl. A test compares the two.
+ */
+import { replicaLabels } from '../../model/settings/alerts.ts'
+import type { Settings } from './settings.ts'
+
+/** The labels that identify a cluster. */
+export const cluster = '@cluster@'
+/** Those of them that a cluster's `up` has. `cluster` may come from --kafka.labels, which `up` lacks. */
+export const target = '@target@'
+/** The labels that, with `instance`, identify a process. A fleet's process has no cluster. */
+export const exporter = '@exporter@'
+/** The usual target labels that do not identify a cluster. */
+export const replica = '@replica@'
+/** A template for the cluster's name. */
+export const clusterName = '{{ or @names@ }}'
+/** Sets the template variable `$at` to the matchers of the alert's cluster. */
+export const defineAt = '{{ $at := printf "@matchers@" @values@ -}}'
+/** Any client can choose a group's name, so it is quoted, with its line breaks escaped. */
+export const group = '{{ printf "%.80q" $labels.consumergroup }}'
+export const runbookUrl = '@runbookUrl@'
+export const interval = '@interval@'
+export const canaryObjective = '@canaryObjective@'
+
+/**
+ * Marks the part of an alert's expression whose series keep their own labels. The user's labels are only their defaults.
+ * A template in `labels` would not do: if it made two series equal, the whole rule would fail.
+ */
+export const withDefaultLabels = (expr: string): string => `@defaults@${expr}@endDefaults@`
+
+export const hasDefaultLabels = (expr: string): boolean => expr.includes('@defaults@')
+
+export function filledDefaults(expr: string, defaults: Readonly<Record<string, string>>): string {
+  const ends = Object.entries(defaults)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, value]) => `, "${name}", ${JSON.stringify(value.split('$').join('$$'))}, "${name}", "")`)
+  return expr.replace('@defaults@', 'label_replace('.repeat(ends.length)).replace('@endDefaults@', () => ends.join(''))
+}
+
+/** The series with all labels of their target. */
+const ofTarget = /\b(kafka_(?:ha|topic|consumergroup)_\w+|up|kafka_ha:(?:fleet|exporter):down)\b(\{?)/g
+/** The recorded series with only the labels of their cluster. */
+const ofCluster =
+  /\b(kafka_ha:(?:cluster|source|alert|trouble|topic|consumergroup_\w+|canary_burn_rate):\w+|ALERTS)\b(\{?)/g
+
+/** Adds a placeholder for the selector to each series. */
+export function withSelectors(expr: string): string {
+  const marking = (name: string) => (_: string, metric: string, brace: string) =>
+    brace === '' ? `${metric}@{${name}}@` : `${metric}{@${name},@`
+  return expr.replaceAll(ofTarget, marking('selector')).replaceAll(ofCluster, marking('clusterSelector'))
+}
+
+export function filled(text: string, settings: Settings): string {
+  const values = valuesOf(settings)
+  return text.replaceAll(/@[\w{},]+@/g, (placeholder) => values.get(placeholder) ?? placeholder)
+}
+
+const ownLabels = ({ clusterLabels }: Settings): readonly string[] =>
+  clusterLabels.filter((label) => !['job', 'namespace', 'cluster', 'kafka_cluster'].includes(label))
+
+/** The first of these labels that has a value is the cluster's name. */
+export function namingLabels(settings: Settings): readonly string[] {
+  return ['kafka_cluster', 'cluster', ...ownLabels(settings), 'job'].filter((label) =>
+    settings.clusterLabels.includes(label),
+  )
+}
+
+function valuesOf(settings: Settings): ReadonlyMap<string, string> {
+  const { clusterLabels: labels, selector } = settings
+  const selecting = (name: string, matchers: Settings['selector']): readonly (readonly [string, string])[] => {
+    const text = matchers.map((matcher) => matcher.text).join(',')
+    return [
+      [`@{${name}}@`, text && `{${text}}`],
+      [`@${name},@`, text && `${text},`],
+    ]
+  }
+  return new Map([
+    [cluster, labels.join(', ')],
+    [target, labels.filter((label) => label !== 'cluster').join(', ')],
+    [replica, replicaLabels.filter((label) => !labels.includes(label)).join(', ')],
+    [exporter, ['job', 'namespace', ...ownLabels(settings)].join(', ')],
+    [
+      '@names@',
+      namingLabels(settings)
+        .map((label) => `$labels.${label}`)
+        .join(' '),
+    ],
+    ['@matchers@', labels.map((label) => `${label}=%q`).join(',')],
+    // In vmalert, a missing label is nil and not empty.
+    ['@values@', labels.map((label) => `(or $labels.${label} "")`).join(' ')],
+    [runbookUrl, settings.runbookUrl],
+    [interval, settings.interval],
+    [canaryObjective, String(settings.canaryObjective)],
+    ...selecting('selector', selector),
+    ...selecting(
+      'clusterSelector',
+      selector.filter(({ label }) => labels.includes(label)),
+    ),
+  ])
+}

@@ -1,0 +1,105 @@
+/**
+ * The recommended rules, for one exporter for each cluster. No rule reads the result of another, so they do not depend
+ * on how a ruler stores, labels or delays its own series.
+ */
+import { lookbackMinutes } from '../../engine/tracking/alert-lifecycle/held.ts'
+import { alertNames, alertRules, isAboutGroup, type AlertName } from '../../engine/tracking/faults/alerts.ts'
+import { fixedDescriptionOf, undecidable } from './decided.ts'
+import { allAlerts } from './groups.ts'
+import { descriptionOf, lookups } from './lookups.ts'
+import { cluster, clusterName, exporter, interval, replica, target, withDefaultLabels } from './placeholders.ts'
+import { withEntryLabels } from './routing.ts'
+import type { Alerting, Group } from './rule.ts'
+
+function expressionOf(name: AlertName): string {
+  const labels = [cluster, ...(alertRules[name].by ?? [])].join(', ')
+  const ofAlert = `{alertname="${name}"}`
+  const firing = `\n  kafka_ha_alert_firing_text_id${ofAlert} or last_over_time(kafka_ha_alert_firing${ofAlert}[${lookbackMinutes}m])\n`
+  // The names of the labels from group.limits are not known here, so they can pass only through `without`.
+  if (isAboutGroup(name))
+    return `max without (alertname, routing_id, ${replica}) (${withDefaultLabels(withEntryLabels(firing))}) > 0`
+  return [`max by (${labels}) (${firing}) > 0`, undecidable[name] ?? []].flat().join('\nor ')
+}
+
+const { problem, ended, first_steps, steps_at, incident_url, page_url, runbook_url } = lookups
+const ofCluster = { problem, ended, first_steps, steps_at, status_url: page_url, incident_url }
+const ofGroup = { problem, ended, steps_at, group_url: page_url }
+
+const comments: Readonly<Partial<Record<AlertName, string>>> = {
+  KafkaHaBlind:
+    'The second part is for an exporter whose probes have stalled, so that it decides nothing. Its value 0 has no text.',
+  KafkaConsumerGroupBehind: `
+    The alerts about groups keep the labels and the severity from group.limits. label_replace restores a team or owner that
+    a target's label has displaced, and sets the default severity.`,
+}
+
+function decidedRule(name: AlertName): Alerting {
+  const { severity, component, summary } = alertRules[name]
+  return {
+    alert: name,
+    ...(comments[name] !== undefined && { comment: comments[name] }),
+    expr: expressionOf(name),
+    severity,
+    component,
+    summary,
+    description: descriptionOf(fixedDescriptionOf(name)),
+    moreAnnotations: isAboutGroup(name) ? ofGroup : ofCluster,
+    defaultRunbookUrl: runbook_url,
+  }
+}
+
+const seen = (range: string): string => `present_over_time(kafka_ha_cluster_reachable[${range}])`
+const isZero = (metric: string): string => `min by (${cluster}, instance) (last_over_time(${metric}[2m])) == 0`
+const theExporter = 'The exporter at {{ $labels.instance }}'
+
+/** What an exporter cannot decide about itself. The other columns are those of the full rule. */
+const aboutExporters: Readonly<Record<string, Pick<Alerting, 'comment' | 'expr' | 'description' | 'for'>>> = {
+  KafkaHaNoExporter: {
+    comment: `
+      Fires before the other alerts lose their last sample, also if a remote write sends no staleness markers.
+      The last line leaves out a cluster that was removed from a running fleet.`,
+    expr: `
+      group by (${cluster}) (${seen('6h')})
+      unless on (${cluster}) (${seen('2m')}
+      or (${seen('6h')} and on (${exporter}, instance) kafka_ha_clusters unless on (${target}) kafka_ha_cluster_configured))`,
+    for: '1m',
+    description: `Prometheus cannot scrape any exporter of ${clusterName}. The cluster's other alerts will resolve even if their faults last. Check the exporter and its scrape.`,
+  },
+  KafkaHaNoDecisions: {
+    expr: `group by (${cluster}) (${seen('2m')} unless present_over_time(kafka_ha_alert_firing_series[2m]))`,
+    description: `Prometheus gets no decisions for ${clusterName}. Upgrade the exporter, and check that no relabeling drops kafka_ha_alert_*.`,
+  },
+  KafkaHaNeverScraped: {
+    expr: 'absent_over_time(kafka_ha_cluster_reachable[6h])',
+    description: 'No Kafka alert can fire. Add the exporter to the scrape configuration.',
+  },
+  KafkaHaExporterDown: {
+    expr: `up == 0 and on (${exporter}, instance) (${seen('6h')} or up{job=~".*kafka-ha.*"})`,
+    description: `${theExporter} does not respond. Check its process, host and network.`,
+  },
+  KafkaHaStateFileUnusable: {
+    expr: isZero('kafka_ha_state_file_up'),
+    description: `${theExporter} does not save its state, so a restart can end its alerts early. Its log has the error.`,
+  },
+  KafkaHaConfigReloadFailed: {
+    expr: isZero('kafka_ha_config_last_reload_successful'),
+    description: `${theExporter} rejected its new configuration, and may not start with it. Its log has the error.`,
+  },
+}
+
+const exporterRules = allAlerts.flatMap(({ alert, severity, component, summary, for: wait }): readonly Alerting[] => {
+  const own = aboutExporters[alert]
+  if (own === undefined) return []
+  // The exporter serves the runbook, and may be down.
+  return [{ alert, severity, component, summary, ...(wait && { for: wait }), ...own, defaultRunbookUrl: '' }]
+})
+
+const aboutKafka = (severity: Alerting['severity']): readonly Alerting[] =>
+  alertNames.filter((name) => !isAboutGroup(name) && alertRules[name].severity === severity).map(decidedRule)
+
+export const plainGroups: readonly Group[] = [
+  { name: 'kafka-ha-outage', interval, rules: aboutKafka('critical') },
+  { name: 'kafka-ha-kafka', interval, rules: aboutKafka('warning') },
+  { name: 'kafka-ha-consumers', interval, rules: alertNames.filter(isAboutGroup).map(decidedRule) },
+  { name: 'kafka-ha-exporter', rules: exporterRules },
+]

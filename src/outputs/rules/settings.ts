@@ -1,0 +1,36 @@
+/** What a user can set in the generated rules. */
+import { clusterLabels } from '../../model/settings/alerts.ts'
+
+export interface Matcher {
+  readonly label: string
+  /** Such as `env="prod"`. */
+  readonly text: string
+}
+
+export interface Settings {
+  readonly runbookUrl: string
+  readonly selector: readonly Matcher[]
+  readonly clusterLabels: readonly string[]
+  /** Added to every alert. */
+  readonly labels: Readonly<Record<string, string>>
+  readonly interval: string
+  /** By alert name. `off` leaves the alert out. */
+  readonly severities: ReadonlyMap<string, string>
+  readonly canaryObjective: number
+}
+
+export const defaultSettings: Settings = {
+  runbookUrl: 'https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md',
+  selector: [],
+  clusterLabels,
+  labels: {},
+  interval: '5s',
+  severities: new Map(),
+  canaryObjective: 0.999,
+}
+
+/** The labels that the alerts and their series already use. As a setting, one of them would merge or hide alerts. */
+export const reservedLabels: readonly string[] = [
+  ...['alertname', 'alertstate', 'severity', 'component', 'instance', 'scope', 'agreement', 'trouble', 'routing_id'],
+  ...['broker', 'kind', 'log_dir', 'topic', 'partition', 'address', 'problem', 'source', 'consumergroup'],
+]

@@ -1,0 +1,237 @@
+/**
+ * The state file's section for the memory of consumer groups. A row that is invalid is left out, so that it never costs
+ * the rest of the file.
+ */
+import * as z from 'zod'
+import { arrayOf } from '../../model/helpers/array-schema.ts'
+import type { Clock } from '../../model/time/instant.ts'
+import { memoize } from '../../model/helpers/memoize.ts'
+import { noTopicTotals } from '../../engine/subjects/groups/lag-totals.ts'
+import type { LagMark } from '../../engine/subjects/groups/lag-trend.ts'
+import { cellsPerRow, noPasts, pastsFor, type PastRows } from '../../engine/subjects/groups/pasts.ts'
+import { stemOf } from '../../engine/subjects/groups/succession.ts'
+import { pausedMs } from '../../engine/subjects/groups/times.ts'
+import { maxUncommitted, type TopicUse } from '../../engine/subjects/groups/topic-use.ts'
+import type { GroupUse, GroupUses } from '../../engine/subjects/groups/use.ts'
+import type { Section } from './file.ts'
+import { decodeTopicId, encodeTopicId, savedTime } from './schemas.ts'
+import type { State, Store } from '../../engine/store.ts'
+
+/** About 1.5 MB. Partitions that keep up and commit often come last, because three polls show their rhythm again. */
+export const maxSavedPartitions = 25_000
+/** Of the groups that were never seen in use. Some clusters have a hundred thousand. */
+const maxSavedUnused = 1_000
+
+export function groupSection(store: Store, clock: Clock): Section {
+  return {
+    write: () => ({ parts: { groups: rowsOf(store.state) }, changes: [gistOf(store.state.history.groupUses)] }),
+    read({ groups }, writtenAt) {
+      const now = clock()
+      const savedAt = now.mono - Math.max(0, now.wall - writtenAt)
+      const schema = rowSchema((unix) => savedAt - Math.max(0, writtenAt - unix), savedAt, now.mono)
+      const byId = new Map<string, GroupUse>()
+      for (const row of Array.isArray(groups) ? (groups as unknown[]) : []) {
+        const saved = schema.safeParse(row).data
+        if (saved === undefined) continue
+        const { id, gapSince, createdAt, observedSince = createdAt ?? savedAt } = saved
+        const gap = gapSince === undefined ? undefined : { since: gapSince, lastAt: Infinity }
+        byId.set(id, { ...saved, observedSince, gap, stem: stemOf(id) })
+      }
+      store.restoreHistory({ groupUses: { byId, hasListed: false } })
+    },
+  }
+}
+
+/** Changes with what a crash must not lose. The times alone can wait for the next regular write. */
+const gistOf = memoize(({ byId }: GroupUses): string => {
+  const counts = { used: 0, idle: 0, replaced: 0, skipped: 0, losing: 0, dropped: 0, expired: 0, over: 0 }
+  for (const { usedAt, isIdle, hadMembers, successor, skippedTotal, lost, topics } of byId.values()) {
+    counts.used += Number(usedAt !== undefined)
+    counts.idle += Number(isIdle && hadMembers)
+    counts.replaced += Number(successor !== undefined)
+    counts.skipped += skippedTotal
+    counts.losing += Number(lost > 0)
+    for (const { isDropped, expiredAt, wasOverLimit } of topics) {
+      counts.dropped += Number(isDropped)
+      counts.expired += Number(expiredAt !== undefined)
+      counts.over += Number(wasOverLimit)
+    }
+  }
+  return Object.values(counts).join()
+})
+
+type ToUnix = (mono: number | undefined) => number | undefined
+
+function* rowsOf({ at, history }: State): Generator<object> {
+  const unix: ToUnix = (mono) => (mono === undefined ? undefined : Math.round(at.wall - at.mono + mono))
+  let [partitions, unused] = [0, 0]
+  for (const urgency of urgencies) {
+    for (const [id, use] of history.groupUses.byId) {
+      if (urgencyOf(use) !== urgency || (urgency === 'unused' && ++unused > maxSavedUnused)) continue
+      const topics = use.topics.map((topic) => {
+        const count = topic.endRow - topic.firstRow
+        const fits = partitions + count <= maxSavedPartitions
+        if (fits) partitions += count
+        return topicRow(topic, fits, unix)
+      })
+      yield groupRow(id, use, topics, unix)
+    }
+  }
+}
+
+/** The order in which groups get room for their partitions. */
+const urgencies = ['behind', 'periodic', 'current', 'unused'] as const
+
+function urgencyOf({ usedAt, successor, seenAt, lost, intervalMs = 0, topics }: GroupUse): (typeof urgencies)[number] {
+  if (usedAt === undefined) return 'unused'
+  const isBehind =
+    lost > 0 || topics.some(({ oldestAt = seenAt, isDropped }) => !isDropped && seenAt - oldestAt >= pausedMs)
+  if (isBehind && successor === undefined) return 'behind'
+  return intervalMs >= pausedMs ? 'periodic' : 'current'
+}
+
+function groupRow(id: string, use: GroupUse, topics: readonly object[], unix: ToUnix): object {
+  const { rebalances, marks, intervalMs } = use
+  const mark = ({ at, lag, committed, partitions }: LagMark) => [unix(at), lag, committed, partitions]
+  return {
+    id,
+    type: use.type,
+    coordinator: use.coordinator,
+    observedSince: unix(use.observedSince),
+    seenAt: unix(use.seenAt),
+    gapSince: unix(use.gap?.since),
+    createdAt: unix(use.createdAt),
+    usedAt: unix(use.usedAt),
+    advancedAt: unix(use.advancedAt),
+    intervalMs: intervalMs && Math.round(intervalMs),
+    hadMembers: use.hadMembers,
+    isIdle: use.isIdle,
+    resumedAt: unix(use.resumedAt),
+    lastIdleMs: Math.round(use.lastIdleMs),
+    rebalances: rebalances && { ...rebalances, since: unix(rebalances.since), lastAt: unix(rebalances.lastAt) },
+    successor: use.successor,
+    lost: use.lost,
+    lostAt: unix(use.lostAt),
+    skipped: use.skipped.map((run) => ({ ...run, at: unix(run.at) })),
+    skippedTotal: use.skippedTotal,
+    marks: marks && {
+      oldest: mark(marks.oldest),
+      middle: mark(marks.middle),
+      newest: mark(marks.newest),
+      pauseMs: Math.round(marks.pauseMs),
+    },
+    topics,
+  }
+}
+
+function topicRow(use: TopicUse, hasPasts: boolean, unix: ToUnix): object {
+  return {
+    topic: use.topic,
+    topicId: encodeTopicId(use.topicId),
+    observedSince: unix(use.observedSince),
+    usedAt: unix(use.usedAt),
+    movedAfter: unix(use.movedAfter),
+    isDropped: use.isDropped,
+    wasAssigned: use.wasAssigned,
+    wasOverLimit: use.wasOverLimit,
+    wasComplete: use.wasComplete,
+    commitsExactly: use.commitsExactly,
+    uncommitted: use.uncommitted.map((partition) => ({ ...partition, since: unix(partition.since) })),
+    committed: use.committed,
+    partitions: use.partitions,
+    records: use.records,
+    oldestAt: unix(use.oldestAt),
+    expiredAt: unix(use.expiredAt),
+    jumps: use.jumps.length === 0 ? undefined : use.jumps.map((jump) => ({ ...jump, at: unix(jump.at) })),
+    pasts: hasPasts ? encodePasts(use) : undefined,
+  }
+}
+
+/** For each partition its offset, followed by its cells. JSON has null for NaN. */
+function encodePasts({ pasts: { offsets, cells }, firstRow, endRow }: PastRows): readonly (readonly number[])[] {
+  const shorten = (value: number): number => (Number.isInteger(value) ? value : Number(value.toPrecision(6)))
+  return Array.from(offsets.subarray(firstRow, endRow), (offset, i) => {
+    const at = (firstRow + i) * cellsPerRow
+    return [offset, ...Array.from(cells.subarray(at, at + cellsPerRow), shorten)]
+  })
+}
+
+function decodePasts(rows: readonly (readonly (number | null)[])[]): PastRows {
+  const pasts = rows.length === 0 ? noPasts : pastsFor(Float64Array.from(rows, ([offset]) => offset ?? Number.NaN))
+  for (const [row, values] of rows.entries()) {
+    for (let cell = 0; cell < cellsPerRow; cell++)
+      pasts.cells[row * cellsPerRow + cell] = values[cell + 1] ?? Number.NaN
+  }
+  return { pasts, firstRow: 0, endRow: rows.length }
+}
+
+/** Files of 1.1.0 lack the fields that have a default. */
+function rowSchema(toMono: (unix: number) => number, savedAt: number, nowMs: number) {
+  const time = savedTime.transform(toMono)
+  const amount = z.number().min(0)
+  const jump = z.object({
+    partition: amount,
+    from: amount,
+    excess: amount,
+    isToEnd: z.boolean(),
+    isInferred: z.boolean(),
+    at: time,
+  })
+  const mark = z
+    .tuple([time, amount, amount, amount])
+    .transform(([at, lag, committed, partitions]) => ({ at, lag, committed, partitions }))
+  const topic = z
+    .object({
+      topic: z.string(),
+      topicId: z.string().transform(decodeTopicId).optional(),
+      observedSince: time.default(nowMs),
+      usedAt: time.optional(),
+      movedAfter: time.optional(),
+      isDropped: z.boolean(),
+      wasAssigned: z.boolean(),
+      wasOverLimit: z.boolean(),
+      wasComplete: z.boolean(),
+      commitsExactly: z.boolean().default(false),
+      uncommitted: arrayOf(z.object({ partition: amount, end: amount, since: time.optional() })).transform((all) =>
+        all.slice(0, maxUncommitted),
+      ),
+      committed: amount,
+      partitions: amount,
+      records: amount,
+      oldestAt: time.optional(),
+      expiredAt: time.optional(),
+      jumps: arrayOf(jump).default([]),
+      pasts: arrayOf(arrayOf(z.number().nullable())).default([]),
+    })
+    .transform((saved): TopicUse => {
+      // Without the past of its partitions, a topic's ages rest on the producer's timestamps again.
+      const observedSince = saved.pasts.length === 0 && saved.expiredAt === undefined ? nowMs : saved.observedSince
+      return { ...saved, ...decodePasts(saved.pasts), observedSince, totals: noTopicTotals }
+    })
+  return z.object({
+    id: z.string(),
+    type: z.enum(['classic', 'consumer', 'streams', 'share']).catch('classic'),
+    coordinator: z.number().optional(),
+    observedSince: time.optional(),
+    seenAt: time.default(savedAt),
+    gapSince: time.optional(),
+    createdAt: time.optional(),
+    usedAt: time.optional(),
+    advancedAt: time.optional(),
+    intervalMs: amount.optional(),
+    hadMembers: z.boolean(),
+    isIdle: z.boolean(),
+    resumedAt: time.optional(),
+    lastIdleMs: amount,
+    rebalances: z.object({ since: time, lastAt: time, stableMs: amount.optional() }).optional(),
+    successor: z.string().optional(),
+    lost: amount,
+    lostAt: time.optional(),
+    skipped: arrayOf(
+      z.object({ topic: z.string(), partition: amount, records: amount, isInferred: z.boolean(), at: time }),
+    ),
+    skippedTotal: amount.default(0),
+    marks: z.object({ oldest: mark, middle: mark, newest: mark, pauseMs: amount }).optional(),
+    topics: arrayOf(topic),
+  })
+}

@@ -1,0 +1,20 @@
+/**
+ * Saves the exit causes that 1.1.0 does not know under the key `startReason`. After a rollback, that release would skip
+ * a whole record because of an unknown `reason`, whereas it keeps an unknown key.
+ */
+import type { ExitCause } from '../../engine/subjects/brokers/exit-causes.ts'
+import { isObject } from './unknown-fields.ts'
+
+const startReasons = new Set<unknown>(['id_in_use', 'quorum_timeout', 'start_failed'] satisfies ExitCause[])
+
+export function encodeReason(loss: { readonly reason?: ExitCause | undefined }): object {
+  const { reason, ...others } = loss
+  return startReasons.has(reason) ? { ...others, startReason: reason } : loss
+}
+
+export function decodeReason(saved: unknown): unknown {
+  if (!isObject(saved) || !startReasons.has(saved['startReason'])) return saved
+  const { startReason, ...others } = saved
+  // A `reason` beside it was found later, by 1.1.0.
+  return { reason: startReason, ...others }
+}

@@ -1,0 +1,110 @@
+/** Streams the /metrics exposition, with backpressure, optional gzip, and limits on concurrency and duration. */
+import { once } from 'node:events'
+import { pipeline } from 'node:stream/promises'
+import type { Request, RequestHandler, Response } from 'express'
+import { asScrape, nextSlice, scrapeSlices } from '../../../collect/net/event-loop.ts'
+import type { Chunks, WebDeps, WebLimits } from '../contract.ts'
+import { gzipped } from '../http/gzip.ts'
+import { queryOf } from '../http/page-table.ts'
+
+/** An exposition that does not fill its first chunk is done in one slice, and needs no precedence. */
+const smallChunkBytes = 100 * 1024
+
+/** `?omit=kafka_cluster` asks for the series without that label. */
+export const omitParameter = 'omit'
+
+type ScrapeDeps = Pick<WebDeps, 'contentType' | 'render' | 'onError'>
+
+/**
+ * Rendering pauses for a slow client and stops if the client disconnects. A client that is too slow is disconnected, so
+ * that it cannot occupy a scrape slot forever.
+ */
+export function scrapeHandler(deps: ScrapeDeps, limits: WebLimits): RequestHandler {
+  let activeScrapes = 0
+  return async (request, response) => {
+    response.set({ 'Content-Type': deps.contentType, Vary: 'Accept-Encoding' })
+    if (request.method === 'HEAD') return void response.end()
+    // The client may have disconnected during the password check.
+    if (response.destroyed) return
+    if (activeScrapes >= limits.maxScrapes) {
+      response.set('Retry-After', '1').status(503).type('text/plain').send('too many concurrent scrapes\n')
+      return
+    }
+    activeScrapes++
+    try {
+      await asScrape(() => stream(deps, request, response, limits.responseTimeoutMs))
+    } finally {
+      activeScrapes--
+    }
+  }
+}
+
+async function stream(deps: ScrapeDeps, request: Request, response: Response, timeoutMs: number): Promise<void> {
+  const controller = new AbortController()
+  const timeoutError = new Error(`the response took longer than ${timeoutMs} ms`)
+  const onClose = () => controller.abort()
+  response.once('close', onClose)
+  const timer = setTimeout(() => controller.abort(timeoutError), timeoutMs)
+  let chunks: AsyncGenerator<string | Buffer> | undefined
+  try {
+    const omitted = queryOf(request).getAll(omitParameter)
+    chunks = inSlices(deps.render({ omitsClusterLabel: omitted.includes('kafka_cluster') }), deps, controller.signal)
+    // Send no headers before the first chunk, so that an early error can still become a 500.
+    const first = await Promise.race([chunks.next(), once(controller.signal, 'abort')])
+    if (Array.isArray(first)) throw controller.signal.reason as Error
+    const body = first.done ? [] : startingWith(first.value, chunks)
+    if (request.acceptsEncodings(['gzip', 'identity']) === 'gzip') {
+      response.set('Content-Encoding', 'gzip')
+      await pipeline(gzipped(body), response, { signal: controller.signal })
+    } else {
+      await pipeline(body, response, { signal: controller.signal })
+    }
+  } catch (error) {
+    // A client disconnect is normal and is not logged.
+    if (controller.signal.reason === timeoutError) failed(deps, response, timeoutError)
+    else if (!controller.signal.aborted || !isDisconnect(error)) failed(deps, response, error)
+  } finally {
+    clearTimeout(timer)
+    response.off('close', onClose)
+    // Not awaited, because `return` never resolves if the rendering hangs.
+    void chunks?.return(undefined).catch(() => undefined)
+  }
+}
+
+function failed(deps: ScrapeDeps, response: Response, error: unknown): void {
+  deps.onError('a scrape failed', error)
+  if (response.headersSent || response.destroyed) {
+    // Destroy the connection, so that Prometheus cannot mistake a partial exposition for a complete one.
+    response.destroy()
+    return
+  }
+  response.removeHeader('Content-Encoding')
+  response.status(500).type('text/plain').send('rendering failed\n')
+}
+
+/**
+ * Renders the chunks in event-loop slices, so that the liveness probes run during a large exposition. The
+ * scrapes of one cluster have one `owner`, so that together they get no more time than those of another cluster.
+ */
+async function* inSlices(chunks: Chunks, owner: object, signal: AbortSignal): AsyncGenerator<string | Buffer> {
+  const pause = scrapeSlices(owner)
+  await pause()
+  for await (const chunk of chunks) {
+    yield chunk
+    await (chunk.length > smallChunkBytes ? pause() : nextSlice(owner))
+    if (signal.aborted) return
+  }
+}
+
+async function* startingWith<T>(first: T, rest: AsyncGenerator<T>): AsyncGenerator<T> {
+  yield first
+  yield* rest
+}
+
+function isDisconnect(error: unknown): boolean {
+  if (!(error instanceof Error)) return false
+  const code = 'code' in error ? error.code : undefined
+  return (
+    error.name === 'AbortError' || code === 'ERR_STREAM_PREMATURE_CLOSE' || code === 'EPIPE' || code === 'ECONNRESET'
+  )
+}

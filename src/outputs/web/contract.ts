@@ -1,0 +1,112 @@
+/** The interface between the web server and the rest of the exporter. */
+import type { FailoverTestRequests } from '../../answers/failover-test/requests.ts'
+import type { Availability } from '../../model/records/availability.ts'
+import type { Incident, Lane } from '../../model/records/incident.ts'
+import type { State } from '../../engine/store.ts'
+import type { FailoverStatus } from '../../answers/status/failovers.ts'
+import type { LagSamples } from '../../answers/status/lag-history.ts'
+import type { Outputs } from '../../answers/status/sources.ts'
+import type { Status } from '../../answers/status/status-json.ts'
+import type { RestartPlan } from '../../answers/may-stop/answers.ts'
+import type { TurnRequests } from '../../answers/may-stop/turn-requests.ts'
+import type { Access } from './http/access.ts'
+
+/**
+ * The exposition in pieces, each sent as soon as it is rendered. A chunk should render in well under a millisecond, yet
+ * be large enough to keep the number of writes low.
+ */
+export type Chunks = Iterable<string | Buffer> | AsyncIterable<string | Buffer>
+
+export interface RenderOptions {
+  /** Leaves the constant label `kafka_cluster` out, because the scraper adds it as a target label. */
+  readonly omitsClusterLabel?: boolean
+}
+
+/** The web server's dependencies. The server itself has no access to Kafka, the sources or the configuration. */
+export interface WebDeps extends TurnRequests {
+  /** The path of the metrics. If it is `/`, the metrics replace the status page. */
+  readonly telemetryPath: string
+  readonly contentType: string
+  /** Called once per scrape. The state that it renders must not change while the chunks are consumed. */
+  render(options?: RenderOptions): Chunks
+  /** `waitingFor`: sources that have not been polled yet. */
+  readiness(): { readonly ready: boolean; readonly waitingFor: readonly string[] }
+  /** Runs `read`, which must be synchronous. All its reads see the same state, which is evaluated only once. */
+  atOneInstant<Result>(read: () => Result): Result
+  status(): Status
+  /** The newest first. */
+  failovers(): readonly FailoverStatus[]
+  /** The incidents of at least the last 30 days, the newest first. Only the first one can still be open. */
+  incidents(): readonly Incident[]
+  incident(id: string): Incident | undefined
+  /** Of the least available topics, or of the given one. undefined before the first probe. */
+  availability(topic?: string): Availability | undefined
+  /** Unix ms since which the list of incidents is complete. */
+  recordedSince(): number
+  /** The timeline of the last `windowMs`, which is at most 24 hours. */
+  lanes(windowMs: number): readonly Lane[]
+  /** Unix ms. */
+  now(): number
+  /** For the views that need more than `status()`. */
+  state(): State
+  /** The recent lag of the consumer groups. */
+  lagSamples(): LagSamples
+  /** The state file and the receivers of direct alerts. */
+  outputs(): Outputs
+  /** Reads the facts again first, like `takeTurn`. */
+  restartPlan(): Promise<RestartPlan>
+  readonly failoverTests: FailoverTestRequests
+  /** The runbook in Markdown; undefined if the installation does not include it. */
+  readonly runbook?: string | undefined
+  /** undefined if basic authentication is disabled. */
+  readonly auth?: Authenticate | undefined
+  /** Which clients may make changes now. If undefined, all may. */
+  readonly access?: (() => Access) | undefined
+  /** Logs an error that is reported nowhere else. `what` is the constant log message. */
+  onError(what: string, error: unknown): void
+  readonly limits?: Partial<WebLimits>
+  /** Undefined without `--web.enable-lifecycle`. */
+  readonly reload?: Reload | undefined
+  /** Unix ms of the last reload of the process, if it failed. */
+  readonly reloadFailedAt?: (() => number | undefined) | undefined
+  /** The cluster's name in a fleet. Its routes are then below `/clusters/NAME`. */
+  readonly fleetMember?: string | undefined
+}
+
+export type ReloadResult =
+  | {
+      readonly ok: true
+      /** Cluster names. Without `clusters:`, the only cluster is named `''`. */
+      readonly added: readonly string[]
+      readonly changed: readonly string[]
+      readonly removed: readonly string[]
+      /** The options that have changed, but keep their old value until a restart. */
+      readonly needsRestart: readonly string[]
+      /** All of the above for a person, without a final line break. */
+      readonly text: string
+    }
+  /** The old configuration stays in use. `text` has one line for each error, and no secret. */
+  | { readonly ok: false; readonly text: string }
+
+/** Reads the configuration again, and resolves when it is in use. Never rejects. */
+export type Reload = () => Promise<ReloadResult>
+
+/** The JSON of `/api/v1/failovers`. */
+export interface FailoverList {
+  readonly failovers: readonly FailoverStatus[]
+}
+
+export interface WebLimits {
+  /** Maximum number of concurrent scrapes. Further scrapes get a 503. */
+  readonly maxScrapes: number
+  /** The connection is destroyed if a response takes longer than this, even if a slow client is the cause. */
+  readonly responseTimeoutMs: number
+}
+
+export const defaultLimits: WebLimits = { maxScrapes: 40, responseTimeoutMs: 30_000 }
+
+/** In a fleet. Enough for several Prometheus servers, while 100 clusters together cannot use up the connections. */
+export const maxScrapesOfCluster = 8
+
+/** Checks an Authorization header. `busy` means that too many password checks are queued. */
+export type Authenticate = (authorization: string | undefined) => Promise<'ok' | 'denied' | 'busy'>

@@ -1,0 +1,166 @@
+/** Serves a table of routes: the lookup, and the middleware for authentication, roles, headers and errors. */
+import express, {
+  type ErrorRequestHandler,
+  type Express,
+  type NextFunction,
+  type Request,
+  type RequestHandler,
+  type Response,
+} from 'express'
+import { whyForbidden } from './access.ts'
+import type { Authenticate, WebDeps } from '../contract.ts'
+import { refusal } from '../api/may-stop.ts'
+
+/** A route. Express patterns are avoided because the telemetry path is user input. */
+export interface Page {
+  readonly path: string
+  /** Matches the paths of a route with a parameter. `path` then only names the route. */
+  readonly pattern?: RegExp
+  readonly handler: RequestHandler
+  /** Default: GET and HEAD. Every other method counts as a change, which needs an admin. */
+  readonly methods?: readonly string[]
+  /**
+   * Served without authentication. Kubernetes probes send no password, and a failing liveness probe would restart the
+   * exporter again and again.
+   */
+  readonly isPublic?: boolean
+}
+
+const readMethods: readonly string[] = ['GET', 'HEAD']
+
+const healthy: RequestHandler = (_, response) => sendText(response, 200, 'healthy\n')
+
+export const healthPages: readonly Page[] = [
+  { path: '/-/healthy', handler: healthy, isPublic: true },
+  // kafka_exporter's health path, so that existing probes keep working.
+  { path: '/healthz', handler: healthy, isPublic: true },
+]
+
+/** Of several routes with the same path, the first wins. */
+export function withoutShadowed(pages: readonly Page[]): readonly Page[] {
+  return pages.filter((page) => pages.find(({ path }) => path === page.path) === page)
+}
+
+export function pageAt(pages: readonly Page[], path: string): Page | undefined {
+  return pages.find((page) => page.pattern?.test(path) ?? page.path === path)
+}
+
+/** The Express app is separate from the server, so that tests need no listening port. */
+export function appOf(
+  find: (request: Request) => Page | undefined,
+  deps: Pick<WebDeps, 'auth' | 'access' | 'onError'>,
+): Express {
+  const app = express()
+  app.disable('x-powered-by')
+  app.disable('etag')
+  app.set('query parser', false)
+
+  app.use(commonHeaders)
+  app.use(async (request, response, next) => {
+    const page = find(request)
+    if (page?.isPublic === true) await serve(page, request, response, next)
+    else next()
+  })
+  if (deps.auth) app.use(requireAuthentication(deps.auth))
+  app.use(rejectMalformed)
+  app.use(async (request, response, next) => {
+    // Looked up again, because a reload may have removed the cluster during the password check.
+    const page = find(request)
+    const forbidden = isChange(page, request) ? whyForbidden(request, deps.access?.()) : undefined
+    if (page === undefined) sendText(response, 404, 'not found\n')
+    else if (forbidden !== undefined) sendForbidden(request, response, forbidden)
+    else await serve(page, request, response, next)
+  })
+  app.use(internalError(deps))
+  return app
+}
+
+async function serve(page: Page, request: Request, response: Response, next: NextFunction): Promise<void> {
+  const { handler, methods = readMethods } = page
+  if (methods.includes(request.method)) {
+    await handler(request, response, next)
+  } else {
+    response.set('Allow', methods.join(', '))
+    sendText(response, 405, 'method not allowed\n')
+  }
+}
+
+function isChange(page: Page | undefined, { method }: Request): boolean {
+  return !readMethods.includes(method) && page?.methods?.includes(method) === true
+}
+
+function sendForbidden(request: Request, response: Response, forbidden: string): void {
+  const text = `Refused: ${forbidden}`
+  if (isApi(request)) sendJson(response, 403, { ...refusal(403, text).body, released: [], forbidden })
+  else sendText(response, 403, `${text}\n`)
+}
+
+export function isApi({ path }: Request): boolean {
+  return path.includes('/api/v1/')
+}
+
+export function queryOf({ url }: Request): URLSearchParams {
+  return new URLSearchParams(/\?(.*)/.exec(url)?.[1])
+}
+
+export function sendJson(response: Response, status: number, value: unknown): void {
+  response
+    .status(status)
+    .type('json')
+    .send(`${JSON.stringify(value, undefined, 2)}\n`)
+}
+
+export function sendText(response: Response, status: number, text: string): void {
+  response.status(status).type('text/plain').send(text)
+}
+
+const commonHeaders: RequestHandler = (_, response, next) => {
+  response.set({ 'X-Content-Type-Options': 'nosniff', 'Referrer-Policy': 'no-referrer', 'Cache-Control': 'no-store' })
+  next()
+}
+
+const rejectMalformed: RequestHandler = (request, response, next) => {
+  if (isDecodable(request.path)) next()
+  else sendText(response, 400, 'malformed URL\n')
+}
+
+function isDecodable(path: string): boolean {
+  try {
+    decodeURIComponent(path)
+    return true
+  } catch {
+    return false
+  }
+}
+
+/** Replaces Express's default error handler, which would send the message and the stack trace to the client. */
+export function internalError(deps: Pick<WebDeps, 'onError'>): ErrorRequestHandler {
+  return (error: unknown, _request, response: Response, next) => {
+    deps.onError('a page failed', error)
+    if (response.headersSent) {
+      next(error)
+    } else {
+      response.removeHeader('Content-Security-Policy')
+      sendText(response, 500, 'internal error\n')
+    }
+  }
+}
+
+/** Requires authentication for all routes that are registered after it. */
+function requireAuthentication(auth: Authenticate): RequestHandler {
+  return async (request, response, next) => {
+    const answer = await auth(request.headers.authorization)
+    if (answer === 'ok') {
+      next()
+    } else if (answer === 'denied') {
+      response.set('WWW-Authenticate', 'Basic realm="kafka-ha-exporter", charset="UTF-8"')
+      sendText(response, 401, 'unauthorized\n')
+    } else {
+      response
+        .set('Retry-After', '1')
+        .status(503)
+        .type('text/plain')
+        .send('too many concurrent authentication attempts\n')
+    }
+  }
+}

@@ -1,0 +1,93 @@
+/** The page of one consumer group: its diagnosis, its lag over time, and its topics and partitions. */
+import { markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
+import { count, durationText, truncate } from '../../../../model/text/text.ts'
+import { commandsFor, diagnosisLabels, memberText } from '../../../../answers/status/group-diagnosis.ts'
+import {
+  diagnosisTraits,
+  exceeds,
+  groupDetailOf,
+  lagOverTime,
+  wordingOf,
+  type GroupDetail,
+  type GroupVerdict,
+} from '../../../../answers/status/groups.ts'
+import type { WebDeps } from '../../contract.ts'
+import { dataTable, numberText, unknownCell } from '../view-table.ts'
+import { labelLinks, lagColumns, limitCell, stateLabel } from './cells.ts'
+import { historyText, scaledChart, trendText } from './chart.ts'
+
+const maxTopics = 50
+
+const causeTexts = {
+  kafka: 'The cause is in Kafka.',
+  application: 'The exporter sees no fault in Kafka that explains this.',
+  producer: 'The cause is a producer.',
+}
+
+export function oneGroup(verdict: GroupVerdict, deps: Pick<WebDeps, 'state' | 'lagSamples'>, root: string): Html {
+  const { id, group, level, diagnosis, limits } = verdict
+  const state = deps.state()
+  const facts = group && [
+    ...(group.state === undefined ? [] : [`State in Kafka: ${truncate(group.state)}`]),
+    ...(group.members === undefined ? [] : [count(group.members, 'member')]),
+    `type: ${group.type}`,
+    `coordinator: broker ${group.coordinator}`,
+  ]
+  const { label, text, advice } = wordingOf(verdict)
+  const { cause } = diagnosisTraits[diagnosis.kind]
+  const commands = commandsFor(diagnosis, verdict, state).map(
+    (each) => markup`<p>${each.text}</p><pre class="command"><code>${each.command}</code></pre>`,
+  )
+  const inSeconds = lagOverTime(verdict, deps.lagSamples(), state, 'seconds')
+  const inRecords = lagOverTime(verdict, deps.lagSamples(), state)
+  // The charts are of the whole group, so a limit for some of its topics would mislead.
+  const limit = limits.length === 1 && limits[0]?.isIgnored === false ? limits[0] : undefined
+  const detail = groupDetailOf(state, id)
+  return markup`<section class="card"><p>${stateLabel(level, label)} ${text} ${cause && causeTexts[cause]}</p>
+${advice !== '' && markup`<p><strong>To do:</strong> ${advice}</p>`}${commands}
+<p>Limit: ${limitCell(limits, level !== 'idle' && !verdict.isMissing && exceeds(verdict) === true)} ${labelLinks(limits, root)}</p>
+${facts && markup`<p class="quiet">${facts.join(', ')}</p>`}</section>
+<section class="card"><h2>Lag in the last ${historyText}</h2><div class="charts">
+${scaledChart('Age of the oldest unread record', inSeconds.samples, durationText, limit && limit.maxLagMs / 1_000)}
+${scaledChart(markup`Unread records${inRecords.trend && [': ', trendText(inRecords.trend)]}`, inRecords.samples, numberText, limit?.maxRecords)}</div></section>
+${detail && detail.topics.length > 0 && detailTables(detail)}`
+}
+
+function detailTables({ topics, partitions, morePartitions }: GroupDetail): Html {
+  const offsetCell = (offset: number | undefined, absent: HtmlValue): HtmlValue =>
+    offset === undefined ? absent : numberText(offset)
+  const more = (number: number, what: string): HtmlValue =>
+    number > 0 && markup`<p class="quiet">Not shown: ${count(number, what)}.</p>`
+  const abandoned = markup` <span class="quiet">(no longer consumed)</span>`
+  const byTopic = dataTable<GroupDetail['topics'][number]>(
+    'Lag by topic',
+    [
+      { title: 'Topic', cell: ({ topic, isAbandoned }) => [truncate(topic, 249), isAbandoned && abandoned] },
+      { title: 'Partitions', cell: (topic) => topic.partitions, isNumber: true },
+      ...lagColumns,
+      {
+        title: 'Limit',
+        cell: ({ limit, isOverLimit, isAbandoned }) => !isAbandoned && limitCell([limit], isOverLimit),
+      },
+    ],
+    topics.slice(0, maxTopics),
+  )
+  const byPartition = dataTable<GroupDetail['partitions'][number]>(
+    'Lag by partition',
+    [
+      { title: 'Partition', cell: ({ topic, partition }) => `${truncate(topic, 249)}-${partition}` },
+      {
+        title: 'State',
+        cell: ({ diagnosis }) => stateLabel(diagnosisTraits[diagnosis].level, diagnosisLabels[diagnosis]),
+        isWide: true,
+      },
+      { title: 'Member', cell: ({ member }) => member && memberText(member) },
+      ...lagColumns,
+      { title: 'Committed offset', cell: ({ committed }) => offsetCell(committed, 'none'), isNumber: true },
+      { title: 'High watermark', cell: ({ end }) => offsetCell(end, unknownCell), isNumber: true },
+    ],
+    partitions,
+  )
+  return markup`<section class="card"><h2>Topics</h2>${byTopic}${more(topics.length - maxTopics, 'topic')}</section>
+<section class="card"><h2>Partitions, worst first</h2>${byPartition}${more(morePartitions, 'partition')}</section>`
+}

@@ -1,0 +1,48 @@
+/** The content of the pages `/incidents` and `/incidents/ID`. Every link is relative to the page that it is on. */
+import type { Availability } from '../../../model/records/availability.ts'
+import { markup, type Html } from '../../../model/text/html.ts'
+import type { Incident } from '../../../model/records/incident.ts'
+import { count } from '../../../model/text/text.ts'
+import { availabilityHtml } from '../../report/availability.ts'
+import { incidentList, incidentStrip, stripDays } from '../../report/history.ts'
+import { incidentHtml } from '../../report/html.ts'
+
+/** Keeps the page under 200 kB. The strip and the JSON cover all incidents. */
+const maxListed = 200
+
+/** The address of an incident's page, from a page at the root such as `/` or `/incidents`. */
+export const incidentHref = ({ id }: Pick<Incident, 'id'>): string => `incidents/${encodeURIComponent(id)}`
+
+/** `incidents`: the newest first. `recordedSince`: since when the record of incidents is complete. */
+export function incidentListView(
+  incidents: readonly Incident[],
+  now: number,
+  recordedSince?: number,
+  availability?: Availability,
+): Html {
+  const listed = incidents.slice(0, maxListed)
+  const older = incidents.length - listed.length
+  const list =
+    listed.length === 0
+      ? markup`<p>No incident has been recorded. An outage, a loss of redundancy or a rolling restart appears here as soon as it begins.</p>`
+      : incidentList(listed, now, { hrefOf: incidentHref })
+  const byTopic =
+    availability &&
+    markup`<section class="ir-card ir-availability" id="availability"><h2 class="ir-heading">Availability for writes, last ${stripDays} days</h2>
+${availabilityHtml(availability)}</section>\n`
+  return markup`<div class="ir">
+<section class="ir-card"><h1 class="ir-heading">Incidents of the last ${stripDays} days</h1>
+${incidentStrip(incidents, now, { hrefOf: incidentHref, recordedSince })}${availability && markup`<p class="ir-links"><a href="#availability">Availability of each topic</a></p>`}</section>
+<section class="ir-card"><h2 class="ir-heading">Newest first</h2>
+${list}
+<p class="ir-quiet">${older > 0 && `Not listed: ${count(older, 'older incident')}. `}<a href="api/v1/incidents">All incidents as JSON</a></p></section>
+${byTopic}</div>`
+}
+
+export function incidentView(incident: Incident, now: number, cluster?: string): Html {
+  const links = [
+    { text: 'Markdown for a postmortem', href: `${encodeURIComponent(incident.id)}.md` },
+    { text: 'All incidents', href: '../incidents' },
+  ]
+  return incidentHtml(incident, now, { links, cluster })
+}

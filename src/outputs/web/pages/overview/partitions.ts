@@ -1,0 +1,146 @@
+/** The overview's card of who is affected: partitions with their replicas, and stalled consumer groups. */
+import { groupBy } from '../../../../model/helpers/group-by.ts'
+import { joinHtml, markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
+import { capitalize, count, timeOfDay, truncate } from '../../../../model/text/text.ts'
+import { sentence } from '../../../report/sentence.ts'
+import type { AffectedPartitions, AffectedTopic, Fault, Placement, Replica } from '../../../../answers/status/overview-partitions.ts'
+import { ageText } from '../../../../answers/status/sections.ts'
+import type { Status } from '../../../../answers/status/status-json.ts'
+import type { Links } from '../layout.ts'
+import { card, foldOut, thousands } from './parts.ts'
+
+/** More rows would push the timeline off the first screen of a laptop. */
+const maxOpenRows = 4
+
+const faultTexts: Readonly<Record<Fault, string>> = {
+  leaderless: 'no leader',
+  unreachable_leader: 'leader unreachable',
+  under_min_isr: 'under min ISR',
+  stalled: 'writes stalled',
+  under_replicated: 'under-replicated',
+}
+
+const effects: Readonly<Record<Fault, string>> = {
+  leaderless: 'no reads or writes',
+  unreachable_leader: 'no reads or writes from here',
+  under_min_isr: 'writes with acks=all are rejected',
+  stalled: 'writes with acks=all time out',
+  under_replicated: 'less redundancy',
+}
+
+/** undefined if no partition and no group is known to be affected. */
+export function affectedCard({ listed, omitted }: AffectedPartitions, status: Status, links: Links): Html | undefined {
+  const groups = stalledGroups(status, links)
+  if (listed.length === 0 && groups === undefined) return undefined
+  const folded = listed.slice(maxOpenRows)
+  const unlisted = omitted.map(
+    ({ fault, partitions, topics }) => `${thousands(partitions)} in ${count(topics, 'topic')}: ${faultTexts[fault]}`,
+  )
+  const body = [
+    listed.length > 0 && table(listed.slice(0, maxOpenRows), status),
+    folded.length > 0 &&
+      foldOut('more-partitions', moreText(folded, omitted), [
+        table(folded, status),
+        unlisted.length > 0 && markup`<p class="quiet">Not listed: ${unlisted.join('; ')}.</p>`,
+      ]),
+    groups,
+  ]
+  return card('affected', 'Affected', body, legend(listed))
+}
+
+function moreText(folded: readonly AffectedTopic[], omitted: AffectedPartitions['omitted']): string {
+  const sizes = [...folded.map((entry) => entry.count), ...omitted.map(({ partitions }) => partitions)]
+  const more = sizes.reduce((sum, size) => sum + size, 0)
+  const topic = folded[0]?.topic ?? ''
+  const isOneTopic = omitted.length === 0 && folded.every((entry) => entry.topic === topic)
+  return `${thousands(more)} more ${partitionNoun(more)} of ${truncate(topic, 40)}${isOneTopic ? '' : ' and other topics'}`
+}
+
+const partitionNoun = (number: number): string => (number === 1 ? 'partition' : 'partitions')
+
+/** `partitions 0-3, 7`, or undefined if the list of numbers is cut off. */
+function numbered({ partitions, count: number }: Pick<Placement, 'partitions' | 'count'>): string | undefined {
+  return partitions.endsWith('...') ? undefined : `${partitionNoun(number)} ${partitions}`
+}
+
+/** A heading for each fault, with its effect on clients, and below it one row for each topic. */
+function table(entries: readonly AffectedTopic[], status: Status): Html {
+  const groups = [...groupBy(entries, ({ fault }) => fault)].map(([fault, same]) => {
+    const level = fault === 'under_replicated' ? 'warning' : 'critical'
+    const heading = markup`<span class="fault ${level}">${capitalize(faultTexts[fault])}</span> <span class="quiet">${effects[fault]}</span>`
+    return markup`<tbody><tr class="heading"><th colspan="3" scope="rowgroup">${heading}</th></tr>\n${same.map((entry) => rows(entry, status))}</tbody>`
+  })
+  return markup`<table class="partitions"><colgroup><col><col><col></colgroup>${groups}</table>`
+}
+
+function rows(entry: AffectedTopic, status: Status): Html {
+  const { topic, fault, partitions, count: affected, of, effect, electionLoss } = entry
+  const id = `${fault}-${encodeURIComponent(topic)}`
+  const listed = numbered(entry) ?? `${thousands(affected)} of ${thousands(of)} partitions`
+  const which = affected === of && of > 1 ? `all ${thousands(of)} partitions` : listed
+  const loss =
+    electionLoss !== undefined &&
+    markup`<tr class="loss" id="row-loss-${id}"><td colspan="3">${foldOut(`loss-${id}`, 'What an unclean election would lose', markup`<p>${sentence(electionLoss)}</p>`)}</td></tr>`
+  return markup`<tr id="${id}">
+<th scope="row"><strong>${topic}</strong> <span class="quiet which" title="Partitions ${partitions}">${which}</span>${effect !== undefined && markup` <span class="quiet effect">${effect}</span>`}</th>
+<td>${placements(entry)}</td>
+<td class="number">${age(entry, status)}</td>
+</tr>${loss}\n`
+}
+
+function age({ since, mayBeOlder }: AffectedTopic, { time }: Status): HtmlValue {
+  if (since === undefined) return undefined
+  const at = new Date(since).toISOString()
+  return markup`<span class="quiet flag" title="since ${timeOfDay(at)} UTC${mayBeOlder && ' or earlier'}">${mayBeOlder && '≥ '}${ageText(at, time)}</span>`
+}
+
+function placements({ placements: all, hasMorePlacements }: AffectedTopic): HtmlValue {
+  const labelled = ({ replicas }: Placement, label?: string): Html =>
+    markup`<span class="placement">${replicas.map(chip)}${label !== undefined && markup` <small>${label}</small>`}</span>`
+  const [first] = all
+  if (first === undefined) return undefined
+  if (hasMorePlacements) return labelled(first, `e.g. partition ${first.first}`)
+  if (all.length === 1) return labelled(first)
+  return joinHtml(
+    all.map((placement) => labelled(placement, numbered(placement) ?? count(placement.count, 'partition'))),
+    ' ',
+  )
+}
+
+const replicaTexts: Readonly<Record<Replica['state'], string>> = {
+  leader: 'leader',
+  in_sync: 'in sync',
+  out_of_sync: 'out of sync',
+  degraded: 'degraded',
+  down: 'down',
+  unknown: 'unknown',
+}
+
+const marks: Readonly<Partial<Record<string, string>>> = { out_of_sync: '▲', degraded: '!', unknown: '?' }
+const awaitedText = 'has all records'
+
+function chip({ broker, state, isAwaited }: Replica): Html {
+  const text = `${replicaTexts[state]}${isAwaited ? `, ${awaitedText}` : ''}`
+  return markup`<span class="replica ${state}" role="img" aria-label="broker ${broker}: ${text}" title="Broker ${broker}: ${text}">${marks[state]}${broker}${isAwaited && markup`<b>★</b>`}</span>`
+}
+
+/** Explains only the marks that the card uses. */
+function legend(listed: readonly AffectedTopic[]): HtmlValue {
+  const replicas = listed.flatMap(({ placements: all }) => all.flatMap((placement) => placement.replicas))
+  if (replicas.length === 0) return undefined
+  const used = Object.entries(replicaTexts).filter(([state]) => replicas.some((replica) => replica.state === state))
+  return [
+    used.map(([state, text]) => markup`<span class="replica ${state}">${marks[state]}${text}</span>`),
+    replicas.some(({ isAwaited }) => isAwaited) && ` ★ ${awaitedText}`,
+  ]
+}
+
+function stalledGroups({ stalledGroups: stalled, time }: Status, { root }: Links): Html | undefined {
+  if (stalled === undefined || stalled.count === 0) return undefined
+  const named = stalled.longest.map(
+    ({ id, since }) =>
+      markup`<strong><a href="${root}groups?${new URLSearchParams({ group: id }).toString()}">${id}</a></strong> <span class="quiet flag" title="since ${timeOfDay(since)} UTC">${ageText(since, time)}</span>`,
+  )
+  const more = stalled.count - named.length
+  return markup`<p id="stalled-groups"><span class="fault critical">Stalled groups</span> ${joinHtml(named, ', ')}${more > 0 && markup` and <a href="${root}groups">${thousands(more)} more</a>`}</p>`
+}

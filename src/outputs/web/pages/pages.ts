@@ -1,0 +1,125 @@
+/** The routes that people open in a browser. Each one renders a view inside the layout. */
+import type { Request, RequestHandler, Response } from 'express'
+import { markup } from '../../../model/text/html.ts'
+import { stripDays } from '../../report/history.ts'
+import { incidentMarkdown } from '../../report/markdown.ts'
+import type { Status } from '../../../answers/status/status-json.ts'
+import type { WebDeps } from '../contract.ts'
+import { exporterView } from './exporter-view.ts'
+import { groupsView } from './groups/view.ts'
+import { incidentListView, incidentView } from './incidents.ts'
+import { clusterNameOf, layout, type Frame, type Links, type SectionName, type View } from './layout.ts'
+import { overviewView } from './overview/view.ts'
+import { risksView } from './risks-view.ts'
+import { queryOf, type Page } from '../http/page-table.ts'
+import { runbookView } from './runbook.ts'
+
+export function browserPages(deps: WebDeps): readonly Page[] {
+  const page = (path: string, section: SectionName, render: Render): Page => ({
+    path,
+    handler: handlerOf(deps, section, render),
+  })
+  const runbook = deps.runbook === undefined ? undefined : runbookView(deps.runbook)
+  return [
+    page('/', 'overview', ({ status, links, query }) => overviewView(deps, status, links, query)),
+    page('/incidents', 'incidents', ({ query }) => ({
+      title: 'Incidents',
+      body: incidentListView(
+        deps.incidents(),
+        deps.now(),
+        deps.recordedSince(),
+        deps.availability(query.get('topic') ?? undefined),
+      ),
+    })),
+    { path: '/incidents/ID.md', pattern: /^\/incidents\/[^/]+\.md$/, handler: markdownOfIncident(deps) },
+    { ...page('/incidents/ID', 'incidents', (request) => oneIncident(deps, request)), pattern: /^\/incidents\/[^/]+$/ },
+    page('/groups', 'groups', ({ links, query }) => groupsView(deps, links, query)),
+    page('/risks', 'risks', () => risksView(deps)),
+    page('/exporter', 'exporter', ({ links }) => exporterView(deps, links)),
+    ...(runbook === undefined ? [] : [page('/runbook', 'runbook', () => runbook)]),
+  ]
+}
+
+interface ViewRequest {
+  readonly path: string
+  readonly status: Status
+  readonly links: Links
+  readonly query: URLSearchParams
+}
+
+type Render = (request: ViewRequest) => View & { readonly httpStatus?: number }
+
+function incidentIdIn(path: string): string {
+  return decodeURIComponent(path.slice('/incidents/'.length).replace(/\.md$/, ''))
+}
+
+const noSuchIncident = `The exporter keeps incidents for ${stripDays} days. Without --state.file it forgets them when it restarts.`
+
+function oneIncident(deps: WebDeps, { path, status, links }: ViewRequest): ReturnType<Render> {
+  const incident = deps.incident(incidentIdIn(path))
+  if (incident !== undefined) {
+    // A closed incident is refreshed too, because it can reopen, and lost records can be detected later.
+    return { title: incident.title, body: incidentView(incident, deps.now(), clusterNameOf(status)) }
+  }
+  const body = markup`<section class="card"><h1>No such incident</h1><p>${noSuchIncident}</p><p><a href="${links.root}incidents">All incidents</a></p></section>`
+  return { title: 'No such incident', body, isFinal: true, httpStatus: 404 }
+}
+
+function markdownOfIncident(deps: WebDeps): RequestHandler {
+  return (request, response) => {
+    const incident = deps.incident(incidentIdIn(request.path))
+    // The status of a fleet's cluster can throw, and its incidents must then stay readable.
+    const cluster = deps.fleetMember ?? clusterNameOf(deps.status())
+    // Browsers download text/markdown instead of showing it.
+    response.type('text/plain')
+    if (incident === undefined) response.status(404).send(`No such incident. ${noSuchIncident}\n`)
+    else response.send(incidentMarkdown(incident, deps.now(), { cluster }))
+  }
+}
+
+function handlerOf(deps: WebDeps, section: SectionName, render: Render): RequestHandler {
+  return (request, response) => {
+    const query = queryOf(request)
+    const links = linksOf(request, deps)
+    // The parts of a page must not contradict each other.
+    const { status, content } = deps.atOneInstant(() => {
+      const current = deps.status()
+      return { status: current, content: render({ path: request.path, status: current, links, query }) }
+    })
+    const scope = deps.fleetMember === undefined ? 'single' : 'member'
+    const ofProcess = { telemetryPath: deps.telemetryPath, reloadFailedAt: deps.reloadFailedAt?.() }
+    response.status(content.httpStatus ?? 200)
+    sendPage(response, content, { ...links, ...ofProcess, scope, section, status, query })
+  }
+}
+
+export function sendPage(response: Response, view: View, frame: Frame): void {
+  const { html, contentSecurityPolicy } = layout(view, frame)
+  response.set('Content-Security-Policy', contentSecurityPolicy).type('html').send(html)
+}
+
+export function linksOf(request: Request, { runbook }: Pick<WebDeps, 'runbook'>): Links {
+  return { root: rootOf(request), hasRunbook: runbook !== undefined }
+}
+
+/** A path without a host, a scheme or dot segments, so that the header cannot point links at another site. */
+const safePrefix = /^(?:\/[\w~-][\w.~-]*)+$/
+
+/** The sub-path at which a proxy serves the exporter, without a trailing slash. */
+export function forwardedPrefix(request: Request): string | undefined {
+  const prefix = request.get('X-Forwarded-Prefix')?.replace(/\/$/, '')
+  return prefix !== undefined && safePrefix.test(prefix) ? prefix : undefined
+}
+
+/**
+ * The way from the requested page to the overview. A proxy may serve the overview at `/kafka`, where `./` would leave
+ * the sub-path. The page's script corrects that. Without JavaScript only the proxy's X-Forwarded-Prefix can.
+ */
+function rootOf(request: Request): string {
+  const prefix = forwardedPrefix(request)
+  // The overview of a cluster in a fleet always has its slash, and the prefix is that of the fleet.
+  const isAtRoot = request.path === '/' && request.url === request.originalUrl
+  if (isAtRoot && prefix !== undefined) return `${prefix}/`
+  const depth = request.path.split('/').length - 2
+  return depth === 0 ? './' : '../'.repeat(depth)
+}

@@ -1,0 +1,110 @@
+/** The view of risks: what would make the next failure worse, and what each broker's failure would cost now. */
+import { markup, type Html, type HtmlValue } from '../../../model/text/html.ts'
+import { count, fullList, truncate } from '../../../model/text/text.ts'
+import { sentence } from '../../report/sentence.ts'
+import { riskReportOf, type BrokerLoss, type FixStep, type RiskReport, type RiskStatus } from '../../../answers/risks/report.ts'
+import type { WebDeps } from '../contract.ts'
+import { symbolOf, type Level, type View } from './layout.ts'
+import { dataTable, numberText, tableCss, unknownCell } from './view-table.ts'
+
+/** More names than this go into a fold-out, which lists at most `maxNames`. */
+const maxInlineNames = 8
+const maxNames = 100
+const maxLosses = 10
+
+const css = `${tableCss}
+.risks { max-width: 62rem }
+.risk { border-left: 4px solid var(--state) }
+.card.risk > h2 { font-size: 1.05rem; letter-spacing: 0; text-transform: none; color: var(--text) }
+.risk .badge { margin-right: .4rem }
+.risk dl { display: grid; grid-template-columns: 9.5rem minmax(0, 1fr); gap: .25rem 1rem; margin: 0 }
+.risk dt { color: var(--quiet) }
+.risk dd { margin: 0; overflow-wrap: anywhere }
+.fixes ol { margin: 0; padding-left: 1.5rem }
+.fixes li { overflow-wrap: anywhere }
+.fixes li + li { margin-top: .8rem }
+.fixes pre { margin: .3rem 0 0; white-space: pre-wrap }
+@media (max-width: 46rem) { .risk dl { display: block } .risk dt { margin-top: .4rem; font-size: .85rem } }
+`
+
+const levels: Readonly<Record<RiskStatus['severity'], Level>> = { high: 'critical', medium: 'warning', low: 'unknown' }
+
+export function risksView(deps: Pick<WebDeps, 'state'>): View {
+  const report = riskReportOf(deps.state())
+  const { risks, steps, unchecked } = report
+  const body = markup`<div class="risks"><h1>Risks</h1>
+<p>${summaryOf(report)}</p>
+${risks?.map(riskCard)}
+${steps.length > 0 && markup`<section class="card fixes" id="fixes"><h2>Fixes, in this order</h2><ol>${steps.map(stepItem)}</ol></section>`}
+${risks && markup`<section class="card"><h2>If one broker failed now</h2>${lossSection(report)}</section>`}
+${unchecked.length > 0 && markup`<section class="card"><h2>Not checked</h2><ul>${unchecked.map((text) => markup`<li>${text}</li>`)}</ul></section>`}
+</div>`
+  return { title: 'Risks', css, body }
+}
+
+function summaryOf({ risks, unchecked }: RiskReport): HtmlValue {
+  if (risks === undefined) return [symbolOf('unknown'), ' The risks are not known.']
+  const caveat = unchecked.length > 0 && ' Not everything could be checked: see the end of this page.'
+  if (risks.length > 0)
+    return [`${count(risks.length, 'risk')} would make the next failure worse. The worst comes first.`, caveat]
+  return [symbolOf(unchecked.length > 0 ? 'unknown' : 'ok'), ' No risk was found.', caveat]
+}
+
+function riskCard(risk: RiskStatus): Html {
+  const { severity, title, effect, fix } = risk
+  const id = `${risk.scope}-${risk.risk}`
+  return markup`<section class="card risk ${levels[severity]}" id="${id}">
+<h2><span class="badge">${severity}</span> ${title}</h2>
+<dl>${affected(risk, id)}
+<dt>What would happen</dt><dd>${sentence(effect)}</dd>
+<dt>Fix</dt><dd>${sentence(fix)}</dd></dl>
+</section>\n`
+}
+
+function stepItem({ text, commands, properties }: FixStep): Html {
+  const blocks = properties.length > 0 ? [...commands, properties.join('\n')] : commands
+  return markup`<li>${sentence(text)}${blocks.map(codeBlock)}</li>\n`
+}
+
+/** Escaping replaces control characters, so the line breaks are markup. */
+function codeBlock(block: string): Html {
+  return markup`<pre><code>${block.split('\n').map((line, index) => [index > 0 && markup`<br>`, line])}</code></pre>`
+}
+
+function affected({ scope, names }: RiskStatus, id: string): HtmlValue {
+  if (names.length === 0) return undefined
+  const shown = names.slice(0, maxNames).map((name) => truncate(name, 120))
+  const heading = markup`<dt>${numberText(names.length)} ${scope}${names.length > 1 && 's'}</dt>`
+  if (names.length <= maxInlineNames) return markup`${heading}<dd>${fullList(shown)}</dd>`
+  const others = [
+    ...shown.slice(maxInlineNames),
+    ...(names.length > maxNames ? [`${numberText(names.length - maxNames)} more`] : []),
+  ]
+  return markup`${heading}<dd>${shown.slice(0, maxInlineNames).join(', ')}<details id="${id}-names"><summary>${numberText(names.length - maxInlineNames)} more</summary>${fullList(others)}</details></dd>`
+}
+
+function lossSection({ losses, lossDoubts }: RiskReport): HtmlValue {
+  if (losses === undefined) return markup`<p>Not known: the state of some replicas or their min ISR is unknown.</p>`
+  const doubts = lossDoubts.join(' ')
+  if (losses.length > 0) return [doubts !== '' && markup`<p>The cost may be higher. ${doubts}</p>`, lossTable(losses)]
+  if (doubts !== '') return markup`<p>Not known. ${doubts}</p>`
+  return markup`<p>After the failover, no further partition would be offline or under min ISR.</p>`
+}
+
+function lossTable(losses: readonly BrokerLoss[]): Html {
+  const table = dataTable<BrokerLoss>(
+    'The cost of a broker failure',
+    [
+      { title: 'Broker', cell: ({ broker }) => `Broker ${broker}` },
+      { title: 'Partitions going offline', cell: ({ leaderless }) => numberText(leaderless), isNumber: true },
+      {
+        title: 'Partitions losing acks=all writes',
+        cell: ({ unwritable }) => (unwritable === undefined ? unknownCell : numberText(unwritable)),
+        isNumber: true,
+      },
+    ],
+    losses.slice(0, maxLosses),
+  )
+  const more = losses.length - maxLosses
+  return markup`${table}${more > 0 && markup`<p class="quiet">Not shown: ${count(more, 'broker')} whose failure would cost no more.</p>`}`
+}

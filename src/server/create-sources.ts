@@ -1,0 +1,361 @@
+/**
+ * Creates each source from the configuration, including its TLS and SASL options.
+ */
+import { isSame, isSameExceptCredentials } from '../config/comparison.ts'
+import type { Config, ClientTls, Credential, TokenSource } from '../config/config.ts'
+import { readSmallFile, readText } from '../config/input/read-file.ts'
+import { isInvalid } from '../config/values/invalid.ts'
+import { awsTokenProvider } from '../collect/kafka/aws-iam.ts'
+import { ConnectionLimiter } from '../collect/kafka/connection-limiter.ts'
+import type { ConnectionOptions, Authenticator } from '../collect/kafka/connection.ts'
+import { kerberosAuthenticator, type KerberosAuthenticator } from '../collect/net/gssapi.ts'
+import type { FrameBudget } from '../collect/net/framer.ts'
+import { issueJwt } from '../collect/kafka/jwt.ts'
+import { tokenProvider } from '../collect/kafka/oauth-token.ts'
+import { saslAuthenticator } from '../collect/kafka/sasl.ts'
+import { createFollower } from '../collect/logs/follow/create-follower.ts'
+import type { LogPattern } from '../collect/logs/follow/follower.ts'
+import { createParser } from '../collect/logs/parse/line-parser.ts'
+import { countedEvents } from '../collect/logs/rules/all.ts'
+import type { Countable } from '../collect/logs/parse/tallies.ts'
+import type { Clock } from '../model/time/instant.ts'
+import type { KerberosUser } from '../model/settings/kerberos-user.ts'
+import type { LogComponent } from '../model/facts/log-event.ts'
+import { selectorOf } from '../model/settings/name-filter.ts'
+import { sources, type FactName, type Facts, type Pace } from '../model/sources.ts'
+import { CanarySource } from '../collect/sources/canary/canary.ts'
+import { fleetCapacity, type Allowance } from '../collect/sources/capacity.ts'
+import { CertificatesSource } from '../collect/sources/certificates.ts'
+import { ConfigsSource } from '../collect/sources/configs/configs.ts'
+import { CoordinatorLoadsSource } from '../collect/sources/groups/coordinator-loads.ts'
+import { ElrSource } from '../collect/sources/elr.ts'
+import { EpochsSource } from '../collect/sources/epochs.ts'
+import { GroupsSource } from '../collect/sources/groups/groups.ts'
+import { LivenessSource } from '../collect/sources/liveness.ts'
+import { DisksSource } from '../collect/sources/disks.ts'
+import { LogsSource } from '../collect/sources/logs.ts'
+import { OffsetsSource } from '../collect/sources/offsets.ts'
+import { KraftSource } from '../collect/sources/kraft.ts'
+import { ReassignmentsSource } from '../collect/sources/reassignments.ts'
+import { ReplicasSource } from '../collect/sources/replicas.ts'
+import { usualTimeouts, type Timeouts } from '../collect/sources/zookeeper/server.ts'
+import { SessionsSource } from '../collect/sources/zookeeper/sessions.ts'
+import type { Counters, Source } from '../collect/sources/source.ts'
+import { TopologySource } from '../collect/sources/topology.ts'
+import { TransactionsSource } from '../collect/sources/transactions.ts'
+import { ZnodesSource } from '../collect/sources/zookeeper/znodes.ts'
+import { ZooKeeperSource } from '../collect/sources/zookeeper/zookeeper.ts'
+
+/** What the sources need from the rest of the program. */
+export interface SourceDeps {
+  readonly clock: Clock
+  /** Replaces the paces in the table of sources. */
+  readonly paceOf?: ((name: FactName) => Pace) | undefined
+  /** Requests an immediate poll of a source. */
+  readonly trigger: (name: FactName) => void
+  /** Requests an immediate poll of a source, and switches all sources to alert pace. */
+  readonly alert: (name: FactName) => void
+  readonly isZooKeeperLost: () => boolean
+  /** Writes a warning to the exporter's log. */
+  readonly warn: (message: string, fields: Readonly<Record<string, string | number>>) => void
+}
+
+export type Creators = { readonly [Name in FactName]: (counters: Counters) => Source<Facts[Name]> }
+
+/** The settings that a source uses besides those for connecting. */
+const ownSettings: Readonly<Partial<Record<FactName, (config: Config) => unknown>>> = {
+  liveness: ({ kafka }) => kafka.servers,
+  topology: ({ kafka }) => kafka.servers,
+  quorum: ({ kafka }) => kafka.controllers,
+  certificates: ({ kafka, zookeeper: { tls, servers } }) => [
+    kafka.tls && [kafka.servers, kafka.controllers],
+    tls && { tls, servers },
+  ],
+  groups: ({ groups, topics }) => [groups.filter, groups.exclude, groups.members, topics],
+  znodes: ({ kafka, zookeeper }) => zookeeper.kerberosService && kafka.sasl,
+  canary: ({ canary }) => canary,
+  logs: ({ logs }) => logs,
+}
+
+/** The settings from which `creators` builds a source. A reload restarts the source if they have changed. */
+export function settingsOf(name: FactName, config: Config): unknown {
+  const access = {
+    Kafka: accessSettings(config),
+    Canary: accessSettings(config),
+    ZooKeeper: config.zookeeper,
+    Logs: {},
+  }
+  return [access[sources[name].readsFrom], ownSettings[name]?.(config)]
+}
+
+function accessSettings({ kafka: { clientId, tls, sasl } }: Config): unknown {
+  return { clientId, tls, sasl }
+}
+
+/** A process has only one Kerberos ticket cache, so Kafka and ZooKeeper of all clusters share one authenticator. */
+let kerberosOfProcess: { readonly user: unknown; readonly authenticate: KerberosAuthenticator } | undefined
+
+function sharedKerberos(sasl: KerberosUser, warn: SourceDeps['warn']): KerberosAuthenticator {
+  const user = [sasl.principal, sasl.password, sasl.keytab, sasl.configPath]
+  if (kerberosOfProcess === undefined || !isSame(kerberosOfProcess.user, user)) {
+    const warnNotRenewed = (detail: string): void => warn('Kerberos tickets are not renewed', { detail })
+    kerberosOfProcess = { user, authenticate: kerberosAuthenticator(sasl, undefined, warnNotRenewed) }
+  }
+  const first = kerberosOfProcess
+  return (host, service = sasl.service) => (kerberosOfProcess ?? first).authenticate(host, service)
+}
+
+/**
+ * How the sources of one cluster connect. Every new connection reads these objects, so renewed certificates and
+ * passwords apply without a restart of any source.
+ */
+export class Access {
+  kafka: ConnectionOptions
+  zookeeperTls: ConnectionOptions['tls']
+  tickets: KerberosAuthenticator | undefined
+  /** Only in a fleet. They outlive a restart of a source, so that a reload neither shrinks nor multiplies them. */
+  readonly allowance: Allowance | undefined
+  readonly frameBudget: FrameBudget | undefined
+  readonly #warn: SourceDeps['warn']
+  #config: Config
+  #authenticator: Authenticator | undefined
+
+  constructor(config: Config, warn: SourceDeps['warn']) {
+    this.#config = config
+    this.#warn = warn
+    this.kafka = this.#connectionOptions(config)
+    this.zookeeperTls = zookeeperTls(config.zookeeper)
+    const capacity = config.name === undefined ? undefined : fleetCapacity
+    this.allowance = capacity?.join()
+    this.frameBudget = capacity?.frameBudget()
+  }
+
+  /** Replaces an object if its sources are restarted anyway, and otherwise updates it in place. */
+  update(config: Config): void {
+    const before = this.#config
+    this.#config = config
+    const { tls, sasl } = config.kafka
+    if (isSameExceptCredentials(accessSettings(before), accessSettings(config))) {
+      Object.assign(this.kafka.tls ?? {}, tls && tlsOptions(tls))
+      if (sasl && !isSame(before.kafka.sasl, sasl))
+        this.#authenticator = authenticatorOf(sasl, this.kafka.tls, this.#ticketsFor(config))
+    } else {
+      this.kafka = this.#connectionOptions(config)
+    }
+    if (isSameExceptCredentials(before.zookeeper.tls, config.zookeeper.tls))
+      Object.assign(this.zookeeperTls ?? {}, zookeeperTls(config.zookeeper))
+    else this.zookeeperTls = zookeeperTls(config.zookeeper)
+  }
+
+  #ticketsFor({ kafka: { sasl } }: Config): KerberosAuthenticator | undefined {
+    this.tickets = sasl?.mechanism === 'gssapi' ? sharedKerberos(sasl, this.#warn) : undefined
+    return this.tickets
+  }
+
+  #connectionOptions(config: Config): ConnectionOptions {
+    const options = kafkaAccess(config.kafka, this.#ticketsFor(config))
+    const first = (this.#authenticator = options.authenticator)
+    return { ...options, authenticator: first && ((...request) => (this.#authenticator ?? first)(...request)) }
+  }
+}
+
+/** Returns a factory for each source. Keep `settingsOf` in agreement with it. */
+export function creators(config: Config, access: Access, deps: SourceDeps): Creators {
+  const { kafka, zookeeper, logs, canary, topics, groups } = config
+  const { clock, trigger, alert, isZooKeeperLost, warn } = deps
+  const { servers: bootstrapServers, controllers } = kafka
+  const { tickets, allowance, frameBudget } = access
+  const { kerberosService } = zookeeper
+  const kerberos = tickets && kerberosService ? (host: string) => tickets(host, kerberosService) : undefined
+  const brokerSetup = { connection: { ...access.kafka, frameBudget }, clock }
+  const ensembleSetup = { ...zookeeper, tls: access.zookeeperTls, clock }
+  const scheduling = (name: FactName) => ({
+    pace: deps.paceOf?.(name) ?? sources[name].pace,
+    trigger: () => trigger(name),
+    alert: () => alert(name),
+  })
+  return {
+    liveness: (counters) =>
+      new LivenessSource({ ...brokerSetup, ...scheduling('liveness'), bootstrapServers, counters }),
+    topology: (counters) =>
+      new TopologySource({
+        ...brokerSetup,
+        ...scheduling('topology'),
+        bootstrapServers,
+        counters,
+        warn,
+        allowance,
+      }),
+    // When the topology is outdated, request one poll (`trigger`) without switching to alert pace. Otherwise a broker
+    // that keeps returning NOT_LEADER_OR_FOLLOWER would keep every source at alert pace.
+    offsets: (counters) =>
+      new OffsetsSource({
+        ...brokerSetup,
+        ...scheduling('offsets'),
+        topologyIsStale: () => trigger('topology'),
+        counters,
+      }),
+    groups: (counters) =>
+      new GroupsSource({
+        ...brokerSetup,
+        ...scheduling('groups'),
+        wantsGroup: selectorOf(groups),
+        wantsTopic: selectorOf(topics),
+        keepsMembers: groups.members,
+        counters,
+      }),
+    coordinators: (counters) => new CoordinatorLoadsSource({ ...brokerSetup, ...scheduling('coordinators'), counters }),
+    transactions: (counters) => new TransactionsSource({ ...brokerSetup, ...scheduling('transactions'), counters }),
+    disks: (counters) => new DisksSource({ ...brokerSetup, ...scheduling('disks'), counters }),
+    reassignments: (counters) => new ReassignmentsSource({ ...brokerSetup, ...scheduling('reassignments'), counters }),
+    replicas: (counters) => new ReplicasSource({ ...brokerSetup, ...scheduling('replicas'), counters }),
+    epochs: (counters) => new EpochsSource({ ...brokerSetup, ...scheduling('epochs'), counters }),
+    configs: (counters) =>
+      new ConfigsSource({ ...brokerSetup, ...scheduling('configs'), isQuorumLost: isZooKeeperLost, counters }),
+    quorum: (counters) => new KraftSource({ ...brokerSetup, ...scheduling('quorum'), controllers, counters }),
+    elr: (counters) => new ElrSource({ ...brokerSetup, ...scheduling('elr'), counters }),
+    certificates: (counters) =>
+      new CertificatesSource({
+        ...brokerSetup,
+        ...scheduling('certificates'),
+        bootstrapServers,
+        controllers,
+        zookeeperServers: zookeeper.servers,
+        zookeeperTls: access.zookeeperTls,
+        counters,
+      }),
+    zookeeper: (counters) =>
+      new ZooKeeperSource({
+        ...ensembleSetup,
+        ...scheduling('zookeeper'),
+        timeouts: zookeeperTimeouts(scheduling('zookeeper').pace),
+        counters,
+      }),
+    sessions: (counters) => new SessionsSource({ ...ensembleSetup, ...scheduling('sessions'), counters }),
+    znodes: (counters) => new ZnodesSource({ ...ensembleSetup, ...scheduling('znodes'), kerberos, counters }),
+    canary: (counters) =>
+      new CanarySource({
+        ...brokerSetup,
+        ...scheduling('canary'),
+        ...canary,
+        topologyIsStale: () => trigger('topology'),
+        counters,
+      }),
+    logs: (counters) =>
+      new LogsSource({
+        createFollower: (events) => createFollower({ ...logs, patterns: patternsOf(logs), clock, events }),
+        createParser,
+        countable: countableIn(logs),
+        ...logs,
+        ...scheduling('logs'),
+        clock,
+        alert,
+        warn,
+        counters,
+      }),
+  }
+}
+
+/** The timeouts within a poll grow with its deadline. */
+function zookeeperTimeouts({ deadlineMs }: Pace): Timeouts {
+  const factor = deadlineMs / sources.zookeeper.pace.deadlineMs
+  return { ...usualTimeouts, pollMs: usualTimeouts.pollMs * factor, connectMs: usualTimeouts.connectMs * factor }
+}
+
+function patternsOf({ kafka, zookeeper }: Config['logs']): readonly LogPattern[] {
+  const tagged = (patterns: readonly string[], component: LogComponent): readonly LogPattern[] =>
+    patterns.map((pattern) => ({ pattern, component }))
+  return [...tagged(kafka, 'kafka'), ...tagged(zookeeper, 'zookeeper')]
+}
+
+/** The events that can occur in the followed logs. Their counters start at 0. */
+function countableIn({ kafka, zookeeper }: Config['logs']): readonly Countable[] {
+  const written = new Set<LogComponent>()
+  if (kafka.length > 0) written.add('kafka').add('controller')
+  if (zookeeper.length > 0) written.add('zookeeper')
+  return countedEvents.filter(({ component }) => written.has(component))
+}
+
+/**
+ * The options for connecting to Kafka. Secrets are wrapped in the configuration, and are unwrapped in this file for the
+ * connections to Kafka and ZooKeeper.
+ */
+export function kafkaAccess(
+  { clientId, tls, sasl }: Config['kafka'],
+  tickets?: KerberosAuthenticator,
+): ConnectionOptions {
+  const options = tls && tlsOptions(tls)
+  // With AWS IAM, brokers limit the rate of new connections. With the mechanism `awsiam`, the limiter applies that
+  // limit from the start. With generic OAUTHBEARER, it applies the limit only after a broker rejects a connection.
+  const limiter = sasl && new ConnectionLimiter({ isLimitKnown: sasl.mechanism === 'awsiam' })
+  const isLoginCostly = ['gssapi', 'oauthbearer', 'awsiam'].includes(sasl?.mechanism ?? '')
+  return {
+    clientId,
+    tls: options,
+    authenticator: sasl && authenticatorOf(sasl, options, tickets),
+    isLoginCostly,
+    limiter,
+  }
+}
+
+/** The TLS options for ZooKeeper, or undefined for plain TCP. */
+export function zookeeperTls({ tls }: Config['zookeeper']): ConnectionOptions['tls'] {
+  return tls && tlsOptions(tls)
+}
+
+function tlsOptions(tls: ClientTls): ConnectionOptions['tls'] {
+  return {
+    rejectUnauthorized: !tls.insecureSkipVerify,
+    ...(tls.serverName !== undefined && { servername: tls.serverName }),
+    ...(tls.ca && { ca: tls.ca.pem }),
+    ...(tls.skipsHostName && { checkServerIdentity: () => undefined }),
+    ...(tls.minVersion && { minVersion: tls.minVersion }),
+    ...(tls.ciphers !== undefined && { ciphers: tls.ciphers }),
+    ...(tls.client && { cert: tls.client.cert.pem, key: tls.client.key.reveal() }),
+  }
+}
+
+function authenticatorOf(
+  sasl: NonNullable<Config['kafka']['sasl']>,
+  tls: ConnectionOptions['tls'],
+  tickets?: KerberosAuthenticator,
+): Authenticator {
+  if (sasl.mechanism === 'gssapi') return saslAuthenticator({ mechanism: 'GSSAPI', kerberos: tickets })
+  if (sasl.mechanism === 'oauthbearer')
+    return saslAuthenticator({ mechanism: 'OAUTHBEARER', token: tokensFrom(sasl, tls), extensions: sasl.extensions })
+  if (sasl.mechanism === 'awsiam')
+    return saslAuthenticator({ mechanism: 'OAUTHBEARER', token: awsTokenProvider(sasl.region) })
+  const mechanisms = { plain: 'PLAIN', 'scram-sha-256': 'SCRAM-SHA-256', 'scram-sha-512': 'SCRAM-SHA-512' } as const
+  const { username, password } = sasl
+  return saslAuthenticator({ mechanism: mechanisms[sasl.mechanism], username, password: password.reveal() })
+}
+
+export function tokensFrom(source: TokenSource, brokerTls?: ConnectionOptions['tls']): () => Promise<string> {
+  if ('tokenFile' in source) return () => Promise.resolve(tokenIn(source.tokenFile))
+  if ('token' in source) return () => Promise.resolve(textOf(source.token))
+  const fields = Object.entries({ ...source.parameters, ...source.grant })
+  return tokenProvider({
+    url: source.tokenUrl,
+    // Read the CA certificates again for each token request, because they are replaced when their file changes.
+    ca: () => (typeof brokerTls?.ca === 'string' ? brokerTls.ca : undefined),
+    tls: source.endpointTls && tlsOptions(source.endpointTls),
+    clientId: source.clientId,
+    clientSecret: source.clientSecret.reveal(),
+    scopes: source.scopes,
+    parameters: () => Object.fromEntries(fields.map(([name, value]) => [name, textOf(value)])),
+  })
+}
+
+function textOf(value: string | Credential): string {
+  if (typeof value === 'string') return value
+  return 'claims' in value ? issueJwt(value, Date.now()) : value.reveal()
+}
+
+/** The token file is read for each authentication, because it is replaced when the token is renewed. */
+function tokenIn(path: string): string {
+  const read = readText(path, readSmallFile)
+  if (isInvalid(read)) throw new Error(`--sasl.oauthbearer-token-file: ${read.problem}`)
+  const token = read.text.trim()
+  if (token === '') throw new Error('--sasl.oauthbearer-token-file: the file is empty')
+  return token
+}

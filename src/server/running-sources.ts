@@ -1,0 +1,175 @@
+/**
+ * Runs the sources of one cluster. After a reload, it restarts only the sources whose settings have changed: without a
+ * ZooKeeper quorum, each restart of the source `configs` blocks one more thread of a broker.
+ */
+import { isSameExceptCredentials } from '../config/comparison.ts'
+import type { Config } from '../config/config.ts'
+import type { Clock } from '../model/time/instant.ts'
+import type { Liveness } from '../model/facts/liveness.ts'
+import { factNames, sources, type FactName } from '../model/sources.ts'
+import { isScraped, overload } from '../collect/net/event-loop.ts'
+import { CanarySource } from '../collect/sources/canary/canary.ts'
+import { sliceToJudge } from '../collect/sources/capacity.ts'
+import { Access, creators, settingsOf, type Creators, type SourceDeps } from './create-sources.ts'
+import { refresh, type Refreshable } from '../collect/sources/refresh.ts'
+import { Runner, type Report } from '../collect/sources/runner.ts'
+import type { SourceCounters } from '../collect/sources/source-status.ts'
+import { isZookeeperQuorumLost, type State, type Store } from '../engine/store.ts'
+import { triggered } from '../engine/pace.ts'
+import { progressSources } from '../engine/questions/what-if/freshness.ts'
+import { ProbeHandover } from './probe-handover.ts'
+
+export interface RunningSourcesDeps extends Pick<SourceDeps, 'paceOf'> {
+  readonly clock: Clock
+  readonly warn: SourceDeps['warn']
+  readonly onError: (source: FactName, error: unknown) => void
+  /** Called if reloaded bootstrap servers belong to another cluster. None of their facts has reached the store. */
+  readonly onOtherCluster: (ids: { readonly before: string; readonly now: string }) => void
+  /** Whether a request for topic configs could block a broker's thread. By default: if ZooKeeper's quorum is lost. */
+  readonly mayBlockBroker?: (state: State) => boolean
+}
+
+type AnyRunner = Refreshable & { start(firstBeatAt: number): void; trigger(): void; stop(): Promise<void> }
+
+export class RunningSources {
+  readonly #store: Store
+  readonly #deps: RunningSourcesDeps
+  readonly #access: Access
+  readonly #runners = new Map<FactName, AnyRunner>()
+  /** They outlive a restart of their source. */
+  readonly #counters = new Map<FactName, SourceCounters>()
+  #config: Config
+  #canary: CanarySource | undefined
+  #handover: ProbeHandover | undefined
+  #startedAt = 0
+  #phase: 'created' | 'running' | 'stopped' = 'created'
+
+  constructor(config: Config, store: Store, deps: RunningSourcesDeps) {
+    this.#config = config
+    this.#store = store
+    this.#deps = deps
+    this.#access = new Access(config, deps.warn)
+    this.#add(factNames, config)
+  }
+
+  get canary(): CanarySource | undefined {
+    return this.#canary
+  }
+
+  /** Whether the probes have been restarted, and have not yet confirmed what the store knows. */
+  get isHandingOver(): boolean {
+    return this.#handover?.isOver === false
+  }
+
+  start(): void {
+    this.#phase = 'running'
+    this.#startedAt = performance.now()
+    for (const runner of this.#runners.values()) runner.start(this.#startedAt)
+  }
+
+  async stop(): Promise<void> {
+    this.#phase = 'stopped'
+    this.#access.allowance?.release()
+    await Promise.all([...this.#runners.values()].reverse().map((runner) => runner.stop()))
+  }
+
+  trigger(name: FactName): void {
+    this.#runners.get(name)?.trigger()
+  }
+
+  /** Polls the sources whose facts a change has probably outdated. */
+  pollOnChanges(before: State, after: State): void {
+    for (const name of triggered(before.history, after.history)) this.trigger(name)
+  }
+
+  refresh(requestedAt: number, deadlineMs: number | undefined): Promise<unknown> {
+    return refresh(this.#runners, this.#deps.clock, requestedAt, deadlineMs, progressSources(this.#store.state))
+  }
+
+  /** Calls must not overlap. */
+  async reconfigure(config: Config): Promise<void> {
+    const before = this.#config
+    this.#config = config
+    this.#access.update(config)
+    const changed = factNames.filter(
+      (name) =>
+        before.sources[name] !== config.sources[name] ||
+        !isSameExceptCredentials(settingsOf(name, before), settingsOf(name, config)),
+    )
+    if (changed.includes('liveness'))
+      this.#handover = new ProbeHandover(this.#store.state, before, config, this.#deps.clock, this.#handover)
+    // The lines that were read before the reload must not be counted again.
+    const logs = { ...config.logs, fromStart: config.logs.fromStart && !before.sources.logs }
+    await Promise.all(changed.map((name) => this.#restart(name, { ...config, logs })))
+  }
+
+  /** Waits for the old source to close, because the new log source reads the positions that the old one writes. */
+  async #restart(name: FactName, config: Config): Promise<void> {
+    await this.#runners.get(name)?.stop()
+    if (this.#phase === 'stopped') return
+    if (name === 'canary') this.#canary = undefined
+    if (config.sources[name]) {
+      this.#add([name], config)
+      return
+    }
+    this.#runners.delete(name)
+    if (this.#counters.delete(name)) this.#store.removeSource(name)
+  }
+
+  #add(names: readonly FactName[], config: Config): void {
+    const create = creators(config, this.#access, {
+      clock: this.#deps.clock,
+      warn: this.#deps.warn,
+      paceOf: this.#deps.paceOf,
+      trigger: (name) => this.trigger(name),
+      alert: (name) => {
+        this.#store.alert()
+        this.trigger(name)
+      },
+      isZooKeeperLost: () => (this.#deps.mayBlockBroker ?? isZookeeperQuorumLost)(this.#store.state),
+    })
+    for (const name of names) if (config.sources[name]) this.#addRunner(name, create[name])
+  }
+
+  #addRunner<Name extends FactName>(name: Name, createSource: Creators[Name]): void {
+    const store = this.#store
+    const { maxAgeMs } = this.#deps.paceOf?.(name) ?? sources[name].pace
+    const counters = this.#counters.get(name) ?? store.addSource(name, maxAgeMs)
+    this.#counters.set(name, counters)
+    const source = createSource(counters)
+    if (source instanceof CanarySource) this.#canary = source
+    counters.expect(source.apis)
+    const handover = (): ProbeHandover | undefined =>
+      name === 'liveness' && this.isHandingOver ? this.#handover : undefined
+    const runner = new Runner(source, {
+      clock: this.#deps.clock,
+      view: () => handover()?.viewFor(store.state.view) ?? store.state.view,
+      mode: () => this.#mode(),
+      sliceToReport: () => (this.#config.name === undefined ? undefined : sliceToJudge(name, store.state.view)),
+      isScraped,
+      takeBusyMs: () => counters.takeBusyMs(),
+      report: (report) => {
+        const current = handover()
+        if (current === undefined) store.accept(name, report)
+        else this.#handOver(current, report as Report<Liveness>)
+      },
+      onUnexpectedError: (error) => this.#deps.onError(name, error),
+    })
+    this.#runners.set(name, runner)
+    if (this.#phase === 'running') runner.start(this.#startedAt)
+  }
+
+  #handOver(handover: ProbeHandover, report: Report<Liveness>): void {
+    const outcome = report.fact && handover.take(report.fact)
+    if (outcome === undefined) this.#store.accept('liveness', report)
+    else if (outcome.kind === 'fact') this.#store.accept('liveness', { ...report, fact: outcome.fact })
+    else if (outcome.kind === 'other_cluster') this.#deps.onOtherCluster(outcome)
+  }
+
+  /** While a fleet overloads the event loop, only the clusters that are in trouble keep the alert pace. */
+  #mode(): 'calm' | 'alert' {
+    const { mode, state } = this.#store
+    if (mode === 'calm' || this.#config.name === undefined || !overload.holds) return mode
+    return state.conditions.some(({ holds }) => holds === true) ? mode : 'calm'
+  }
+}
