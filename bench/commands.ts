@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { startFakeCluster } from '../testbed/fake-kafka/cluster/start.ts'
-import { waitUntil } from '../testbed/wait.ts'
+import { waitUntil } from '../testbed/helpers/wait.ts'
 import { launchMeasured } from './launch.ts'
 import { formatSpread, formatTable, spreadOf } from './peers/report.ts'
 

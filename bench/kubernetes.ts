@@ -1,7 +1,7 @@
 /** `npm run bench -- kubernetes`: what the Lease and the watch on pods cost in calm times. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { fetchText } from '../testbed/fetch-text.ts'
+import { fetchText } from '../testbed/exporter/fetch-text.ts'
 import { FakeKafka } from '../testbed/kubernetes/fake-kafka.ts'
 import { Plane } from '../testbed/kubernetes/plane.ts'
 import { World } from '../testbed/kubernetes/world.ts'

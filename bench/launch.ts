@@ -1,6 +1,6 @@
 /** Launches an exporter whose cost is measured. */
 import { devNull } from 'node:os'
-import { Exporter, type LaunchOptions } from '../testbed/exporter.ts'
+import { Exporter, type LaunchOptions } from '../testbed/exporter/exporter.ts'
 
 /** Discards the output, because reading it would take CPU time from the measurement. */
 export function launchMeasured(flags: readonly string[], options: LaunchOptions = {}): Promise<Exporter> {

@@ -1,9 +1,9 @@
 /** `npm run bench -- memory`: the exporter's resident memory by number of partitions, while a broker fails and returns. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { BUILT, type Exporter } from '../testbed/exporter.ts'
+import { BUILT, type Exporter } from '../testbed/exporter/exporter.ts'
 import { startFakeCluster } from '../testbed/fake-kafka/cluster/start.ts'
-import { fetchText } from '../testbed/fetch-text.ts'
+import { fetchText } from '../testbed/exporter/fetch-text.ts'
 import { launchMeasured } from './launch.ts'
 import { usageOf } from './peers/measure.ts'
 

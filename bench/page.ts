@@ -5,7 +5,7 @@ import type { Groups } from '../src/model/facts/groups.ts'
 import { routes } from '../src/outputs/web/routes.ts'
 import { createWebServer } from '../src/outputs/web/http/server.ts'
 import { groupsOf } from '../testbed/scenes/consumer-groups.ts'
-import { cpuMsSince } from '../testbed/cpu.ts'
+import { cpuMsSince } from '../testbed/helpers/cpu.ts'
 import { brokersOfAThird, hugeCluster } from '../testbed/scenes/page-scenes.ts'
 
 const help = `The server's CPU time and the size of each page for a simulated cluster of 100 brokers and 100,000

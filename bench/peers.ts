@@ -1,10 +1,10 @@
 /** `npm run bench -- peers`: this exporter and kafka_exporter on one real cluster, healthy and during an outage. */
 import { writeFileSync } from 'node:fs'
 import { startCluster } from '../testbed/cluster.ts'
-import { BUILT, mainOf, type Exporter } from '../testbed/exporter.ts'
-import { exitWithNpm } from '../testbed/parent.ts'
+import { BUILT, mainOf, type Exporter } from '../testbed/exporter/exporter.ts'
+import { exitWithNpm } from '../testbed/helpers/parent.ts'
 import type { Cluster } from '../testbed/types.ts'
-import { PermanentFailure, waitUntil } from '../testbed/wait.ts'
+import { PermanentFailure, waitUntil } from '../testbed/helpers/wait.ts'
 import { launchMeasured } from './launch.ts'
 import { createTopics, lostWith } from './peers/cluster.ts'
 import { paceCost, untilCalm, runPhase, watchRefreshes, scrape, requestsDuring, usageOf } from './peers/measure.ts'

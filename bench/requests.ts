@@ -2,7 +2,7 @@
 import { get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
-import type { Exporter } from '../testbed/exporter.ts'
+import type { Exporter } from '../testbed/exporter/exporter.ts'
 
 const deadlineMs = 60_000
 

@@ -1,5 +1,5 @@
 /** Prints the last line of `npm test`: what it skipped, and how to run that too. */
-import { missingTools } from '../testbed/distribution.ts'
+import { missingTools } from '../testbed/servers/distribution.ts'
 import { QUICK } from './drills/plan.ts'
 import { optionalTools, skippedLine } from './support/optional-tools.ts'
 

@@ -1,11 +1,11 @@
 /** `npm run testbed`: starts a real cluster, prints its addresses, and runs until Ctrl-C. */
 import { parseArgs } from 'node:util'
 import { startCluster } from './cluster.ts'
-import { DEFAULT_VERSIONS, defaultVersion } from './distribution.ts'
+import { DEFAULT_VERSIONS, defaultVersion } from './servers/distribution.ts'
 import { reexecInObserver } from './observer.ts'
-import { exitWithNpm } from './parent.ts'
+import { exitWithNpm } from './helpers/parent.ts'
 import type { Cluster, ClusterOptions, Plan, Server } from './types.ts'
-import { createTestTopic, TEST_TOPIC } from './test-topic.ts'
+import { createTestTopic, TEST_TOPIC } from './clients/test-topic.ts'
 
 const HELP = `Starts a real cluster of 3 nodes, each with a ZooKeeper server or KRaft controller and a Kafka broker, and a topic
 "${TEST_TOPIC}" (3 partitions, 2 replicas each, latest offsets 1, 6, 3). Runs until Ctrl-C.

@@ -1,10 +1,10 @@
 /** The observer namespace: the network namespace in which a script runs so that it can reach and cut the nodes' networks. */
 import { spawn } from 'node:child_process'
-import { getDistribution } from './distribution.ts'
-import { atExit, deferSignals } from './at-exit.ts'
-import { exitWithParent } from './parent.ts'
-import { isAlive } from './process-identity.ts'
-import { runNow, runOrThrow } from './run.ts'
+import { getDistribution } from './servers/distribution.ts'
+import { atExit, deferSignals } from './helpers/at-exit.ts'
+import { exitWithParent } from './helpers/parent.ts'
+import { isAlive } from './helpers/process-identity.ts'
+import { runNow, runOrThrow } from './helpers/run.ts'
 
 /** `khat4711o` is the observer of process 4711, `khat4712c0n2` node 2 of the first cluster of process 4712. */
 export const OBSERVER_PREFIX = 'khat'

@@ -1,6 +1,6 @@
 /** Measures how soon the exporter shows that a broker of one of its clusters was killed. */
 import { readFileSync } from 'node:fs'
-import { waitUntil } from '../../testbed/wait.ts'
+import { waitUntil } from '../../testbed/helpers/wait.ts'
 import type { RunningFake } from '../../testbed/fake-kafka/cluster/start.ts'
 import { clusterName, type FleetExporter } from './exporter.ts'
 

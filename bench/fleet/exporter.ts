@@ -3,8 +3,8 @@ import { once } from 'node:events'
 import { createWriteStream, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Status } from '../../src/answers/status/status-json.ts'
-import { commandOf, Exporter } from '../../testbed/exporter.ts'
-import { waitUntil, withDeadline } from '../../testbed/wait.ts'
+import { commandOf, Exporter } from '../../testbed/exporter/exporter.ts'
+import { waitUntil, withDeadline } from '../../testbed/helpers/wait.ts'
 
 export const mebibyte = 1_048_576
 /** Prometheus' default scrape_timeout. */

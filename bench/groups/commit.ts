@@ -6,7 +6,7 @@ import { Writer } from '../../src/collect/net/writer.ts'
 import { offsetsPartitionOf, offsetsTopic } from '../../src/model/facts/groups.ts'
 import { Framer } from '../../src/collect/net/framer.ts'
 import type { Cluster } from '../../testbed/types.ts'
-import { waitUntil } from '../../testbed/wait.ts'
+import { waitUntil } from '../../testbed/helpers/wait.ts'
 
 const offsetCommit = 8
 /** Every broker from 0.9 to 4.x supports this version of OffsetCommit. */

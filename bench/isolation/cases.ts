@@ -6,7 +6,7 @@ import { maxPartitionsOfMember } from '../../src/collect/sources/capacity.ts'
 import type { RunningFake } from '../../testbed/fake-kafka/cluster/start.ts'
 import { smallCluster, type FleetExporter, type Settings } from '../fleet/exporter.ts'
 import { scrape } from '../limits/scrape.ts'
-import { deadDomain } from '../../testbed/name-server.ts'
+import { deadDomain } from '../../testbed/servers/name-server.ts'
 
 export const troubled = 'troubled'
 

@@ -1,6 +1,6 @@
 /** Plays day after day against one exporter, and checks each story with the simulator's invariants. */
 import { sources } from '../../src/model/sources.ts'
-import { Prng } from '../../testbed/prng.ts'
+import { Prng } from '../../testbed/helpers/prng.ts'
 import { Checker } from '../../testbed/simulator/checker.ts'
 import { createCluster, noteChange, stepMs, withTopics, type Cluster } from '../../testbed/simulator/kafka/cluster.ts'
 import { step } from '../../testbed/simulator/kafka/step.ts'

@@ -1,7 +1,7 @@
 /** The topics of bench/peers.ts. */
 import { Kafka, logLevel, type Admin } from 'kafkajs'
 import type { Cluster } from '../../testbed/types.ts'
-import { withDeadline } from '../../testbed/wait.ts'
+import { withDeadline } from '../../testbed/helpers/wait.ts'
 
 const batch = 100
 const deadlineMs = 60_000

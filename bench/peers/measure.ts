@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { Metrics, parseExposition } from '../../testbed/drills/exposition.ts'
-import type { Exporter } from '../../testbed/exporter.ts'
-import { fetchText } from '../../testbed/fetch-text.ts'
+import type { Exporter } from '../../testbed/exporter/exporter.ts'
+import { fetchText } from '../../testbed/exporter/fetch-text.ts'
 import { sum, spreadOf, type Spread } from './report.ts'
 
 /** Much longer than Prometheus' default of 10 s, so that slow scrapes can be measured. */

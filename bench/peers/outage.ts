@@ -1,9 +1,9 @@
 /** Kills two brokers and records, second by second, what Kafka and both exporters report. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fetchMetadata } from '../../testbed/drills/kafka.ts'
-import type { Exporter } from '../../testbed/exporter.ts'
+import type { Exporter } from '../../testbed/exporter/exporter.ts'
 import type { Cluster } from '../../testbed/types.ts'
-import { waitUntil } from '../../testbed/wait.ts'
+import { waitUntil } from '../../testbed/helpers/wait.ts'
 import { scrape, type Scrape } from './measure.ts'
 
 /** One sample a second after the kill. A field is undefined if its request failed. */

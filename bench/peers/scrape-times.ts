@@ -1,6 +1,6 @@
 /** `--scrapes`: how much slower each exporter's scrapes become in the first minute of an outage. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Exporter } from '../../testbed/exporter.ts'
+import type { Exporter } from '../../testbed/exporter/exporter.ts'
 import type { Cluster } from '../../testbed/types.ts'
 import { median, timeRequests } from '../requests.ts'
 import { killed } from './outage.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { linesOf } from '../logs/known-lines.ts'
-import { run } from '../../testbed/analyze.ts'
+import { run } from '../../testbed/exporter/analyze.ts'
 
 const crash =
   '[2026-12-28 13:25:50,000] INFO [Controller id=1] Broker failure callback for 2 (kafka.controller.KafkaController)\n'

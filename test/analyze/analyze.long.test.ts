@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { cpuMsSince } from '../../testbed/cpu.ts'
-import { expired, run } from '../../testbed/analyze.ts'
+import { cpuMsSince } from '../../testbed/helpers/cpu.ts'
+import { expired, run } from '../../testbed/exporter/analyze.ts'
 
 it('takes linear time: 60,000 sessions that expire at the same moment', async () => {
   const costOf = async (count: number): Promise<number> => {

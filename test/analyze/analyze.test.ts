@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { runAnalyze } from '../../src/commands/analyze/analyze.ts'
-import { analyzeFiles, expired, run } from '../../testbed/analyze.ts'
+import { analyzeFiles, expired, run } from '../../testbed/exporter/analyze.ts'
 import { Readable, Writable } from 'node:stream'
 
 let directory: string

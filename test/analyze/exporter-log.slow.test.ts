@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
 import { compareNight, viewsOf, type Comparison } from '../../testbed/nights/compare.ts'
 import type { Night } from '../../testbed/nights/truth.ts'
-import { analyzeInput, run, analyzeFiles, type AnalyzeJson } from '../../testbed/analyze.ts'
+import { analyzeInput, run, analyzeFiles, type AnalyzeJson } from '../../testbed/exporter/analyze.ts'
 
 const root = join(import.meta.dirname, '../fixtures/nights')
 const decompressed = (...path: readonly string[]): string => gunzipSync(readFileSync(join(root, ...path))).toString()

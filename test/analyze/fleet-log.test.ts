@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { expect, it } from 'vitest'
-import { run, type AnalyzeJson } from '../../testbed/analyze.ts'
+import { run, type AnalyzeJson } from '../../testbed/exporter/analyze.ts'
 
 const timeOf = (line: string): number => Date.parse(/^time=(\S+)/.exec(line)?.[1] ?? '')
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
-import { analyzeFiles, analyzeInput, run, type AnalyzeJson } from '../../testbed/analyze.ts'
+import { analyzeFiles, analyzeInput, run, type AnalyzeJson } from '../../testbed/exporter/analyze.ts'
 import { scratch } from './scratch.ts'
 
 const { written } = scratch('incidents')

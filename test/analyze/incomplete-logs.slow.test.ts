@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { recorded } from '../logs/lines.ts'
 import { scratch } from './scratch.ts'
-import { run, analyzeFiles, type AnalyzeJson } from '../../testbed/analyze.ts'
+import { run, analyzeFiles, type AnalyzeJson } from '../../testbed/exporter/analyze.ts'
 
 // If some logs are missing, `analyze` reports what the others prove, and no more.
 const root = join(import.meta.dirname, '../fixtures/logs')

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { scratch } from './scratch.ts'
 import { compareNight, halfOf, viewsOf, type Comparison } from '../../testbed/nights/compare.ts'
 import type { Night } from '../../testbed/nights/truth.ts'
-import { run, analyzeFiles, type AnalyzeJson } from '../../testbed/analyze.ts'
+import { run, analyzeFiles, type AnalyzeJson } from '../../testbed/exporter/analyze.ts'
 
 // Recordings of random failures on real clusters (testbed/nights), with the true sequence of actions. Lines that match
 // no rule were removed.

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { analyzeFiles, type AnalyzeJson } from '../../testbed/analyze.ts'
+import { analyzeFiles, type AnalyzeJson } from '../../testbed/exporter/analyze.ts'
 
 // The actions that were performed while the logs were recorded: `[unix seconds, action, units...]`.
 type Act = readonly [at: number, act: 'stop' | 'kill' | 'cut' | 'start' | 'heal' | 'end', ...units: string[]]

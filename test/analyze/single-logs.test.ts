@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { analyzeInput, run } from '../../testbed/analyze.ts'
+import { analyzeInput, run } from '../../testbed/exporter/analyze.ts'
 import { join } from 'node:path'
 
 // Users often have only one log, or a part of one.

@@ -1,7 +1,7 @@
 /** The logs are from real clusters. The first two have min ISR 2, the canary, a producer on `orders` and none on `idle`. */
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { analyzeFiles, analyzeInput, run, type AnalyzeJson } from '../../testbed/analyze.ts'
+import { analyzeFiles, analyzeInput, run, type AnalyzeJson } from '../../testbed/exporter/analyze.ts'
 
 const stories = join(import.meta.dirname, '../fixtures/stories')
 

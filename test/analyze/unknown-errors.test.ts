@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { formats } from '../../src/commands/analyze/options.ts'
-import { analyzeInput, run } from '../../testbed/analyze.ts'
+import { analyzeInput, run } from '../../testbed/exporter/analyze.ts'
 
 const line = (message: string, level = 'ERROR', time = '10:00:00'): string =>
   `[2026-11-22 ${time},000] ${level} ${message} (org.apache.kafka.controller.QuorumController)\n`

@@ -5,7 +5,7 @@ import { analyzeHelp } from '../../src/commands/analyze/analyze.ts'
 import { count } from '../../src/model/text/text.ts'
 import { bytesText } from '../../src/commands/analyze/wording.ts'
 import { allRules } from '../../src/collect/logs/rules/all.ts'
-import { run } from '../../testbed/analyze.ts'
+import { run } from '../../testbed/exporter/analyze.ts'
 
 const root = join(import.meta.dirname, '../fixtures/logs')
 const { written } = scratch('wording')

@@ -1,5 +1,5 @@
-import { cpuMsOf, cpuMsSince, isCheap } from '../../testbed/cpu.ts'
-import { Prng } from '../../testbed/prng.ts'
+import { cpuMsOf, cpuMsSince, isCheap } from '../../testbed/helpers/cpu.ts'
+import { Prng } from '../../testbed/helpers/prng.ts'
 import { hostile } from './mutations.ts'
 import type { Target } from './targets.ts'
 

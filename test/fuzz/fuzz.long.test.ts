@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { saslAuthenticator } from '../../src/collect/kafka/sasl.ts'
-import { waitUntil } from '../../testbed/wait.ts'
+import { waitUntil } from '../../testbed/helpers/wait.ts'
 import { useSteppedClock } from '../support/stepped-clock.ts'
 import { decoderCase, newTally, randomOf, truncated } from './decoders.ts'
 import { HostileServer } from './exchanges.ts'

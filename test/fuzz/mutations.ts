@@ -1,5 +1,5 @@
 import { Writer } from '../../src/collect/net/writer.ts'
-import type { Prng } from '../../testbed/prng.ts'
+import type { Prng } from '../../testbed/helpers/prng.ts'
 
 /** Corrupts a valid response, as a hostile or broken peer might. A mutation never modifies its argument. */
 type Mutation = (random: Prng, bytes: Buffer) => Buffer

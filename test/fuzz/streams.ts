@@ -1,6 +1,6 @@
 import { Framer, unauthenticatedFrameLimit } from '../../src/collect/net/framer.ts'
-import { cpuMsSince } from '../../testbed/cpu.ts'
-import type { Prng } from '../../testbed/prng.ts'
+import { cpuMsSince } from '../../testbed/helpers/cpu.ts'
+import type { Prng } from '../../testbed/helpers/prng.ts'
 import { maxMs, randomOf, type Tally } from './decoders.ts'
 import { randomBytes } from './mutations.ts'
 

@@ -5,7 +5,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileS
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { startFakeAws } from '../../testbed/fake-aws.ts'
+import { startFakeAws } from '../../testbed/fake-kafka/fake-aws.ts'
 import { startFakeCluster } from '../../testbed/fake-kafka/cluster/start.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'archive with spaces '))

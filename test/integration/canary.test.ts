@@ -1,7 +1,7 @@
 import kafkajs, { type AclEntry, type Admin } from 'kafkajs'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import { startCluster } from '../../testbed/cluster.ts'
-import { defaultVersion, supportsZookeeper } from '../../testbed/distribution.ts'
+import { defaultVersion, supportsZookeeper } from '../../testbed/servers/distribution.ts'
 import type { Cluster } from '../../testbed/types.ts'
 import { startExporter, type ExporterProcess } from '../support/exporter-process.ts'
 import { series, value } from '../../testbed/scenes/exposition.ts'

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { startCluster } from '../../testbed/cluster.ts'
-import { freePorts } from '../../testbed/ports.ts'
+import { freePorts } from '../../testbed/helpers/ports.ts'
 import type { Cluster } from '../../testbed/types.ts'
 import { eventually, startExporter } from '../support/exporter-process.ts'
 

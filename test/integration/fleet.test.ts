@@ -16,7 +16,7 @@ import { Writers } from '../../testbed/drills/writers.ts'
 import { startMonitoring, type Monitoring } from '../../testbed/monitoring/monitoring.ts'
 import { startWebhook, type Webhook } from '../../testbed/monitoring/webhook.ts'
 import type { Cluster } from '../../testbed/types.ts'
-import { waitUntil } from '../../testbed/wait.ts'
+import { waitUntil } from '../../testbed/helpers/wait.ts'
 import { eventually, startExporter, type ExporterProcess } from '../support/exporter-process.ts'
 
 type Labels = Readonly<Record<string, string>>

@@ -1,5 +1,5 @@
 import { describe } from 'vitest'
-import { missingTools } from '../../testbed/distribution.ts'
+import { missingTools } from '../../testbed/servers/distribution.ts'
 import { GATE, QUICK } from '../drills/plan.ts'
 import { drillsHold } from '../drills/suite.ts'
 import { maySkip } from '../support/optional-tools.ts'

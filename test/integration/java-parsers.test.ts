@@ -7,9 +7,9 @@ import { afterAll, expect, it } from 'vitest'
 import { parseJaas } from '../../src/config/command-config/jaas.ts'
 import { parseProperties } from '../../src/config/command-config/java-properties.ts'
 import { isInvalid } from '../../src/config/values/invalid.ts'
-import { getDistribution } from '../../testbed/distribution.ts'
-import { javaCommand } from '../../testbed/java.ts'
-import { run } from '../../testbed/run.ts'
+import { getDistribution } from '../../testbed/servers/distribution.ts'
+import { javaCommand } from '../../testbed/helpers/java.ts'
+import { run } from '../../testbed/helpers/run.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'java-parsers-'))
 afterAll(() => rmSync(directory, { recursive: true, force: true }))

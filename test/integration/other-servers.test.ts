@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { parseExposition } from '../../testbed/drills/exposition.ts'
-import { runSubcommand } from '../../testbed/exporter.ts'
+import { runSubcommand } from '../../testbed/exporter/exporter.ts'
 import { eventually, startExporter } from '../support/exporter-process.ts'
 
 const polling = { timeout: 60_000, interval: 500 }

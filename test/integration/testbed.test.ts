@@ -3,10 +3,10 @@ import { existsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startCluster } from '../../testbed/cluster.ts'
-import { isAlive } from '../../testbed/process-identity.ts'
+import { isAlive } from '../../testbed/helpers/process-identity.ts'
 import type { Cluster, Unit } from '../../testbed/types.ts'
-import { createTestTopic, TEST_TOPIC } from '../../testbed/test-topic.ts'
-import { waitUntil } from '../../testbed/wait.ts'
+import { createTestTopic, TEST_TOPIC } from '../../testbed/clients/test-topic.ts'
+import { waitUntil } from '../../testbed/helpers/wait.ts'
 
 const CLUSTER = new URL('../../testbed/cluster.ts', import.meta.url).href
 

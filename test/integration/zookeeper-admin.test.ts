@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parseExposition } from '../../testbed/drills/exposition.ts'
-import { startEnsemble, type Ensemble } from '../../testbed/ensemble.ts'
+import { startEnsemble, type Ensemble } from '../../testbed/servers/ensemble.ts'
 import { eventually, startExporter, type ExporterProcess } from '../support/exporter-process.ts'
 import { ZookeeperWriter } from '../support/zookeeper-writer.ts'
 

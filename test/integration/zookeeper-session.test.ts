@@ -8,7 +8,7 @@ import { sources } from '../../src/model/sources.ts'
 import { ZnodesSource } from '../../src/collect/sources/zookeeper/znodes.ts'
 import { startCluster } from '../../testbed/cluster.ts'
 import type { Cluster, Unit } from '../../testbed/types.ts'
-import { waitUntil } from '../../testbed/wait.ts'
+import { waitUntil } from '../../testbed/helpers/wait.ts'
 import { TestCounters } from '../support/counters.ts'
 import { ZookeeperWriter } from '../support/zookeeper-writer.ts'
 

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parseExposition } from '../../testbed/drills/exposition.ts'
-import { startEnsemble, type Ensemble } from '../../testbed/ensemble.ts'
+import { startEnsemble, type Ensemble } from '../../testbed/servers/ensemble.ts'
 import { eventually, startExporter, type ExporterProcess } from '../support/exporter-process.ts'
 import { makeTlsMaterial, type TlsMaterial } from '../web/tls-material.ts'
 

@@ -1,7 +1,7 @@
 import net from 'node:net'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { Connection } from '../../src/collect/kafka/connection.ts'
-import { waitUntil } from '../../testbed/wait.ts'
+import { waitUntil } from '../../testbed/helpers/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { askMetadata, opened, longTimeoutMs, plain, timed, EventLog } from '../support/connections.ts'
 import { answer } from '../../testbed/fake-kafka/broker.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Connection } from '../../src/collect/kafka/connection.ts'
 import { apiVersionsCall } from '../../src/collect/kafka/api-versions.ts'
-import { waitUntil } from '../../testbed/wait.ts'
+import { waitUntil } from '../../testbed/helpers/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { askMetadata, opened, longTimeoutMs, plain, EventLog } from '../support/connections.ts'
 import { answer, type Behaviour } from '../../testbed/fake-kafka/broker.ts'

@@ -3,7 +3,7 @@ import { listOf } from '../../src/model/helpers/int-lists.ts'
 import type { Partitions } from '../../src/model/facts/topology.ts'
 import { type MetadataResponse } from '../../src/collect/sources/merge-metadata.ts'
 import { mergeMetadata } from '../../src/collect/sources/merge-metadata.ts'
-import { Prng, seeds } from '../../testbed/prng.ts'
+import { Prng, seeds } from '../../testbed/helpers/prng.ts'
 import { metadataOf, type PartitionFacts } from '../support/views.ts'
 
 /** One partition as plain values. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { listOf } from '../../src/model/helpers/int-lists.ts'
 import { decodeMetadata } from '../../src/collect/kafka/metadata.ts'
-import { Prng, seeds } from '../../testbed/prng.ts'
+import { Prng, seeds } from '../../testbed/helpers/prng.ts'
 import {
   metadataBody,
   noTags,

@@ -5,7 +5,7 @@ import https from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { readToken, tokenProvider } from '../../src/collect/kafka/oauth-token.ts'
-import { waitUntil } from '../../testbed/wait.ts'
+import { waitUntil } from '../../testbed/helpers/wait.ts'
 import { timed } from '../support/connections.ts'
 import { makeTlsMaterial } from '../web/tls-material.ts'
 

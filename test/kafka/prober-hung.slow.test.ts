@@ -1,6 +1,6 @@
 import net from 'node:net'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { waitUntil } from '../../testbed/wait.ts'
+import { waitUntil } from '../../testbed/helpers/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { longTimeoutMs, plain, timed } from '../support/connections.ts'
 import { answer, type FakeBroker } from '../../testbed/fake-kafka/broker.ts'

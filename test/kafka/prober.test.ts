@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished, vi, type MockInstance } from 'vitest'
 import { Connection } from '../../src/collect/kafka/connection.ts'
-import { waitUntil } from '../../testbed/wait.ts'
+import { waitUntil } from '../../testbed/helpers/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { openHandles, longTimeoutMs } from '../support/connections.ts'
 import { answer, type Behaviour } from '../../testbed/fake-kafka/broker.ts'

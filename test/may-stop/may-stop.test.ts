@@ -3,7 +3,7 @@ import { judgeStop, stoppableBrokers } from '../../src/answers/may-stop/may-stop
 import { noServers } from '../../src/engine/questions/what-if/processes.ts'
 import { coordinatorRoles } from '../../src/model/facts/coordinators.ts'
 import { down, liveness, topology, up, type PartitionSpec } from '../../testbed/scenes/facts.ts'
-import { Prng, seeds } from '../../testbed/prng.ts'
+import { Prng, seeds } from '../../testbed/helpers/prng.ts'
 import { cluster, everywhere, outcome, take } from '../../testbed/scenes/stops.ts'
 import { turnFor } from '../../testbed/scenes/turns.ts'
 

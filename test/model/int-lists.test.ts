@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { countIds, intLists, listHas, listLength, listOf, pickLists, sameInts } from '../../src/model/helpers/int-lists.ts'
-import { Prng, seeds } from '../../testbed/prng.ts'
+import { Prng, seeds } from '../../testbed/helpers/prng.ts'
 
 function randomLists(random: Prng): number[][] {
   return Array.from({ length: random.below(12) }, () =>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { findRow, mapRows, sameLayout, type Layout } from '../../src/model/facts/topology.ts'
 import { layoutOf } from '../../testbed/scenes/facts.ts'
-import { Prng, seeds } from '../../testbed/prng.ts'
+import { Prng, seeds } from '../../testbed/helpers/prng.ts'
 
 type Numbers = Readonly<Record<string, readonly number[]>>
 

@@ -9,7 +9,7 @@ import type { FakeBroker } from '../../testbed/fake-kafka/broker.ts'
 import { openHandles, longTimeoutMs } from '../support/connections.ts'
 import { FullBacklog } from '../support/full-backlog.ts'
 import { failureOf, valueOf } from '../support/results.ts'
-import { waitUntil } from '../../testbed/wait.ts'
+import { waitUntil } from '../../testbed/helpers/wait.ts'
 
 type Answer = (error: NodeJS.ErrnoException | null, addresses: dns.LookupAddress[]) => void
 

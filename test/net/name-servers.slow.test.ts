@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { deadDomain, startNameServer } from '../../testbed/name-server.ts'
+import { deadDomain, startNameServer } from '../../testbed/servers/name-server.ts'
 import { askNameServers, namesToTry } from '../../src/collect/net/name-servers.ts'
 
 describe('the names that are tried', () => {

@@ -5,7 +5,7 @@ import { placeReplicas, reassignmentJson, type Move } from '../../src/answers/ri
 import { maxMovesInPlan, maxTopicsInCommand, topicFixes } from '../../src/answers/risks/topic-fixes.ts'
 import { countIds } from '../../src/model/helpers/int-lists.ts'
 import type { Racks } from '../../src/engine/subjects/brokers/racks.ts'
-import { cpuMsOf, isCheap } from '../../testbed/cpu.ts'
+import { cpuMsOf, isCheap } from '../../testbed/helpers/cpu.ts'
 import { topology } from '../../testbed/scenes/facts.ts'
 
 type Replicas = readonly number[]

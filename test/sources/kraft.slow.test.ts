@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { KraftQuorum, QuorumAnswer } from '../../src/model/facts/kraft.ts'
 import { KraftSource } from '../../src/collect/sources/kraft.ts'
-import { waitUntil } from '../../testbed/wait.ts'
+import { waitUntil } from '../../testbed/helpers/wait.ts'
 import { useFakeBrokers } from '../support/brokers.ts'
 import { livenessOf, knownBrokersOf } from '../support/clusters.ts'
 import { plain, timed } from '../support/connections.ts'

@@ -5,7 +5,7 @@
 import { setImmediate as settled } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { LeaseWorld, type Replica } from '../support/leases.ts'
-import { Prng } from '../../testbed/prng.ts'
+import { Prng } from '../../testbed/helpers/prng.ts'
 import { runs } from '../support/property-runs.ts'
 
 /** With a min ISR of 2, at most one of the three brokers may be in any of these. */

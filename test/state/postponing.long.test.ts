@@ -11,7 +11,7 @@ import { triggered } from '../../src/engine/pace.ts'
 import { dead, described, ensemble, follows, kraftQuorum, leads, notLeader } from '../../testbed/scenes/coordinators.ts'
 import { notServing, replica, silent } from '../../testbed/scenes/coordinators.ts'
 import { configs, down, liveness, offsets, topology, up } from '../../testbed/scenes/facts.ts'
-import { Prng } from '../../testbed/prng.ts'
+import { Prng } from '../../testbed/helpers/prng.ts'
 import { startedAt } from '../../testbed/scenes/state.ts'
 import { turnFor } from '../../testbed/scenes/turns.ts'
 

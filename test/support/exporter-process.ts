@@ -1,6 +1,6 @@
 import type { Writable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Exporter } from '../../testbed/exporter.ts'
+import { Exporter } from '../../testbed/exporter/exporter.ts'
 
 /** The built exporter in a child process, with its whole log. */
 export interface ExporterProcess {

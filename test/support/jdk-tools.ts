@@ -1,9 +1,9 @@
 /** keytool and the Java compiler, for integration tests. */
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import { getDistribution } from '../../testbed/distribution.ts'
-import { javaCommand } from '../../testbed/java.ts'
-import { run } from '../../testbed/run.ts'
+import { getDistribution } from '../../testbed/servers/distribution.ts'
+import { javaCommand } from '../../testbed/helpers/java.ts'
+import { run } from '../../testbed/helpers/run.ts'
 
 /** Runs keytool's class, because only `java` is known to be on the path. */
 export async function keytool(args: readonly string[], jvm: readonly string[] = []): Promise<void> {

@@ -4,8 +4,8 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { shellWord } from '../../src/model/text/shell.ts'
-import { getDistribution, hasClass, loggingOf } from '../../testbed/distribution.ts'
-import { javaCommand } from '../../testbed/java.ts'
+import { getDistribution, hasClass, loggingOf } from '../../testbed/servers/distribution.ts'
+import { javaCommand } from '../../testbed/helpers/java.ts'
 import type { Cluster } from '../../testbed/types.ts'
 
 /** The main class of each script, the newest name first. */

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { freePorts, isFree } from '../../testbed/ports.ts'
+import { freePorts, isFree } from '../../testbed/helpers/ports.ts'
 import { eventually } from './exporter-process.ts'
 
 export const realm = 'DRILL.TEST'

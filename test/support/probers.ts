@@ -5,7 +5,7 @@ import type { Failure } from '../../src/model/helpers/result.ts'
 import type { ConnectionOptions } from '../../src/collect/kafka/connection.ts'
 import { readBrokerView } from '../../src/collect/sources/liveness.ts'
 import { Prober } from '../../src/collect/kafka/prober.ts'
-import { waitUntil } from '../../testbed/wait.ts'
+import { waitUntil } from '../../testbed/helpers/wait.ts'
 import { longTimeoutMs, plain } from './connections.ts'
 
 /**

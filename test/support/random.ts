@@ -1,4 +1,4 @@
-import { Prng } from '../../testbed/prng.ts'
+import { Prng } from '../../testbed/helpers/prng.ts'
 
 /** A reproducible replacement for `Math.random`. */
 export function seeded(seed: number): () => number {

@@ -1,6 +1,6 @@
 import type { Instant } from '../../src/model/time/instant.ts'
 import type { SessionDump } from '../../src/model/facts/sessions.ts'
-import type { Prng } from '../../testbed/prng.ts'
+import type { Prng } from '../../testbed/helpers/prng.ts'
 
 const epochStart = Date.UTC(2026, 10, 22, 12)
 export const instant = (ms: number): Instant => ({ mono: ms, wall: epochStart + ms })

@@ -1,4 +1,4 @@
-import type { Node } from '../../testbed/layout.ts'
+import type { Node } from '../../testbed/servers/layout.ts'
 
 /** A node with its own IP address and the default ports. */
 export function node(id: number): Node {

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest'
-import { Acts, type Actor } from '../../testbed/acts.ts'
+import { Acts, type Actor } from '../../testbed/servers/acts.ts'
 
 class FakeServer implements Actor {
   readonly pid = 1

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { parseReplicaAssignment } from '../../testbed/client.ts'
-import { freePorts } from '../../testbed/ports.ts'
+import { parseReplicaAssignment } from '../../testbed/clients/client.ts'
+import { freePorts } from '../../testbed/helpers/ports.ts'
 
 test('a replica assignment as kafka-topics takes it', () => {
   expect(parseReplicaAssignment('2:3,3:1,1')).toEqual([

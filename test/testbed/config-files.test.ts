@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { serverProperties, zooCfg } from '../../testbed/config-files.ts'
+import { serverProperties, zooCfg } from '../../testbed/servers/config-files.ts'
 import { node } from '../support/testbed-node.ts'
 
 const first = node(1)

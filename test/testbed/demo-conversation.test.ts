@@ -2,7 +2,7 @@ import { PassThrough } from 'node:stream'
 import { afterEach, expect, it, vi } from 'vitest'
 import { openConversation } from '../../testbed/demo/conversation.ts'
 import type { Session } from '../../testbed/demo/session.ts'
-import { rolesOf } from '../../testbed/units.ts'
+import { rolesOf } from '../../testbed/servers/units.ts'
 
 afterEach(() => void vi.useRealTimers())
 

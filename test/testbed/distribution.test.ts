@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { takeLock } from '../../testbed/distribution-fetch.ts'
-import { defaultVersion, getDistribution, loggingOf, versionOf } from '../../testbed/distribution.ts'
-import { parseJavaVersion } from '../../testbed/java.ts'
+import { takeLock } from '../../testbed/servers/distribution-fetch.ts'
+import { defaultVersion, getDistribution, loggingOf, versionOf } from '../../testbed/servers/distribution.ts'
+import { parseJavaVersion } from '../../testbed/helpers/java.ts'
 
 let root: string
 

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { Exporter, type LaunchOptions } from '../../testbed/exporter.ts'
+import { Exporter, type LaunchOptions } from '../../testbed/exporter/exporter.ts'
 
 async function launch(script: string, options: LaunchOptions = {}): Promise<Exporter> {
   const exporter = await Exporter.launch(['--flag'], { command: ['sh', '-c', script, 'sh'], ...options })

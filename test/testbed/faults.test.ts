@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { propertiesOf } from '../../testbed/config-files.ts'
+import { propertiesOf } from '../../testbed/servers/config-files.ts'
 import { FreezableDisk } from '../../testbed/faults/disks.ts'
 import { InterBrokerListeners } from '../../testbed/faults/inter-broker.ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { modeOf } from '../../testbed/cluster.ts'
-import { controllerProperties, kraftProperties, type KraftOptions } from '../../testbed/kraft.ts'
-import { controllerServer } from '../../testbed/layout.ts'
+import { controllerProperties, kraftProperties, type KraftOptions } from '../../testbed/servers/kraft.ts'
+import { controllerServer } from '../../testbed/servers/layout.ts'
 import { node } from '../support/testbed-node.ts'
 
 const first = node(1)

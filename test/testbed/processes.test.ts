@@ -3,10 +3,10 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { clearLeftovers } from '../../testbed/ledger.ts'
-import { identify, isStillRunning } from '../../testbed/process-identity.ts'
-import { run } from '../../testbed/run.ts'
-import { PermanentFailure, waitUntil, withDeadline } from '../../testbed/wait.ts'
+import { clearLeftovers } from '../../testbed/servers/ledger.ts'
+import { identify, isStillRunning } from '../../testbed/helpers/process-identity.ts'
+import { run } from '../../testbed/helpers/run.ts'
+import { PermanentFailure, waitUntil, withDeadline } from '../../testbed/helpers/wait.ts'
 
 let root: string
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { parseDescribe, parseOffsets } from '../../testbed/tool-output.ts'
+import { parseDescribe, parseOffsets } from '../../testbed/clients/tool-output.ts'
 
 function recorded(name: string): string {
   return readFileSync(new URL(`../fixtures/tools/${name}.txt`, import.meta.url), 'utf8')

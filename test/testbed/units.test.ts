@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { membersOf, nameOf, rolesOf } from '../../testbed/units.ts'
+import { membersOf, nameOf, rolesOf } from '../../testbed/servers/units.ts'
 
 describe('membersOf', () => {
   test.each([

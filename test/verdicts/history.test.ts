@@ -3,7 +3,7 @@ import { emptyView, type FactName, type Facts, type View } from '../../src/model
 import { firstHistory, applyNewFact, type History } from '../../src/engine/history.ts'
 import { triggered } from '../../src/engine/pace.ts'
 import { addressOf, brokerView, down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
-import { Prng } from '../../testbed/prng.ts'
+import { Prng } from '../../testbed/helpers/prng.ts'
 
 const led = (leader: number) => topology({ topics: { t: [{ leader, replicas: [1, 2, 3] }] } })
 const allUp = liveness({ 1: up(), 2: up(), 3: up() })

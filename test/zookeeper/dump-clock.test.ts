@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { estimateClock } from '../../src/collect/zookeeper/dump.ts'
-import { Prng, seeds } from '../../testbed/prng.ts'
+import { Prng, seeds } from '../../testbed/helpers/prng.ts'
 
 const now = Date.UTC(2026, 10, 22, 14, 13, 20)
 const moment = { mono: 0, wall: now }

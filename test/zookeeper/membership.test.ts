@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { addressText, parseAddressText } from '../../src/model/helpers/address.ts'
 import type { EnsembleMember } from '../../src/model/facts/zookeeper.ts'
 import { hostile } from '../fuzz/mutations.ts'
-import { Prng, seeds } from '../../testbed/prng.ts'
+import { Prng, seeds } from '../../testbed/helpers/prng.ts'
 import { clientAddresses, parseMembership } from '../../src/collect/zookeeper/membership.ts'
 
 function member(id: number, over: Partial<EnsembleMember> = {}): EnsembleMember {

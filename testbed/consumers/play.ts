@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startCluster } from '../cluster.ts'
-import { DEFAULT_VERSIONS } from '../distribution.ts'
+import { DEFAULT_VERSIONS } from '../servers/distribution.ts'
 import { startWebhook } from '../monitoring/webhook.ts'
 import type { Cluster } from '../types.ts'
 import type { Case } from './case.ts'

@@ -1,9 +1,9 @@
 /** The command line of `npm run demo`. */
 import { parseArgs } from 'node:util'
 import { modeOf } from '../cluster.ts'
-import { DEFAULT_VERSIONS, defaultVersion } from '../distribution.ts'
+import { DEFAULT_VERSIONS, defaultVersion } from '../servers/distribution.ts'
 import type { ClusterOptions } from '../types.ts'
-import { rolesOf } from '../units.ts'
+import { rolesOf } from '../servers/units.ts'
 import { parseScript, type Command } from './commands.ts'
 import { HELP as COMMANDS } from './session.ts'
 

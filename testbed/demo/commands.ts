@@ -1,7 +1,7 @@
 /** Parses the commands of the demo's prompt and of `--script`. */
 import { nearest } from '../../src/config/input/nearest.ts'
 import type { Role, Unit } from '../types.ts'
-import { membersOf, rolesOf } from '../units.ts'
+import { membersOf, rolesOf } from '../servers/units.ts'
 import { GROUP_NAMES, type Group } from './groups.ts'
 
 export const ACTS = ['kill', 'stop', 'start', 'pause', 'resume'] as const

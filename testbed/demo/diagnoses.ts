@@ -1,6 +1,6 @@
 /** Reads the exporter's diagnosis of each consumer group, and compares two readings. */
 import { z } from 'zod'
-import { fetchText } from '../fetch-text.ts'
+import { fetchText } from '../exporter/fetch-text.ts'
 
 const diagnosis = z.object({
   id: z.string(),

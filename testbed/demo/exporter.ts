@@ -1,10 +1,10 @@
 /** Starts an exporter for a person to look at: on its usual port if that is free, and with its output in a file. */
 import { join } from 'node:path'
-import { flagsOf } from '../exporter-flags.ts'
-import { commandOf, Exporter } from '../exporter.ts'
-import { isFree } from '../ports.ts'
+import { flagsOf } from '../exporter/exporter-flags.ts'
+import { commandOf, Exporter } from '../exporter/exporter.ts'
+import { isFree } from '../helpers/ports.ts'
 import type { Cluster } from '../types.ts'
-import { withDeadline } from '../wait.ts'
+import { withDeadline } from '../helpers/wait.ts'
 import { scrape } from './watch.ts'
 
 const DEFAULT_PORT = 10_308

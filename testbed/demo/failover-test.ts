@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { runFailoverTest } from '../../src/commands/cli/failover-test.ts'
 import type { CommandState } from '../../src/commands/cli/fault-command.ts'
-import { waitUntil } from '../wait.ts'
+import { waitUntil } from '../helpers/wait.ts'
 import { NODES, UNDO, type TestedAct } from './commands.ts'
 import type { Session } from './session.ts'
 

@@ -1,5 +1,5 @@
 /** The text that the demo prints after the start: addresses, and commands to try. */
-import type { Exporter } from '../exporter.ts'
+import type { Exporter } from '../exporter/exporter.ts'
 import type { Monitoring } from '../monitoring/monitoring.ts'
 import type { Cluster, Server } from '../types.ts'
 import { GROUP_NAMES, ORDERS_TOPIC } from './groups.ts'

@@ -1,7 +1,7 @@
 /** Executes the demo's commands. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { statusText } from '../../src/answers/status/text.ts'
-import type { Exporter } from '../exporter.ts'
+import type { Exporter } from '../exporter/exporter.ts'
 import type { Cluster, Unit } from '../types.ts'
 import type { Applications } from './applications.ts'
 import type { Command, Fault } from './commands.ts'

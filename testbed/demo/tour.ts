@@ -2,7 +2,7 @@
  * The demo's `tour`: an outage and a stuck consumer, shown in the exporter's verdicts. It waits only for the effects of
  * its own acts, because the user's topics and groups may have faults of their own, and it undoes them if it fails.
  */
-import { PermanentFailure, waitUntil } from '../wait.ts'
+import { PermanentFailure, waitUntil } from '../helpers/wait.ts'
 import { NODES } from './commands.ts'
 import { GROUPS } from './groups.ts'
 import type { Session } from './session.ts'

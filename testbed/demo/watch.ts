@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Status } from '../../src/answers/status/status-json.ts'
 import { verdictLine } from '../../src/answers/status/text.ts'
-import { fetchText } from '../fetch-text.ts'
+import { fetchText } from '../exporter/fetch-text.ts'
 import { diagnosisChanges, readDiagnoses, type Diagnoses } from './diagnoses.ts'
 import { changesBetween, isSameVerdict, readSample, type Sample } from './watched.ts'
 

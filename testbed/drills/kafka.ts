@@ -2,7 +2,7 @@
  * Queries brokers, controllers and ZooKeeper servers directly, with one connection per request. The exporter's codecs
  * are not used, so that a bug in them cannot hide itself.
  */
-import { exchange } from '../probes.ts'
+import { exchange } from '../servers/probes.ts'
 
 const DEADLINE_MS = 1000
 

@@ -1,7 +1,7 @@
 /** Checks that the exporter has read every byte of the servers' logs exactly once, across all log4j rotations. */
 import { readdirSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { logFilesOf } from '../log-files.ts'
+import { logFilesOf } from '../servers/log-files.ts'
 import type { Cluster } from '../types.ts'
 import type { Check, Moment } from './scenario.ts'
 

@@ -1,6 +1,6 @@
 /** The command line of `npm run trial -- drill`, and the default Kafka version and session timeout of each scenario. */
 import { parseArgs } from 'node:util'
-import { DEFAULT_VERSIONS } from '../distribution.ts'
+import { DEFAULT_VERSIONS } from '../servers/distribution.ts'
 import type { Mode } from '../types.ts'
 import type { Kind } from './cluster.ts'
 import { hasOutage, type Scenario } from './scenario.ts'

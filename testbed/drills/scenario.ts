@@ -2,7 +2,7 @@
  * The types of a drill. A scenario is data: steps, and claims about what the exporter must report. An act is a step
  * that does something to a server, such as `kill kafka1`. Claims are checked against a `Moment`.
  */
-import type { Finished } from '../run.ts'
+import type { Finished } from '../helpers/run.ts'
 import type { Cluster, Mode, Plan, Unit, Verb } from '../types.ts'
 import type { Outage } from './degraded/outage.ts'
 import type { Metrics } from './exposition.ts'

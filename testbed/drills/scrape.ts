@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process'
 import { Agent } from 'node:http'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { atExit } from '../at-exit.ts'
-import { fetchText } from '../fetch-text.ts'
+import { atExit } from '../helpers/at-exit.ts'
+import { fetchText } from '../exporter/fetch-text.ts'
 import { Metrics, parseExposition } from './exposition.ts'
 
 const EVERY_MS = 100

@@ -2,9 +2,9 @@
 import { appendFileSync } from 'node:fs'
 import { cp, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { atExit } from '../at-exit.ts'
-import { unitDirectoryOf } from '../layout.ts'
-import { runNow, runOrThrow } from '../run.ts'
+import { atExit } from '../helpers/at-exit.ts'
+import { unitDirectoryOf } from '../servers/layout.ts'
+import { runNow, runOrThrow } from '../helpers/run.ts'
 import type { Cluster } from '../types.ts'
 
 const MOUNT_DEADLINE_MS = 10_000

@@ -1,5 +1,5 @@
 /** Real acks=all writes while a drill goes on: one record at a time to each partition, and how long each took. */
-import { Witness, type Write } from '../witness/witness.ts'
+import { Witness, type Write } from '../clients/witness/witness.ts'
 import type { Moment } from './scenario.ts'
 
 const EVERY_MS = 100

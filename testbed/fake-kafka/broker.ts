@@ -2,7 +2,7 @@ import type net from 'node:net'
 import type tls from 'node:tls'
 import { addressText, type Address } from '../../src/model/helpers/address.ts'
 import { apiKeys, type ApiName } from '../../src/collect/kafka/api.ts'
-import { waitUntil } from '../wait.ts'
+import { waitUntil } from '../helpers/wait.ts'
 import { FrameServer } from './frame-server.ts'
 import {
   describeClusterBody,

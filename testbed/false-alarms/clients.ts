@@ -2,9 +2,9 @@
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
-import { startClient } from '../client-process.ts'
-import { compileClient, WITNESS_SOURCE } from '../java-client.ts'
-import { javaCommand } from '../java.ts'
+import { startClient } from '../clients/client-process.ts'
+import { compileClient, WITNESS_SOURCE } from '../clients/java-client.ts'
+import { javaCommand } from '../helpers/java.ts'
 import type { Cluster } from '../types.ts'
 import type { Write } from './record.ts'
 

@@ -1,9 +1,9 @@
 /** The workloads: what a healthy cluster goes through, and what could be mistaken for a stall or a degraded broker. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fetchMetadata } from '../drills/kafka.ts'
-import { Prng } from '../prng.ts'
+import { Prng } from '../helpers/prng.ts'
 import type { Cluster, NewTopic, SlowLink } from '../types.ts'
-import { waitUntil } from '../wait.ts'
+import { waitUntil } from '../helpers/wait.ts'
 import type { Clients } from './clients.ts'
 import type { Restart, Workload } from './record.ts'
 

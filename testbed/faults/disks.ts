@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process'
 import { mkdirSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { unitDirectoryOf } from '../layout.ts'
-import { runNow, runOrThrow } from '../run.ts'
+import { unitDirectoryOf } from '../servers/layout.ts'
+import { runNow, runOrThrow } from '../helpers/run.ts'
 
 const DEADLINE_MS = 30_000
 /** The image is sparse, so only what the broker writes takes space. */

@@ -1,6 +1,6 @@
 /** Faults of brokers that stay alive and answer, but do not work. `Faults` in `../types.ts` describes them. */
-import type { Actor } from '../acts.ts'
-import type { Network } from '../network.ts'
+import type { Actor } from '../servers/acts.ts'
+import type { Network } from '../servers/network.ts'
 import type { Faults, Server, SlowLink } from '../types.ts'
 import { FreezableDisk } from './disks.ts'
 import type { InterBrokerListeners } from './inter-broker.ts'

@@ -1,9 +1,9 @@
 /** A separate listener for traffic between brokers, whose advertised address can be wrong while clients notice nothing. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Settings } from '../config-files.ts'
-import { unitDirectoryOf } from '../layout.ts'
-import { freePorts } from '../ports.ts'
+import type { Settings } from '../servers/config-files.ts'
+import { unitDirectoryOf } from '../servers/layout.ts'
+import { freePorts } from '../helpers/ports.ts'
 import type { Server } from '../types.ts'
 
 const LISTENER = 'REPLICATION'

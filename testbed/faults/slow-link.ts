@@ -5,7 +5,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server as Listener, type Socket } from 'node:net'
 import { requireObserver } from '../observer.ts'
-import { runNow, runOrThrow } from '../run.ts'
+import { runNow, runOrThrow } from '../helpers/run.ts'
 import type { Server, SlowLink } from '../types.ts'
 
 const NFT_DEADLINE_MS = 10_000

@@ -1,5 +1,5 @@
 /** Slows a server down by stopping and continuing its process in a quick rhythm, as CPU throttling does. */
-import type { Actor } from '../acts.ts'
+import type { Actor } from '../servers/acts.ts'
 
 /** Long enough to answer what has queued up, so that the server stays registered and in sync. */
 const RUN_MS = 50

@@ -8,7 +8,7 @@ import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { startFakeAws } from '../fake-aws.ts'
+import { startFakeAws } from '../fake-kafka/fake-aws.ts'
 import { FakeCluster } from '../fake-kafka/cluster/cluster.ts'
 
 interface ImageConfig {

@@ -4,7 +4,7 @@
  * Maven's repository, so `--kafka` before the command fetches Kafka first.
  */
 import { spawn } from 'node:child_process'
-import { defaultVersion, getDistribution } from '../distribution.ts'
+import { defaultVersion, getDistribution } from '../servers/distribution.ts'
 import { isolationScript } from './network.ts'
 import { installTools } from './tools.ts'
 

@@ -1,7 +1,7 @@
 /** Long-running child processes that write to a log file, and end with this process even after `kill -9`. */
 import { spawn } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
-import { atExit } from '../at-exit.ts'
+import { atExit } from '../helpers/at-exit.ts'
 import type { Strings } from './objects.ts'
 
 export interface Child {

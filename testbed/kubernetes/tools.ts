@@ -1,8 +1,8 @@
 /** Installs the control plane, kubectl and Helm from conda-forge into the user's cache. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { cacheRoot } from '../distribution.ts'
-import { isMissing, runOrThrow } from '../run.ts'
+import { cacheRoot } from '../servers/distribution.ts'
+import { isMissing, runOrThrow } from '../helpers/run.ts'
 
 export type HelmVersion = 3 | 4
 

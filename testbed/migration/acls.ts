@@ -1,8 +1,8 @@
 /** With ACLs, the exporter authenticates and has only the ACLs of the manual. Servers and the producer are super users. */
 import kafkajs from 'kafkajs'
-import { withAdmin } from '../client.ts'
-import { listenersOf, type Settings } from '../config-files.ts'
-import type { Node } from '../layout.ts'
+import { withAdmin } from '../clients/client.ts'
+import { listenersOf, type Settings } from '../servers/config-files.ts'
+import type { Node } from '../servers/layout.ts'
 
 const JAAS =
   'org.apache.kafka.common.security.plain.PlainLoginModule required username="server" password="testbed" user_server="testbed" user_exporter="testbed";'

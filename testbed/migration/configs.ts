@@ -1,6 +1,6 @@
 /** The configs of brokers and controllers at each step of a migration. */
-import { listenersOf, type Settings } from '../config-files.ts'
-import { controllerId, type Node } from '../layout.ts'
+import { listenersOf, type Settings } from '../servers/config-files.ts'
+import { controllerId, type Node } from '../servers/layout.ts'
 import { aclSettings } from './acls.ts'
 
 /** `migrating`: with the migration flag. A controller in mode `kraft` has neither the flag nor ZooKeeper. */

@@ -1,5 +1,5 @@
 /** Shows whose settings apply: creates a topic without a size, and tries to delete it. */
-import { createTopic, withAdmin } from '../client.ts'
+import { createTopic, withAdmin } from '../clients/client.ts'
 
 export interface DefaultTopic {
   readonly partitions: number

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Status } from '../../src/answers/status/status-json.ts'
 import { startWebhook, type Delivery, type Webhook } from '../monitoring/webhook.ts'
-import { waitUntil } from '../wait.ts'
+import { waitUntil } from '../helpers/wait.ts'
 import { BROKERS, type MigratingCluster } from './cluster.ts'
 import { falseAlarms, firing, MAX_DELAY_MS, nameOf, phaseDelays, type FaultWindow, type Sample } from './judge.ts'
 import type { Timeline } from './timeline.ts'

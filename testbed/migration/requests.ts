@@ -3,10 +3,10 @@ import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { startCluster } from '../cluster.ts'
-import { DEFAULT_VERSIONS } from '../distribution.ts'
-import { flagsOf } from '../exporter-flags.ts'
-import { commandOf, Exporter, mainOf } from '../exporter.ts'
-import { fetchText } from '../fetch-text.ts'
+import { DEFAULT_VERSIONS } from '../servers/distribution.ts'
+import { flagsOf } from '../exporter/exporter-flags.ts'
+import { commandOf, Exporter, mainOf } from '../exporter/exporter.ts'
+import { fetchText } from '../exporter/fetch-text.ts'
 
 const WARM_UP_MS = 40_000
 const MINUTES = 2

@@ -1,7 +1,7 @@
 /** The timeline of a trial, and its findings: what the exporter got wrong. */
 import { appendFileSync } from 'node:fs'
 import { messageOf } from '../nights/oracle/waiting.ts'
-import { waitUntil } from '../wait.ts'
+import { waitUntil } from '../helpers/wait.ts'
 
 export class Timeline {
   readonly findings: string[] = []

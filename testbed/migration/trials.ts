@@ -1,8 +1,8 @@
 /** The trials. Each pattern is the printed instruction that the lines after it carry out. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { TOPIC } from '../drills/degraded/outage.ts'
-import { StartFailure } from '../server-process.ts'
-import { waitUntil } from '../wait.ts'
+import { StartFailure } from '../servers/server-process.ts'
+import { waitUntil } from '../helpers/wait.ts'
 import { BROKERS, type MigratingCluster } from './cluster.ts'
 import type { ServerMode } from './configs.ts'
 import type { Operator, Site } from './operator.ts'

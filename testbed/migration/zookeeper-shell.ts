@@ -1,5 +1,5 @@
 /** The commands of zookeeper-shell.sh that a migration needs, without the cost of a JVM. */
-import { exchange } from '../probes.ts'
+import { exchange } from '../servers/probes.ts'
 
 const DEADLINE_MS = 15_000
 const ANY_VERSION = -1

@@ -2,8 +2,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { freePorts } from '../ports.ts'
-import { ServerProcess } from '../server-process.ts'
+import { freePorts } from '../helpers/ports.ts'
+import { ServerProcess } from '../servers/server-process.ts'
 import { alertmanagerConfig, prometheusConfig } from './configuration.ts'
 import { findPrograms, type Programs } from './programs.ts'
 

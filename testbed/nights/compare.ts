@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { run } from '../analyze.ts'
+import { run } from '../exporter/analyze.ts'
 import { lossesOf, type Night, type TrueLoss } from './truth.ts'
 
 /** The part of `analyze --format=json` that is compared. */

@@ -4,8 +4,8 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Browser, Page } from 'playwright-core'
-import { cacheRoot } from '../distribution.ts'
-import { run } from '../run.ts'
+import { cacheRoot } from '../servers/distribution.ts'
+import { run } from '../helpers/run.ts'
 
 /** These packages take 400 MB and are needed only for pictures, so they are not dependencies of the project. */
 const PACKAGES = [

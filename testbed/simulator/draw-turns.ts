@@ -1,5 +1,5 @@
 /** Draws a short story about may-stop: several holders of turns, requests just after a fault, and an exporter that sees less. */
-import { Prng } from '../prng.ts'
+import { Prng } from '../helpers/prng.ts'
 import { drawAct, drawSetup, pick } from './draw.ts'
 import type { Setup, Story, TimedAct } from './story.ts'
 

@@ -1,5 +1,5 @@
 /** Draws a story from a seed. Clusters are tiny and stories short, because many stories find more than long ones. */
-import { Prng } from '../prng.ts'
+import { Prng } from '../helpers/prng.ts'
 import type { Act, BrokerAction, Setup, Story, TimedAct, TopicSetup } from './story.ts'
 
 export function drawStory(seed: number): Story {

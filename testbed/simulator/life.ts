@@ -1,5 +1,5 @@
 /** Draws a story with operations: a first start, then planned work, which in some stories a fault interrupts. */
-import { Prng } from '../prng.ts'
+import { Prng } from '../helpers/prng.ts'
 import { drawAct, drawSetup, drawTopic, pick } from './draw.ts'
 import { canaryTopic, type Setup, type Story, type TimedAct } from './story.ts'
 

@@ -1,5 +1,5 @@
 /** Plays a story against the exporter, one second at a time, and returns the violations. */
-import { Prng } from '../prng.ts'
+import { Prng } from '../helpers/prng.ts'
 import { bounds } from './bounds.ts'
 import { Checker, type Violation } from './checker.ts'
 import type { Exporter, Status } from './exporter.ts'

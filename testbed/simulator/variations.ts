@@ -2,7 +2,7 @@
  * Varies a drawn story: a smaller cluster or quorum, an exporter that sees less or restarts, and failed starts. The
  * variations have a random stream of their own, so a new one leaves the other stories as they are.
  */
-import { Prng } from '../prng.ts'
+import { Prng } from '../helpers/prng.ts'
 import type { Act, Story, TimedAct } from './story.ts'
 
 type Variation = (story: Story, random: Prng) => Story

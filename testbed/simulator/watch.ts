@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Prng } from '../prng.ts'
+import type { Prng } from '../helpers/prng.ts'
 import { Exporter } from './exporter.ts'
 import { stepMs } from './kafka/cluster.ts'
 import { Pollers } from './sources/pollers.ts'

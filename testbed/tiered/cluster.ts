@@ -2,12 +2,12 @@
 import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { atExit } from '../at-exit.ts'
+import { atExit } from '../helpers/at-exit.ts'
 import { startCluster } from '../cluster.ts'
-import { fetchWithMaven } from '../distribution-fetch.ts'
-import { cacheRoot } from '../distribution.ts'
-import { javaCommand } from '../java.ts'
-import { run } from '../run.ts'
+import { fetchWithMaven } from '../servers/distribution-fetch.ts'
+import { cacheRoot } from '../servers/distribution.ts'
+import { javaCommand } from '../helpers/java.ts'
+import { run } from '../helpers/run.ts'
 import type { Cluster, ClusterOptions } from '../types.ts'
 
 export interface TieredCluster extends Cluster {

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { scratch } from '../scratch.ts'
 import { recorded } from '../../logs/lines.ts'
-import { run, analyzeFiles } from '../../../testbed/analyze.ts'
+import { run, analyzeFiles } from '../../../testbed/exporter/analyze.ts'
 
 const root = join(import.meta.dirname, '../../fixtures/logs')
 // The directory name mentions ZooKeeper, to show that it does not affect how Kafka's logs are read.

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { scratch } from '../scratch.ts'
 import { recorded } from '../../logs/lines.ts'
 import { tarOf } from '../archives.ts'
-import { analyzeFiles, type AnalyzeJson } from '../../../testbed/analyze.ts'
+import { analyzeFiles, type AnalyzeJson } from '../../../testbed/exporter/analyze.ts'
 
 const { directoryWith } = scratch('copies')
 const namesOf = ({ files }: AnalyzeJson): string[] => files.map(({ file }) => basename(file))

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { EventStore } from '../../../src/commands/analyze/input/events.ts'
 import type { LogEvent } from '../../../src/model/facts/log-event.ts'
-import { run, type AnalyzeJson } from '../../../testbed/analyze.ts'
+import { run, type AnalyzeJson } from '../../../testbed/exporter/analyze.ts'
 
 const minute = 60_000
 const start = Date.UTC(2026, 10, 22, 17)

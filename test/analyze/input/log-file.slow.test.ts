@@ -3,7 +3,7 @@ import { pack } from 'tar-stream'
 import { describe, expect, it } from 'vitest'
 import { scratch } from '../scratch.ts'
 import { fixtures, recorded } from '../../logs/lines.ts'
-import { run, analyzeFiles, type AnalyzeJson } from '../../../testbed/analyze.ts'
+import { run, analyzeFiles, type AnalyzeJson } from '../../../testbed/exporter/analyze.ts'
 
 const { written } = scratch('log-file')
 const archive = (name: string): string => new URL(`packed/${name}`, fixtures).pathname

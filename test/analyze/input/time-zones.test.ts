@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { scratch } from '../scratch.ts'
 import { recorded } from '../../logs/lines.ts'
-import { run, analyzeFiles, type AnalyzeJson } from '../../../testbed/analyze.ts'
+import { run, analyzeFiles, type AnalyzeJson } from '../../../testbed/exporter/analyze.ts'
 
 const { directory, written } = scratch('time-zones')
 

@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
 import { unpack } from '../../../src/commands/analyze/input/unpack.ts'
 import { tarOf, zipOf } from '../archives.ts'
-import { run, type AnalyzeJson } from '../../../testbed/analyze.ts'
+import { run, type AnalyzeJson } from '../../../testbed/exporter/analyze.ts'
 
 const lost =
   '[2026-11-22 17:31:33,166] INFO [Controller id=3] Broker failure callback for 1 (kafka.controller.KafkaController)\n'

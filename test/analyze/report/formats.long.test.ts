@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { analyzeFiles, run } from '../../../testbed/analyze.ts'
+import { analyzeFiles, run } from '../../../testbed/exporter/analyze.ts'
 
 const fixtures = join(import.meta.dirname, '../../fixtures')
 

@@ -4,7 +4,7 @@ import { gzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
 import { scratch, type Files } from '../scratch.ts'
 import { zipOf } from '../archives.ts'
-import { run, analyzeFiles, type AnalyzeJson } from '../../../testbed/analyze.ts'
+import { run, analyzeFiles, type AnalyzeJson } from '../../../testbed/exporter/analyze.ts'
 
 const { directory: root, directoryWith } = scratch('omissions')
 

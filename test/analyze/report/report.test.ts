@@ -4,7 +4,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { scratch } from '../scratch.ts'
 import type { LogFileFacts } from '../../../src/commands/analyze/parsed-logs.ts'
 import { shortNames } from '../../../src/commands/analyze/report/report.ts'
-import { run } from '../../../testbed/analyze.ts'
+import { run } from '../../../testbed/exporter/analyze.ts'
 
 const { directory, written } = scratch('report')
 const path = (name: string): string => join(directory, name)

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { analyzeFiles } from '../../../testbed/analyze.ts'
+import { analyzeFiles } from '../../../testbed/exporter/analyze.ts'
 
 const nights = join(import.meta.dirname, '../../fixtures/nights')
 

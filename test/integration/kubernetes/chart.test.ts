@@ -9,7 +9,7 @@ import { parse } from 'yaml'
 import { FakeKafka } from '../../../testbed/kubernetes/fake-kafka.ts'
 import type { Fields, KubeObject } from '../../../testbed/kubernetes/objects.ts'
 import type { InstallOptions, World } from '../../../testbed/kubernetes/world.ts'
-import { runOrThrow } from '../../../testbed/run.ts'
+import { runOrThrow } from '../../../testbed/helpers/run.ts'
 import {
   at,
   EVICTED,

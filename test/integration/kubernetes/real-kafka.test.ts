@@ -2,11 +2,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import type { Status } from '../../../src/answers/status/status-json.ts'
-import { createTopic } from '../../../testbed/client.ts'
+import { createTopic } from '../../../testbed/clients/client.ts'
 import { PARTITIONS, TOPIC } from '../../../testbed/drills/degraded/outage.ts'
 import { isTerminating } from '../../../testbed/kubernetes/objects.ts'
 import { RealKafka } from '../../../testbed/kubernetes/real-kafka.ts'
-import { NumberedProducer } from '../../../testbed/witness/numbered.ts'
+import { NumberedProducer } from '../../../testbed/clients/witness/numbered.ts'
 import type { World } from '../../../testbed/kubernetes/world.ts'
 import {
   at,

@@ -4,15 +4,15 @@ import type { AddressInfo, Server } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, type TestContext } from 'vitest'
 import type { TurnStatus } from '../../../src/answers/status/turns.ts'
-import { fetchText } from '../../../testbed/fetch-text.ts'
+import { fetchText } from '../../../testbed/exporter/fetch-text.ts'
 import type { AuditedRequest } from '../../../testbed/kubernetes/audit.ts'
 import { FakeKafka, type FakeKafkaOptions } from '../../../testbed/kubernetes/fake-kafka.ts'
 import { GATEWAY } from '../../../testbed/kubernetes/network.ts'
 import { isReady, type Fields, type KubeObject, type Pod } from '../../../testbed/kubernetes/objects.ts'
 import { Plane } from '../../../testbed/kubernetes/plane.ts'
 import { World } from '../../../testbed/kubernetes/world.ts'
-import type { Finished } from '../../../testbed/run.ts'
-import { waitUntil } from '../../../testbed/wait.ts'
+import type { Finished } from '../../../testbed/helpers/run.ts'
+import { waitUntil } from '../../../testbed/helpers/wait.ts'
 
 export const EVICTED = 201
 export const REFUSED = 429

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { FakeKafka } from '../../../testbed/kubernetes/fake-kafka.ts'
 import type { Fields } from '../../../testbed/kubernetes/objects.ts'
 import type { World } from '../../../testbed/kubernetes/world.ts'
-import { buildRelease } from '../../../testbed/releases.ts'
+import { buildRelease } from '../../../testbed/exporter/releases.ts'
 import {
   expectProtection,
   expectRefusal,

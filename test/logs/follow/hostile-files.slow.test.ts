@@ -2,7 +2,7 @@ import { appendFileSync as append, truncateSync, writeFileSync as write } from '
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { Follower, LinesSink } from '../../../src/collect/logs/follow/follower.ts'
 import { maxLineBytes } from '../../../src/collect/logs/follow/line-cutter.ts'
-import { Prng, seeds } from '../../../testbed/prng.ts'
+import { Prng, seeds } from '../../../testbed/helpers/prng.ts'
 import { FaultyDisk } from './faulty-disk.ts'
 import { FollowerScene } from './scene.ts'
 

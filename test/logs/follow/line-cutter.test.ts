@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { LineCutter, maxLineBytes } from '../../../src/collect/logs/follow/line-cutter.ts'
-import { Prng, seeds } from '../../../testbed/prng.ts'
+import { Prng, seeds } from '../../../testbed/helpers/prng.ts'
 
 const start = { offset: 0, isInCutLine: false }
 

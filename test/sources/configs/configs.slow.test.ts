@@ -6,7 +6,7 @@ import { ensemble, follows, notServing, leads } from '../../../testbed/scenes/co
 import type { KnownBrokers } from '../../../src/model/facts/liveness.ts'
 import { apiKeys } from '../../../src/collect/kafka/api.ts'
 import { ConfigsSource } from '../../../src/collect/sources/configs/configs.ts'
-import { waitUntil } from '../../../testbed/wait.ts'
+import { waitUntil } from '../../../testbed/helpers/wait.ts'
 import { useFakeBrokers } from '../../support/brokers.ts'
 import { livenessOf } from '../../support/clusters.ts'
 import { longTimeoutMs, plain, timed } from '../../support/connections.ts'

@@ -4,7 +4,7 @@ import { emptyView, type FactName, type View } from '../../../src/model/view.ts'
 import type { Ensemble, EnsembleServer } from '../../../src/model/facts/zookeeper.ts'
 import type { BrokerVerdict, BrokerVerdicts } from '../../../src/engine/subjects/brokers/brokers.ts'
 import { nextSessions, noSessions, type SessionHistory } from '../../../src/engine/subjects/brokers/sessions.ts'
-import { Prng, seeds } from '../../../testbed/prng.ts'
+import { Prng, seeds } from '../../../testbed/helpers/prng.ts'
 import { instant, SessionTracker } from '../../support/session-tracker.ts'
 import { server } from '../../support/synced-server.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { triggered } from '../../../src/engine/pace.ts'
-import { Prng } from '../../../testbed/prng.ts'
+import { Prng } from '../../../testbed/helpers/prng.ts'
 import { commonLength, divergedLogs, ReplicatedLog, twoReplicas } from '../../support/replicated-log.ts'
 
 /** Broker 2 has 100 records. Broker 1 had 300, and is gone. */

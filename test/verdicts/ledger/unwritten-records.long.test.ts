@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { down, liveness, topology, up, type PartitionSpec, type TopologySpec } from '../../../testbed/scenes/facts.ts'
-import { Prng } from '../../../testbed/prng.ts'
+import { Prng } from '../../../testbed/helpers/prng.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 
 /** A script for what clients and brokers do, second by second. The outage begins at second 0. */

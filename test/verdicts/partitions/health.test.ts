@@ -4,7 +4,7 @@ import { reachOf, type BrokerVerdict, type BrokerVerdicts } from '../../../src/e
 import { health, judgePartitions, writeStates, type PartitionHealth } from '../../../src/engine/subjects/partitions/health.ts'
 import { nextMinIsr, type MinIsr } from '../../../src/engine/subjects/partitions/min-isr.ts'
 import { configs, topology, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
-import { Prng, seeds } from '../../../testbed/prng.ts'
+import { Prng, seeds } from '../../../testbed/helpers/prng.ts'
 
 const verdicts: BrokerVerdicts = new Map<number, BrokerVerdict>([
   [1, { state: 'up' }],

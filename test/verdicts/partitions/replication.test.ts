@@ -3,7 +3,7 @@ import { nextMinIsr } from '../../../src/engine/subjects/partitions/min-isr.ts'
 import { nothingAdded, type Adding } from '../../../src/engine/subjects/partitions/reassignments.ts'
 import { isPreferred, isUnderReplicated, judgeReplication } from '../../../src/engine/subjects/partitions/replication.ts'
 import { configs, topology, type PartitionSpec, type TopologySpec } from '../../../testbed/scenes/facts.ts'
-import { Prng, seeds } from '../../../testbed/prng.ts'
+import { Prng, seeds } from '../../../testbed/helpers/prng.ts'
 
 describe('one partition', () => {
   it.each<[why: string, PartitionSpec, { preferred: boolean; underReplicated: boolean }]>([

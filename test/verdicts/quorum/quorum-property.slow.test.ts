@@ -17,7 +17,7 @@ import {
   silent,
   zxid,
 } from '../../../testbed/scenes/coordinators.ts'
-import { Prng, seeds } from '../../../testbed/prng.ts'
+import { Prng, seeds } from '../../../testbed/helpers/prng.ts'
 
 /** The true state of the quorum at one moment. */
 interface Truth {

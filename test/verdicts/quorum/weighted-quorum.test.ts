@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { recoverQuorum } from '../../../src/answers/advice/recovery.ts'
 import { weightedMargin, type WeightedVoter } from '../../../src/engine/subjects/quorum/weighted-quorum.ts'
 import { dead, ensemble, follows, notServing, leads, threeSites } from '../../../testbed/scenes/coordinators.ts'
-import { Prng } from '../../../testbed/prng.ts'
+import { Prng } from '../../../testbed/helpers/prng.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 
 /** ZooKeeper's definition of a hierarchical quorum. `present` has one bit for each voter id. */

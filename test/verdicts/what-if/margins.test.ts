@@ -8,7 +8,7 @@ import { nextMinIsr, type MinIsr } from '../../../src/engine/subjects/partitions
 import { nothingAdded } from '../../../src/engine/subjects/partitions/reassignments.ts'
 import { reliability } from '../../../src/engine/questions/what-if/replicas.ts'
 import { configs, topology, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
-import { Prng, seeds } from '../../../testbed/prng.ts'
+import { Prng, seeds } from '../../../testbed/helpers/prng.ts'
 
 const brokers = [1, 2, 3, 4]
 

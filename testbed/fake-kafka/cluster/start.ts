@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
-import { withDeadline } from '../../wait.ts'
+import { withDeadline } from '../../helpers/wait.ts'
 import type { Command } from './commands.ts'
 
 const main = new URL('main.ts', import.meta.url).pathname

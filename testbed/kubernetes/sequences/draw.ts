@@ -1,5 +1,5 @@
 /** What a seed draws. Brokers and exporters are named by position, because their pods and nodes change. */
-import { Prng } from '../../prng.ts'
+import { Prng } from '../../helpers/prng.ts'
 import type { Timing } from '../fake-kafka.ts'
 
 export type Act =

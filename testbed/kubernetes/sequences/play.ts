@@ -1,7 +1,7 @@
 /** Plays one sequence in a world, and judges it. */
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { waitUntil } from '../../wait.ts'
+import { waitUntil } from '../../helpers/wait.ts'
 import type { FakeKafka } from '../fake-kafka.ts'
 import { wasUnheard } from '../judge.ts'
 import { cutFromApiServer } from '../network.ts'

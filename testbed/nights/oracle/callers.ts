@@ -3,7 +3,7 @@
  * errors.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { hasManyLoopbackHosts } from '../../layout.ts'
+import { hasManyLoopbackHosts } from '../../servers/layout.ts'
 import { eventsOf, isHealthy, workingStreams } from './history.ts'
 import { isHarmless, showsWayForward } from './judges/no.ts'
 import { handoverMs, harmedStreams } from './judges/yes.ts'

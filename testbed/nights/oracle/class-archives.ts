@@ -5,8 +5,8 @@
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { startCluster } from '../../cluster.ts'
-import { cacheRoot } from '../../distribution.ts'
-import { javaVersion } from '../../java.ts'
+import { cacheRoot } from '../../servers/distribution.ts'
+import { javaVersion } from '../../helpers/java.ts'
 import type { ClusterOptions, Mode, Role } from '../../types.ts'
 
 type JvmOptions = NonNullable<ClusterOptions['jvmOptions']>

@@ -1,11 +1,11 @@
 /** Runs NightClient.java, and adds the results of its writes and commits to the night's record. */
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
-import { startClient, type ClientProcess } from '../../client-process.ts'
-import { compileClient, WITNESS_SOURCE } from '../../java-client.ts'
-import { javaCommand } from '../../java.ts'
+import { startClient, type ClientProcess } from '../../clients/client-process.ts'
+import { compileClient, WITNESS_SOURCE } from '../../clients/java-client.ts'
+import { javaCommand } from '../../helpers/java.ts'
 import type { Cluster } from '../../types.ts'
-import { withDeadline } from '../../wait.ts'
+import { withDeadline } from '../../helpers/wait.ts'
 import { partitionsOf, type MinIsrChange } from './plan.ts'
 import { COMMITS, type Recorder } from './record.ts'
 

@@ -2,7 +2,7 @@
  * Generates a night's cluster and its script of failures from a random seed. Nothing here depends on what happens while
  * the night is played.
  */
-import { Prng } from '../../prng.ts'
+import { Prng } from '../../helpers/prng.ts'
 import { drawEpisode, drawImpairedEpisode } from './episodes.ts'
 import { drawLife, madeOperable } from './life.ts'
 import {

@@ -3,7 +3,7 @@
  * after another". The seed chooses the servers, the signals, the pauses and how the episode ends. Episodes contain no
  * expected answers.
  */
-import type { Prng } from '../../prng.ts'
+import type { Prng } from '../../helpers/prng.ts'
 import {
   brokerProcess,
   brokersOf,

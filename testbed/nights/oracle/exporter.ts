@@ -1,7 +1,7 @@
 /** The exporter under test, as a black box: it is queried over HTTP, and its starts and stops are recorded. */
 import { z } from 'zod'
 import { parseSelector } from '../../drills/exposition.ts'
-import { commandOf, Exporter, mainOf } from '../../exporter.ts'
+import { commandOf, Exporter, mainOf } from '../../exporter/exporter.ts'
 import { CANARY_TOPIC } from './plan.ts'
 import type { Answer, Recorder, Scrape, Status } from './record.ts'
 

@@ -1,5 +1,5 @@
 /** Draws a night with operations: the life of a well configured cluster, which ends with an operator's mistake. */
-import type { Prng } from '../../prng.ts'
+import type { Prng } from '../../helpers/prng.ts'
 import { stopOrKill, targetOf, wait } from './episodes.ts'
 import { EVALUATION_MS } from './judges/alert-comes.ts'
 import { WARNING_WAIT_SECONDS } from './judges/alerts.ts'

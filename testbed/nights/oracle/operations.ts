@@ -1,6 +1,6 @@
 /** Carries out planned work. An operation that Kafka refuses, or does not finish, aborts the night. */
 import { fetchMetadata } from '../../drills/kafka.ts'
-import { waitUntil } from '../../wait.ts'
+import { waitUntil } from '../../helpers/wait.ts'
 import { failingStreams, isHealthy, latest, membersAt } from './history.ts'
 import { LEFTOVER_DEADLINE_MS, namesLeftover } from './judges/planned-work.ts'
 import { brokerProcess, topicOf, type Leftover, type Operation } from './plan.ts'

@@ -4,7 +4,7 @@
  */
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { unitDirectoryOf } from '../../layout.ts'
+import { unitDirectoryOf } from '../../servers/layout.ts'
 import type { Cluster } from '../../types.ts'
 import { hasFrozenDisk, stateOf, type ProcessState } from './history.ts'
 import { repairImpairment } from './impairments.ts'

@@ -1,5 +1,5 @@
 /** Draws a story of consumers from a seed: a plot, and an application, traffic and limit to play it with. */
-import { Prng } from '../../prng.ts'
+import { Prng } from '../../helpers/prng.ts'
 import { pollSeconds } from './story.ts'
 import type { Act, ApplicationSetup, Cluster, ClusterSetup, Limit, Story, TimedAct, Traffic } from './story.ts'
 

@@ -1,4 +1,4 @@
-import type { Cluster } from './types.ts'
+import type { Cluster } from '../types.ts'
 
 export const TEST_TOPIC = 'test-topic'
 

@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { cacheRoot, getDistribution, loggingOf } from './distribution.ts'
-import { javaCommand } from './java.ts'
-import { runOrThrow } from './run.ts'
+import { cacheRoot, getDistribution, loggingOf } from '../servers/distribution.ts'
+import { javaCommand } from '../helpers/java.ts'
+import { runOrThrow } from '../helpers/run.ts'
 
 /**
  * One client version for all clusters. It supports brokers from 2.1 on, and bootstraps again after all brokers were

@@ -5,8 +5,8 @@
 import { appendFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { releaseDisks } from './faults/disks.ts'
-import { identify, isStillRunning, killNow, type ProcessIdentity } from './process-identity.ts'
+import { releaseDisks } from '../faults/disks.ts'
+import { identify, isStillRunning, killNow, type ProcessIdentity } from '../helpers/process-identity.ts'
 
 const PREFIX = 'kafka-ha-testbed-'
 const OWNER = 'owner.json'

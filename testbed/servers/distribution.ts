@@ -4,9 +4,9 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { fetchWithMaven, hasMaven } from './distribution-fetch.ts'
-import { javaCommand, javaVersion } from './java.ts'
-import { MissingTool } from './missing-tool.ts'
-import type { LogsBySize, Mode } from './types.ts'
+import { javaCommand, javaVersion } from '../helpers/java.ts'
+import { MissingTool } from '../helpers/missing-tool.ts'
+import type { LogsBySize, Mode } from '../types.ts'
 
 /** The jars of one Kafka version: broker, its ZooKeeper up to 3.x, command-line tools. */
 export interface Distribution {

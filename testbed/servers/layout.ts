@@ -1,7 +1,7 @@
 /** The addresses, ports and directories of a cluster's nodes. */
 import { join } from 'node:path'
-import { freePorts } from './ports.ts'
-import type { Server } from './types.ts'
+import { freePorts } from '../helpers/ports.ts'
+import type { Server } from '../types.ts'
 
 /** The address and ports of one node. */
 export interface Node {

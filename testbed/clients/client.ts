@@ -1,8 +1,8 @@
 /** Creates topics and produces records with kafkajs. */
 import { Kafka, logLevel, Partitioners, type Admin } from 'kafkajs'
-import { fetchMetadata } from './drills/kafka.ts'
-import type { NewTopic } from './types.ts'
-import { waitUntil, withDeadline } from './wait.ts'
+import { fetchMetadata } from '../drills/kafka.ts'
+import type { NewTopic } from '../types.ts'
+import { waitUntil, withDeadline } from '../helpers/wait.ts'
 
 const DEADLINE_MS = 60_000
 const REQUEST_MS = 15_000

@@ -2,7 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, openSync, readFileSync, statSync } from 'node:fs'
 import { recordProcess } from './ledger.ts'
-import { PermanentFailure, waitUntil } from './wait.ts'
+import { PermanentFailure, waitUntil } from '../helpers/wait.ts'
 
 const START_DEADLINE_MS = 60_000
 const STOP_DEADLINE_MS = 90_000

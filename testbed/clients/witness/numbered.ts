@@ -1,8 +1,8 @@
 /** An acks=all producer of numbered records that survives hung brokers, and the check that no acknowledged record is lost. */
 import { randomUUID } from 'node:crypto'
-import { PARTITIONS, TOPIC } from '../drills/degraded/outage.ts'
-import type { Cluster } from '../types.ts'
-import { waitUntil, withDeadline } from '../wait.ts'
+import { PARTITIONS, TOPIC } from '../../drills/degraded/outage.ts'
+import type { Cluster } from '../../types.ts'
+import { waitUntil, withDeadline } from '../../helpers/wait.ts'
 import { clientOf, Witness } from './witness.ts'
 
 export interface Rhythm {

@@ -2,12 +2,12 @@
 import { join } from 'node:path'
 import { writeBrokerConfig, writeZookeeperConfig, type Settings } from './config-files.ts'
 import { loggingOf, type Distribution } from './distribution.ts'
-import { javaCommand } from './java.ts'
+import { javaCommand } from '../helpers/java.ts'
 import { writeKraftConfig, type KraftOptions } from './kraft.ts'
 import { unitDirectoryOf, logsOf, type Node } from './layout.ts'
 import { accepts, brokerResponds } from './probes.ts'
 import { ServerProcess } from './server-process.ts'
-import type { ClusterOptions, LogsBySize } from './types.ts'
+import type { ClusterOptions, LogsBySize } from '../types.ts'
 
 const ZOOKEEPER_JVM = ['-Xmx160m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
 const BROKER_JVM = ['-Xmx512m', '-XX:+UseSerialGC']

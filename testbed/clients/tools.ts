@@ -1,11 +1,11 @@
 /** Runs Kafka's own command-line tools, which give drills their ground truth. */
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { cacheRoot, hasClass, loggingOf, type Distribution } from './distribution.ts'
-import { javaCommand } from './java.ts'
-import { run, type Finished, type RunOptions } from './run.ts'
+import { cacheRoot, hasClass, loggingOf, type Distribution } from '../servers/distribution.ts'
+import { javaCommand } from '../helpers/java.ts'
+import { run, type Finished, type RunOptions } from '../helpers/run.ts'
 import { parseDescribe, parseOffsets } from './tool-output.ts'
-import type { TruthOffset, TruthPartition } from './types.ts'
+import type { TruthOffset, TruthPartition } from '../types.ts'
 
 const DEFAULT_DEADLINE_MS = 60_000
 

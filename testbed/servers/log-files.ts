@@ -1,5 +1,5 @@
 /** The log files of a cluster, and the globs with which the exporter follows them. */
-import type { Cluster } from './types.ts'
+import type { Cluster } from '../types.ts'
 
 /** All log files of the cluster's servers, without duplicates. */
 export function logFilesOf({ brokers, zookeepers, controllers }: Cluster): LogPatterns {

@@ -1,7 +1,7 @@
 /** Network namespaces for the nodes of a cluster, so that a drill can cut links and partition the network. */
-import { runNow, runOrThrow } from './run.ts'
-import { atExit } from './at-exit.ts'
-import { OBSERVER_PREFIX, requireObserver } from './observer.ts'
+import { runNow, runOrThrow } from '../helpers/run.ts'
+import { atExit } from '../helpers/at-exit.ts'
+import { OBSERVER_PREFIX, requireObserver } from '../observer.ts'
 
 const IP_DEADLINE_MS = 10_000
 /** An unused MAC address. Packets sent to it are dropped silently, as by a firewall. */

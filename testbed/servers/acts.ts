@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Network } from './network.ts'
 import { StartFailure } from './server-process.ts'
-import type { Role, Unit, Verb } from './types.ts'
+import type { Role, Unit, Verb } from '../types.ts'
 import { membersOf, nameOf, type Member } from './units.ts'
 
 /** How long an ephemeral znode may outlive its session timeout. ZooKeeper expires sessions only once per tick. */

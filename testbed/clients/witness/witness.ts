@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka, logLevel, Partitioners, type Producer, type RetryOptions } from 'kafkajs'
-import { withDeadline } from '../wait.ts'
+import { withDeadline } from '../../helpers/wait.ts'
 
 const CONNECT_DEADLINE_MS = 10_000
 const STOP_DEADLINE_MS = 60_000

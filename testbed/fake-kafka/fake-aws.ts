@@ -3,8 +3,8 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
-import { FakeBroker } from './fake-kafka/broker.ts'
-import { requireSasl } from './fake-kafka/sasl.ts'
+import { FakeBroker } from './broker.ts'
+import { requireSasl } from './sasl.ts'
 
 /** The ID of each access key names the endpoint that issued it. */
 function responseTo(path: string, body: string): string {

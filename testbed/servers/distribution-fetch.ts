@@ -2,13 +2,13 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { atExit } from './at-exit.ts'
-import { findProgram } from './monitoring/programs.ts'
-import { run } from './run.ts'
-import { isAlive } from './process-identity.ts'
-import { waitUntil } from './wait.ts'
+import { atExit } from '../helpers/at-exit.ts'
+import { findProgram } from '../monitoring/programs.ts'
+import { run } from '../helpers/run.ts'
+import { isAlive } from '../helpers/process-identity.ts'
+import { waitUntil } from '../helpers/wait.ts'
 
-const POM = fileURLToPath(new URL('distribution/pom.xml', import.meta.url))
+const POM = fileURLToPath(new URL('../distribution/pom.xml', import.meta.url))
 const DOWNLOAD_DEADLINE_MS = 10 * 60_000
 const PROGRESS_MS = 10_000
 

@@ -4,11 +4,11 @@ import { once } from 'node:events'
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { atExit } from './at-exit.ts'
-import { recordProcess } from './ledger.ts'
-import { freePorts } from './ports.ts'
-import { run, type Finished } from './run.ts'
-import { PermanentFailure, waitUntil, withDeadline } from './wait.ts'
+import { atExit } from '../helpers/at-exit.ts'
+import { recordProcess } from '../servers/ledger.ts'
+import { freePorts } from '../helpers/ports.ts'
+import { run, type Finished } from '../helpers/run.ts'
+import { PermanentFailure, waitUntil, withDeadline } from '../helpers/wait.ts'
 
 const STOP_DEADLINE_MS = 15_000
 const COMMAND_DEADLINE_MS = 150_000
@@ -18,7 +18,7 @@ const KEPT_LINES = 200
 export const mainOf = (checkout: string): string => join(checkout, 'dist/main.js')
 
 /** `npm run record` sets TESTBED_EXPORTER to a build that records its inputs. */
-export const BUILT = mainOf(process.env['TESTBED_EXPORTER'] ?? join(import.meta.dirname, '..'))
+export const BUILT = mainOf(process.env['TESTBED_EXPORTER'] ?? join(import.meta.dirname, '../..'))
 
 /** The command that runs a build with this Node. Throws if it is not built. */
 export function commandOf(main = BUILT): readonly [string, string] {

@@ -1,6 +1,6 @@
 /** The flags that point an exporter at a testbed cluster. */
-import { logPatternsOf } from './log-files.ts'
-import type { Cluster, Server } from './types.ts'
+import { logPatternsOf } from '../servers/log-files.ts'
+import type { Cluster, Server } from '../types.ts'
 
 export interface FlagOptions {
   /** `brokers`: the exporter gets no addresses of ZooKeeper servers or controllers. */

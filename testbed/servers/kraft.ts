@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { brokerSettings, listenersOf, propertiesOf, type Settings } from './config-files.ts'
 import { controllerId, unitDirectoryOf, logsOf, type Node } from './layout.ts'
-import type { Tools } from './tools.ts'
+import type { Tools } from '../clients/tools.ts'
 
 const FORMAT_DEADLINE_MS = 60_000
 

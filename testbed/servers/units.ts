@@ -1,5 +1,5 @@
 /** Resolves unit names such as `kafka1` and `node3` to servers. */
-import type { Mode, Role, Unit } from './types.ts'
+import type { Mode, Role, Unit } from '../types.ts'
 
 /** One server of a node. */
 export interface Member {

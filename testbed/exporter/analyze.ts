@@ -1,6 +1,6 @@
 import { Readable, Writable } from 'node:stream'
-import { analyze } from '../src/commands/analyze/analyze.ts'
-import type { AnalyzeJson } from '../src/commands/analyze/report/json-types.ts'
+import { analyze } from '../../src/commands/analyze/analyze.ts'
+import type { AnalyzeJson } from '../../src/commands/analyze/report/json-types.ts'
 
 export interface Run {
   readonly code: number

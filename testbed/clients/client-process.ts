@@ -2,8 +2,8 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process'
 import { createWriteStream } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { recordProcess } from './ledger.ts'
-import type { Cluster } from './types.ts'
+import { recordProcess } from '../servers/ledger.ts'
+import type { Cluster } from '../types.ts'
 
 export type ClientProcess = ChildProcessWithoutNullStreams
 

@@ -1,14 +1,14 @@
 /** Starts a real ZooKeeper ensemble without Kafka brokers. */
 import { writeZookeeperConfig, type Settings } from './config-files.ts'
 import { getDistribution, jettyJars } from './distribution.ts'
-import { atExit } from './at-exit.ts'
+import { atExit } from '../helpers/at-exit.ts'
 import { loopbackNodes, type Node } from './layout.ts'
 import { clearLeftovers, createDirectory, recordedProcesses, releaseDirectory } from './ledger.ts'
 import { zookeeperServes } from './probes.ts'
-import { killAndWait, killNow } from './process-identity.ts'
+import { killAndWait, killNow } from '../helpers/process-identity.ts'
 import { zookeeperOf } from './servers.ts'
 import type { ServerProcess } from './server-process.ts'
-import { waitUntil } from './wait.ts'
+import { waitUntil } from '../helpers/wait.ts'
 
 export interface EnsembleOptions {
   /** The Kafka version whose bundled ZooKeeper is used. */

@@ -1,5 +1,5 @@
 /** Parses the output of Kafka's command-line tools. */
-import type { TruthOffset, TruthPartition } from './types.ts'
+import type { TruthOffset, TruthPartition } from '../types.ts'
 
 /**
  * The partition lines of `kafka-topics --describe`:
