@@ -30,7 +30,7 @@ export default tseslint.config(
     rules: { 'no-console': 'off' },
   },
   // The SDK deprecates the classic dashboard format, but only that format opens in every Grafana version.
-  { files: ['dashboards/**', 'test/dashboards/**'], rules: { '@typescript-eslint/no-deprecated': 'off' } },
+  { files: ['dashboards/**', 'test/suites/dashboards/**'], rules: { '@typescript-eslint/no-deprecated': 'off' } },
   { plugins: { layout: { rules: { layers, 'raw-facts': rawFacts, 'pure-memos': pureMemos } } } },
   { files: ['src/**', 'test/**', 'testbed/**', 'bench/**'], rules: { 'layout/layers': 'error' } },
   { files: ['src/**'], rules: { 'layout/raw-facts': 'error', 'layout/pure-memos': 'error' } },

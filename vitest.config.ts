@@ -18,9 +18,9 @@ const withoutCluster = {
 const slow = 'test/**/*.slow.test.ts'
 const long = 'test/**/*.long.test.ts'
 // Needs tools that take minutes to build.
-const chart = 'test/deploy/chart.test.ts'
+const chart = 'test/suites/deploy/chart.test.ts'
 // Needs Chromium.
-const inBrowser = 'test/browser/**'
+const inBrowser = 'test/suites/browser/**'
 
 export default defineConfig({
   test: {
@@ -29,7 +29,7 @@ export default defineConfig({
         test: {
           name: 'unit',
           include: ['test/**/*.test.{ts,mjs}'],
-          exclude: ['test/integration/**', chart, inBrowser, slow, long],
+          exclude: ['test/suites/integration/**', chart, inBrowser, slow, long],
           sequence: { groupOrder: 0 },
           ...withoutCluster,
         },
@@ -59,12 +59,12 @@ export default defineConfig({
         },
       },
       {
-        test: { name: 'gate', include: ['test/integration/gate.test.ts'], sequence: { groupOrder: 3 }, ...onClusters },
+        test: { name: 'gate', include: ['test/suites/integration/gate.test.ts'], sequence: { groupOrder: 3 }, ...onClusters },
       },
       {
         test: {
           name: 'night',
-          include: ['test/integration/night.test.ts'],
+          include: ['test/suites/integration/night.test.ts'],
           sequence: { groupOrder: 8 },
           ...onClusters,
         },
@@ -72,7 +72,7 @@ export default defineConfig({
       {
         test: {
           name: 'consumers',
-          include: ['test/integration/consumers.test.ts'],
+          include: ['test/suites/integration/consumers.test.ts'],
           sequence: { groupOrder: 10 },
           ...onClusters,
         },
@@ -80,7 +80,7 @@ export default defineConfig({
       {
         test: {
           name: 'drills',
-          include: ['test/integration/drills.test.ts'],
+          include: ['test/suites/integration/drills.test.ts'],
           sequence: { groupOrder: 4 },
           ...onClusters,
         },
@@ -88,7 +88,7 @@ export default defineConfig({
       {
         test: {
           name: 'kubernetes',
-          include: ['test/integration/kubernetes/*.test.ts'],
+          include: ['test/suites/integration/kubernetes/*.test.ts'],
           sequence: { groupOrder: 9 },
           ...onClusters,
           // A drain retries only every 5 s, and a test may need several.
@@ -99,8 +99,8 @@ export default defineConfig({
       {
         test: {
           name: 'integration',
-          include: ['test/integration/*.test.ts'],
-          exclude: ['test/integration/{gate,drills,night,consumers}.test.ts'],
+          include: ['test/suites/integration/*.test.ts'],
+          exclude: ['test/suites/integration/{gate,drills,night,consumers}.test.ts'],
           sequence: { groupOrder: 7 },
           ...onClusters,
         },

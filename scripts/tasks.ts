@@ -22,11 +22,11 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     drills: onBuild(project('drills'), 'the drills that the gate leaves out'),
     integration: onBuild(project('integration'), 'authentication, TLS, groups and the package, on real servers'),
     services: onSource(
-      'SERVICES=full vitest run --testTimeout=600000 test/services',
+      'SERVICES=full vitest run --testTimeout=600000 test/suites/services',
       'each service mock, for ten simulated minutes',
     ),
     installs: onBuild(
-      `INSTALLS=all ${project('integration')} test/integration/installed.test.ts`,
+      `INSTALLS=all ${project('integration')} test/suites/integration/installed.test.ts`,
       'the tarball and the git URL, with npm 10 and 12',
     ),
     chart: onSource(`eval "$(scripts/chart-tools.sh)" && ${project('chart')}`, 'the rendered Helm chart'),
@@ -36,7 +36,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
   trial: {
     drill: onBuild('testbed/drills/main.ts', 'a scripted failure on a real cluster'),
     alerts: onBuild('testbed/monitoring/matrix.ts', 'outages with a real Prometheus and Alertmanager'),
-    vmalert: onSource('test/alerts/vmalert.ts', 'the plain rules on a real vmalert'),
+    vmalert: onSource('test/outputs/rules/vmalert.ts', 'the plain rules on a real vmalert'),
     nights: onBuild('testbed/nights/main.ts', 'random faults on a real cluster'),
     'false-alarms': onBuild('testbed/false-alarms/main.ts', 'a healthy cluster under load'),
     consumers: onBuild('testbed/consumers/main.ts', 'real consumers, broken and healthy'),
@@ -46,7 +46,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
       'random drains on a real control plane',
     ),
     simulate: onSource('testbed/simulator/run.ts', 'random stories on a simulated cluster'),
-    mutations: onSource('test/mutations/main.ts', 'whether the tests catch planted bugs'),
+    mutations: onSource('test/suites/mutations/main.ts', 'whether the tests catch planted bugs'),
     mock: onBuild('testbed/fake-kafka/services/main.ts', 'the exporter against the mock of a managed service'),
   },
   bench: {

@@ -199,7 +199,7 @@ jobs:
       - uses: actions/setup-node@53b83947a5a98c8d113130e565377fae1a50d02f # v6.3.0
         with: { node-version: 24, check-latest: true }
       - run: npm ci --ignore-scripts
-      - run: npx vitest run --project integration test/integration/archive.test.ts
+      - run: npx vitest run --project integration test/suites/integration/archive.test.ts
       - run: node scripts/archive.mjs
       - run: gh release upload "$GITHUB_REF_NAME" --clobber kafka-ha-exporter-*.tar.gz*
         env:

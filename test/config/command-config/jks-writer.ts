@@ -1,4 +1,4 @@
-/** Writes JKS, because unit tests have no Java. test/integration/logins.test.ts reads what keytool writes. */
+/** Writes JKS, because unit tests have no Java. test/suites/integration/logins.test.ts reads what keytool writes. */
 import { createHash, createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import { openStore } from '../../../src/config/security/key-stores/open.ts'
 import { runs } from '../../support/property-runs.ts'
-import { makeTlsMaterial } from '../../web/tls-material.ts'
+import { makeTlsMaterial } from '../../outputs/web/http/tls-material.ts'
 import { jks } from './jks-writer.ts'
 import { load, valid } from './support.ts'
 

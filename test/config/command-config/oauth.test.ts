@@ -6,7 +6,7 @@ import { loadConfig } from '../../../src/config/load.ts'
 import { checkOutput } from '../../../src/config/redacted.ts'
 import { tokensFrom } from '../../../src/server/create-sources.ts'
 import { clientSecret, partsOfJwt, startTokenEndpoint } from '../../support/token-endpoint.ts'
-import { makeTlsMaterial } from '../../web/tls-material.ts'
+import { makeTlsMaterial } from '../../outputs/web/http/tls-material.ts'
 import { jks } from './jks-writer.ts'
 import { load, valid, type Beside } from './support.ts'
 

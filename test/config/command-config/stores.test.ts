@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { openStore } from '../../../src/config/security/key-stores/open.ts'
 import { checkOutput } from '../../../src/config/redacted.ts'
-import { makeTlsMaterial, type TlsMaterial } from '../../web/tls-material.ts'
+import { makeTlsMaterial, type TlsMaterial } from '../../outputs/web/http/tls-material.ts'
 import { kafkaOf, load, valid } from './support.ts'
 
 let tls: TlsMaterial

@@ -7,7 +7,7 @@ import { clientFilesOf } from '../../../src/config/command-config/java-tools.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { checkOutput } from '../../../src/config/redacted.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
-import { makeTlsMaterial } from '../../web/tls-material.ts'
+import { makeTlsMaterial } from '../../outputs/web/http/tls-material.ts'
 import { jks } from './jks-writer.ts'
 import { kafkaOf, load, valid } from './support.ts'
 

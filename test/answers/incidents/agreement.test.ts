@@ -1,0 +1,64 @@
+/** The parts of a report agree with each other, and claim nothing about what was not seen. */
+import { expect, it } from 'vitest'
+import { ClientImpact } from '../../../src/answers/incidents/client-impact.ts'
+import { sampleOf } from '../../../src/answers/incidents/sample.ts'
+import { incidentMarkdown } from '../../../src/outputs/report/markdown.ts'
+import { nothingAffected } from '../../../src/engine/tracking/ledger/account.ts'
+import { dead, ensemble, follows, leads } from '../../../testbed/scenes/coordinators.ts'
+import { WatchedCluster, watchedCluster } from './watched-cluster.ts'
+
+const reportOf = ({ incidents, store }: WatchedCluster): string =>
+  incidents.map((incident) => incidentMarkdown(incident, store.now.wall)).join()
+
+it('draws the periods that it counts, also if their end is dated back', () => {
+  const cluster = Object.assign(new WatchedCluster(), { isrDelaySeconds: 7 }).pass(8)
+  const [incident] = cluster.stop(2).stop(3).pass(6).start(2, 3).pass(14).incidents
+  const drawn = incident?.lanes.find(({ kind }) => kind === 'writes')?.segments ?? []
+  expect(drawn.map(({ state }) => state)).toEqual(['ok', 'critical', 'ok'])
+  expect(incident?.impactPeriods).toEqual([{ from: drawn[1]?.from, until: drawn[2]?.from }])
+})
+
+it('tells an election once, and credits no broker that came back after the end', () => {
+  const report = reportOf(watchedCluster().kill(1).kill(2).pass(20).start(1).pass(5).start(2).pass(6))
+  expect(report.match(/a leader again/g)).toHaveLength(1)
+  expect(report).toContain('The impact ended when broker 1 was running again.')
+})
+
+it('does not count a server as down while nothing was observed', () => {
+  const report = reportOf(watchedCluster().stop(1).pass(5).pause(100).kill(2).pass(10).start(1, 2).pass(6))
+  expect(report).toMatch(/\| broker 1 \| stopped cleanly; found down after a gap.* \| at least 1\d s \|/)
+  expect(report).toContain('without observation broker 2 was found down')
+})
+
+it('does not rule out stalled groups that were unknown while their offsets took no writes', () => {
+  const sample = sampleOf(watchedCluster().kill(3).pass(5).store.state, [])
+  const dating = { from: 0, lastGap: undefined, hasClusterChanged: false }
+  const impact = new ClientImpact()
+  impact.observe({ ...sample, groups: nothingAffected }, dating)
+  expect(impact.record().groups).toEqual([])
+  impact.observe({ ...sample, groups: undefined }, dating)
+  expect(new ClientImpact(impact.save()).record().groups).toBeUndefined()
+})
+
+it('counts a quorum as lost until it is seen again', () => {
+  const cluster = watchedCluster()
+  cluster.store.receives('zookeeper', ensemble(leads(2), follows(), follows()))
+  for (let i = 0; i < 8; i++) cluster.pass(1).store.receives('zookeeper', ensemble(dead(), dead(), dead()))
+  const { state } = cluster.store
+  const quorums = new Map(
+    [...state.judgement.quorums].map(([kind, verdict]) => [kind, { ...verdict, available: undefined }]),
+  )
+  expect(sampleOf({ ...state, judgement: { ...state.judgement, quorums } }, []).counts.quorum_lost).toBe(1)
+})
+
+it("leaves the canary's topic out of what a lost broker cost clients", () => {
+  const cluster = new WatchedCluster()
+  cluster.store.store.reconfigure({
+    bootstrapServers: ['kafka1:9092'],
+    brokerRetentionMs: 3_600_000,
+    canaryTopic: 'orders',
+  })
+  cluster.pass(8).kill(2).pass(20).start(2).isStalled = true
+  expect(cluster.pass(10).store.state.ledger.unwritable.open.has('orders')).toBe(true)
+  expect([cluster.secondsOf('orders'), cluster.incidents[0]?.impactMs]).toEqual([0, 18_000])
+})

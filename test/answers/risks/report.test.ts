@@ -1,0 +1,90 @@
+import { readFileSync } from 'node:fs'
+import { describe, expect, it } from 'vitest'
+import { leaderImbalance } from '../../../src/answers/risks/leader-imbalance.ts'
+import { highRiskSentence } from '../../../src/answers/risks/risk-text.ts'
+import { riskReportOf } from '../../../src/answers/risks/report.ts'
+import { riskKinds } from '../../../src/engine/questions/risks/kinds.ts'
+import { highRisk } from '../../../src/engine/questions/risks/risks.ts'
+import { replicaEnds, topology, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import { onlyAnswering, rf3, running, statusIn, type Settings } from '../../support/outages.ts'
+import { healthy, totalOutage } from '../../../testbed/scenes/scenes.ts'
+
+describe('risks', () => {
+  it.each<[string, readonly PartitionSpec[], Settings, readonly string[]]>([
+    ['three replicas with min ISR 2', [rf3(1)], { minIsr: 2 }, []],
+    ['min ISR 1', [rf3(1)], { minIsr: 1 }, ['min_isr_one']],
+    ['two replicas with min ISR 1', [{ leader: 1, replicas: [1, 2] }], { minIsr: 1 }, ['min_isr_one']],
+    ['min ISR 3', [rf3(1)], { minIsr: 3 }, ['min_isr_equals_rf']],
+    ['the worst comes first', [rf3(1)], { unclean: true }, ['unclean_election_enabled', 'min_isr_one']],
+    ['one replica', [{ leader: 1, replicas: [1] }], {}, ['rf_one']],
+  ])('%s', (_, partitions, settings, risks) => {
+    expect(riskReportOf(running(partitions, settings).state).risks?.map(({ risk }) => risk)).toEqual(risks)
+  })
+
+  it.each<[readonly PartitionSpec[], Settings, string | undefined]>([
+    [[rf3(1)], { minIsr: 1 }, undefined],
+    [[rf3(1)], { minIsr: 3 }, 'High risk: one broker failure would stop writes with acks=all.'],
+    [[{ leader: 1, replicas: [1] }], { unclean: true }, 'High risk: Topics allow unclean leader elections.'],
+  ])('have a sentence for the first one, if it is high (%#)', (partitions, settings, sentence) => {
+    const risk = highRisk(running(partitions, settings).state)
+    expect(risk && highRiskSentence(risk)).toBe(sentence)
+  })
+
+  it('are unknown, not absent, in a total outage', () => {
+    expect(riskReportOf(totalOutage().state)).toMatchObject({ risks: undefined, losses: undefined })
+  })
+
+  it('say what was not checked', () => {
+    const { unchecked } = riskReportOf(running([rf3(1)], { minIsr: 2 }).state)
+    expect(unchecked.join(' ')).toMatch(/configs of 3 brokers.*quorum.*broker\.rack/)
+  })
+
+  it("count what each broker's failure would cost", () => {
+    expect(riskReportOf(healthy().state).losses).toEqual([{ broker: 3, leaderless: 1, unwritable: 1 }])
+  })
+
+  it('that are series of kafka_ha_config_risk are those that the manual lists', () => {
+    const manual = readFileSync(new URL('../../../docs/metrics.md', import.meta.url), 'utf8')
+    const documented = [...manual.matchAll(/^\| (topic|broker|cluster) +\|[^|]*\|(.*)$/gm)].flatMap(
+      ([, scope, risks = '']) => [...risks.matchAll(/`([a-z_]+)`/g)].map(([, risk]) => `${scope} ${risk}`),
+    )
+    const exported = Object.entries(riskKinds).flatMap(([kind, row]) => ('inSetup' in row ? [kind] : []))
+    expect(exported.sort()).toEqual(documented.sort())
+  })
+})
+
+describe('leader imbalance', () => {
+  /** 72 partitions whose preferred leaders are evenly spread. */
+  const ledBy = (leader: (preferred: number, i: number) => number, isr = [1, 2, 3]): readonly PartitionSpec[] =>
+    Array.from({ length: 72 }, (_, i) => {
+      const replicas = [0, 1, 2].map((offset) => ((i + offset) % 3) + 1)
+      return { leader: leader(replicas[0] ?? -1, i), replicas, isr }
+    })
+
+  it('is a note if one broker leads nearly everything', () => {
+    const store = running(ledBy((preferred, i) => (i < 3 ? preferred : 1)))
+    const found = () => statusIn(store).findings.find(({ text }) => text.startsWith('Broker 1 leads 70 of 72'))
+    expect(found()?.severity).toBe('note')
+    // The command is offered only once it is known that no broker is degraded.
+    expect(found()?.advice).not.toContain('--election-type preferred')
+    store.receives('replicas', replicaEnds(store.state.history.topology ?? topology(), {}))
+    expect(found()?.advice).toContain('--election-type preferred')
+  })
+
+  it.each([
+    ['balanced', ledBy((preferred) => preferred)],
+    ['a few partitions', ledBy((preferred, i) => (i < 6 ? 1 : preferred))],
+    ['the preferred leaders are out of sync', ledBy(() => 1, [1])],
+  ])('is not reported: %s', (_, partitions) => {
+    expect(leaderImbalance(running(partitions).state)).toBeUndefined()
+  })
+
+  it('recommends no election while a broker is down', () => {
+    const store = onlyAnswering(
+      running(ledBy((preferred) => preferred)),
+      [1, 2],
+      ledBy(() => 1, [1, 2]),
+    )
+    expect(leaderImbalance(store.state)).toMatchObject({ broker: 1, command: undefined })
+  })
+})

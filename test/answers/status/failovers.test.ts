@@ -1,0 +1,50 @@
+import { expect, it } from 'vitest'
+import { failoverLine, failoversOf } from '../../../src/answers/status/failovers.ts'
+import type { Failover, FailoverCost } from '../../../src/engine/tracking/failovers/failovers.ts'
+import type { LostMember } from '../../../src/engine/tracking/failovers/server-loss.ts'
+import { wordingOf } from '../../support/wording.ts'
+
+const lostAt = Date.UTC(2026, 1, 3, 3)
+const broker = (id: string, cause: LostMember['cause']): LostMember => ({
+  kind: 'broker',
+  id,
+  cause,
+  lostAt,
+  losses: 1,
+  host: '127.0.0.1',
+  isFoundLost: false,
+  hasEnded: true,
+  lastReason: undefined,
+})
+const none: FailoverCost = { unwritable: 0, unwritableMs: 0, unwrittenRecords: 0, groups: [] }
+
+function lineOf(members: readonly LostMember[], cost: Partial<FailoverCost>): string {
+  const record: Failover = { from: lostAt, quorumLostMs: 0, members, cost: { ...none, ...cost } }
+  return failoversOf([record]).map(failoverLine).join()
+}
+
+it('the line of a failover', async () => {
+  const cases: readonly (readonly [why: string, members: readonly LostMember[], cost: Partial<FailoverCost>])[] = [
+    ['several brokers with an unknown cause', [broker('3', 'unknown'), broker('2', 'unknown')], {}],
+    ['a clean stop with negligible impact', [broker('2', 'clean_stop')], { unwritable: 1, unwritableMs: 32 }],
+    [
+      'the estimate of unwritten records is left out, because it reads as data loss',
+      [broker('1', 'crash')],
+      { unwrittenRecords: 1_019.738 },
+    ],
+  ]
+  const wording = wordingOf(cases.map(([why, members, cost]) => [why, lineOf(members, cost)]))
+  await expect(wording).toMatchFileSnapshot('__snapshots__/failovers.txt')
+})
+
+it.each([false, true])('a broker has recovered only if it was not removed (removed: %s)', (isRemoved) => {
+  const members = [{ ...broker('3', 'clean_stop'), isRemoved }]
+  const [line] = failoversOf([{ from: lostAt, until: lostAt + 13_000, quorumLostMs: 0, members, cost: none }]).map(
+    failoverLine,
+  )
+  expect(line?.includes('Recovered')).toBe(!isRemoved)
+})
+
+it('a server that closes connections may still run', () => {
+  expect(lineOf([{ ...broker('3', 'unknown'), lastReason: 'closed' }], {})).toBe('Broker 3 stopped responding.')
+})

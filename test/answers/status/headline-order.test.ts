@@ -1,0 +1,38 @@
+import { describe, expect, it } from 'vitest'
+import { configs, topology, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import { answering, rf3, statusIn } from '../../support/outages.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
+
+/** Broker 3 has died. `orders` needs all three replicas, and only broker 3 can lead `test`. */
+function afterTheCrash(orders: number, testReplicas: readonly number[], tests = 1) {
+  const metadata = (brokers: readonly number[], test: PartitionSpec) => {
+    const times = (length: number, spec: PartitionSpec) => Array.from({ length }, () => spec)
+    return topology({ brokers, topics: { orders: times(orders, rf3(1, brokers)), test: times(tests, test) } })
+  }
+  const store = new TestStore()
+    .receives('liveness', answering([1, 2, 3]))
+    .receives('topology', metadata([1, 2, 3], { leader: 3, replicas: testReplicas, isr: [3] }))
+    .receives('configs', configs({ orders: 3, test: 1 }))
+    .receives('reassignments', { access: 'granted', partitions: [] })
+    .pass(5_000)
+    .receives('liveness', answering([1, 2]))
+    .receives('topology', metadata([1, 2], { leader: -1, replicas: testReplicas, isr: [3] }))
+  return statusIn(store)
+}
+
+describe('the headline of several outages', () => {
+  it('goes to 18 partitions that reject writes, not to a topic with one replica', () => {
+    const { summary, findings, broken } = afterTheCrash(18, [3])
+    expect(summary).toMatch(/rejected by 18 partitions of orders/)
+    expect(findings[1]?.text).toBe('Partition test-0 has no leader.')
+    expect(broken.map(({ topic }) => topic)).toEqual(['orders', 'test'])
+  })
+
+  it('stays with a replicated partition that is offline, and names the larger outage', () => {
+    expect(afterTheCrash(18, [3, 1]).summary).toMatch(/^Partition test-0 has no leader\. 18 partitions of orders/)
+  })
+
+  it('stays with the offline partitions if they are more', () => {
+    expect(afterTheCrash(2, [3], 5).summary).toBe('5 partitions of test have no leader.')
+  })
+})

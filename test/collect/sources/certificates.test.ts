@@ -1,0 +1,208 @@
+/** The source with the engine behind it, on an injected clock and with simulated handshakes. */
+import { describe, expect, it } from 'vitest'
+import { briefAdviceOf } from '../../../src/answers/advice/full-advice.ts'
+import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
+import { isFiring, nextAlerts, withInherited, type Alert } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
+import { judgeStop } from '../../../src/answers/may-stop/may-stop.ts'
+import { invalidIn, type Certificate, type Chain } from '../../../src/model/facts/certificates.ts'
+import { success, type FailureReason } from '../../../src/model/helpers/result.ts'
+import { sources } from '../../../src/model/sources.ts'
+import { riskReportOf } from '../../../src/answers/risks/report.ts'
+import { CertificatesSource } from '../../../src/collect/sources/certificates.ts'
+import { findingsOf, headlineOf } from '../../../src/answers/status/findings.ts'
+import { risksOf } from '../../../src/engine/questions/risks/risks.ts'
+import { certificatesOf } from '../../../src/engine/questions/servers/certificates.ts'
+import { noServers } from '../../../src/engine/questions/what-if/processes.ts'
+import { dayMs } from '../../support/certificates.ts'
+import { pollOf, TestCounters } from '../../support/counters.ts'
+import { down, liveness, topology, up } from '../../../testbed/scenes/facts.ts'
+import { startedAt } from '../../../testbed/scenes/state.ts'
+import { onePartition, threeBrokers } from '../../support/three-brokers.ts'
+
+function certificate(lifeDays: number, leftDays: number, name = 'kafka'): Certificate {
+  const notAfter = startedAt.wall + leftDays * dayMs
+  return { name, fingerprint: `${name} ${notAfter}`, notBefore: notAfter - lifeDays * dayMs, notAfter }
+}
+
+const fresh = certificate(365, 300)
+const expired = certificate(365, -1)
+const second = 1 / 86_400
+
+class Watch {
+  readonly store = threeBrokers('zookeeper')
+  /** Host -> chain. `all` is for the other hosts. */
+  chains: Readonly<Record<string, Chain>>
+  failures: Readonly<Record<number, FailureReason>> = {}
+  topology = onePartition
+  handshakes = 0
+  #alerts: readonly Alert[] = []
+  readonly #source: CertificatesSource
+
+  constructor(chains: Watch['chains'], verifies = true) {
+    this.chains = chains
+    this.#source = new CertificatesSource({
+      connection: { tls: {} },
+      zookeeperTls: {},
+      bootstrapServers: [{ host: 'balancer', port: 9092 }],
+      controllers: [{ host: 'c1', port: 9093 }],
+      zookeeperServers: [{ host: 'zk1', port: 2281 }],
+      clock: () => this.store.now,
+      counters: new TestCounters(),
+      pace: sources.certificates.pace,
+      read: ({ host }) => {
+        this.handshakes++
+        const chain = this.chains[host] ?? this.chains['all'] ?? [fresh]
+        const isRejected = verifies && invalidIn(chain, this.store.now.wall) !== undefined
+        return Promise.resolve(success({ chain, isRejected }))
+      },
+    })
+  }
+
+  async run(seconds: number): Promise<this> {
+    const { store } = this
+    const probe = (id: number) => (this.failures[id] === undefined ? up() : down(this.failures[id]))
+    for (let passed = 0; passed < seconds; passed += 4) {
+      store.pass(4_000).receives('liveness', liveness({ 1: probe(1), 2: probe(2), 3: probe(3) }))
+      if (store.state.judgement.reachable === true) store.receives('topology', this.topology)
+      store.receives('certificates', await this.#source.observe(pollOf(store.state.view))).tick()
+      this.#alerts = nextAlerts(this.#alerts, store.state, store.now)
+    }
+    return this
+  }
+
+  inherits(name: Alert['name']): this {
+    this.#alerts = withInherited([], [{ name, labels: {}, startsAt: startedAt.wall - 1 }], this.store.now)
+    return this
+  }
+
+  get firing(): readonly string[] {
+    return this.#alerts.filter(isFiring).map(({ name }) => name)
+  }
+
+  get members(): readonly string[] {
+    return certificatesOf(this.store.state).map(({ kind, member }) => `${kind} ${member}`)
+  }
+
+  get actions(): readonly string[] {
+    return nextSteps(this.store.state).map(({ action, targets }) => `${action} ${targets.map(({ id }) => id).join()}`)
+  }
+}
+
+describe('the warning and the risk', () => {
+  it.each<[what: string, chain: Chain, isRaised: boolean]>([
+    ["cert-manager or Let's Encrypt, about to renew", [certificate(90, 29)], false],
+    ['cert-manager with renewBefore: 360h', [certificate(90, 14)], false],
+    ["Let's Encrypt's six days", [certificate(6.7, 2)], false],
+    ['SPIRE, at half of an hour', [certificate(1 / 24, 0.4 / 24), certificate(1, 0.15, 'CA')], false],
+    ["Vault's agent, at 93 %", [certificate(30, 2.1)], false],
+    ['Strimzi, a week into its renewal period', [certificate(365, 23)], false],
+    ['a day, not renewed', [certificate(1, 0.04)], true],
+    ['90 days, not renewed', [certificate(90, 8)], true],
+    ['a year, not renewed', [certificate(365, 20)], true],
+    ['a CA that ends after its short-lived certificate', [certificate(1, 0.9), certificate(3650, 20, 'CA')], true],
+  ])('%s', async (_, all, isRaised) => {
+    const watch = await new Watch({ all }).run(68)
+    expect(watch.firing).toEqual(isRaised ? ['KafkaCertificateExpiresSoon'] : [])
+    expect(risksOf(watch.store.state)?.some(({ risk }) => risk === 'certificate_expiring')).toBe(isRaised)
+    expect(/renew/i.test(riskReportOf(watch.store.state).steps[0]?.text ?? '')).toBe(isRaised)
+  })
+
+  it('are all that an expired certificate raises without verification', async () => {
+    expect((await new Watch({ all: [expired] }, false).run(68)).firing).toEqual(['KafkaCertificateExpiresSoon'])
+  })
+})
+
+it('makes one handshake a minute, and lists a bootstrap server only with a certificate of its own', async () => {
+  const watch = await new Watch({}).run(60)
+  expect(watch.members).toEqual(['broker 1', 'broker 2', 'broker 3', 'controller c1:9093', 'zookeeper zk1:2281'])
+  expect(watch.handshakes).toBe(6)
+  watch.chains = { balancer: [certificate(90, 80)] }
+  expect((await watch.run(4)).members).toContain('broker balancer:9092')
+})
+
+it('reports an expiry and the renewal although the probes never fail', async () => {
+  const watch = await new Watch({ kafka2: [certificate(365, 70 * second)] }).run(68)
+  expect(watch.actions).toEqual([])
+  expect((await watch.run(4)).actions).toEqual(['renew_certificate 2'])
+  expect((await watch.run(100)).firing).toEqual(['KafkaCertificateExpired', 'KafkaCertificateExpiresSoon'])
+  watch.chains = {}
+  expect((await watch.run(8)).actions).toEqual([])
+  expect((await watch.run(80)).firing).toEqual([])
+})
+
+it('does not take a renewal in the last second for an expiry', async () => {
+  const watch = await new Watch({ all: [certificate(365, 5 * second)] }).run(4)
+  watch.chains = {}
+  expect((await watch.run(4)).actions).toEqual([])
+})
+
+it.each([[[1]], [[1, 2, 3]]])('advises only the renewal when the probes of %j fail too', async (ids) => {
+  const watch = new Watch(Object.fromEntries(ids.map((id) => [`kafka${id}`, [expired]])))
+  watch.failures = Object.fromEntries(ids.map((id) => [id, 'tls']))
+  expect((await watch.run(72)).actions).toEqual([`renew_certificate ${ids.join()}`])
+  expect(findingsOf(watch.store.state)[0]?.kind).toBe('certificate_expired')
+  expect(headlineOf(watch.store.state).level).toBe('critical')
+})
+
+it('keeps the alert for a stopped broker, puts the renewal before its start, and forgets a removed one', async () => {
+  const watch = await new Watch({ kafka3: [expired] }).run(20)
+  watch.failures = { 3: 'refused' }
+  watch.topology = topology({ brokers: [1, 2], topics: { t: [{ leader: 1, replicas: [1, 2, 3], isr: [1, 2] }] } })
+  expect((await watch.run(200)).actions).toEqual(['renew_certificate 3', 'start 3'])
+  expect(watch.firing).toContain('KafkaCertificateExpired')
+  watch.topology = topology({ brokers: [1, 2], topics: { t: [{ leader: 1, replicas: [1, 2] }] } })
+  expect((await watch.run(100)).members).not.toContain('broker 3')
+  expect(watch.firing).not.toContain('KafkaCertificateExpired')
+})
+
+it.each(['KafkaCertificateExpired', 'KafkaCertificateExpiresSoon'] as const)(
+  'an inherited %s fires until the server that is down has presented its certificate',
+  async (name) => {
+    const watch = new Watch({}).inherits(name)
+    watch.failures = { 3: 'refused' }
+    expect((await watch.run(400)).firing).toContain(name)
+    watch.failures = {}
+    expect((await watch.run(100)).firing).not.toContain(name)
+  },
+)
+
+it("objects to a stop while another server's certificate is rejected", async () => {
+  const { state } = (await new Watch({ kafka2: [expired] }).run(4)).store
+  const causes = (id: number) =>
+    judgeStop(state, { ...noServers, brokers: new Set([id]) }).against.map(({ cause }) => cause)
+  expect(causes(1)).toContain('certificate_rejected')
+  expect(causes(2)).not.toContain('certificate_rejected')
+})
+
+it("leaves a managed service's certificate to its provider", async () => {
+  const { state } = (await new Watch({ kafka2: [expired] }).run(4)).store
+  const judgement = { ...state.judgement, service: { ...state.judgement.service, isManaged: true } }
+  expect(briefAdviceOf({ ...state, judgement })).toBe('Ask your provider to renew the TLS certificate of broker 2.')
+})
+
+it('does not delay a start for a certificate that it does not verify', async () => {
+  const watch = await new Watch({ kafka3: [expired] }, false).run(4)
+  watch.failures = { 3: 'refused' }
+  watch.topology = topology({ brokers: [1, 2], topics: { t: [{ leader: 1, replicas: [1, 2, 3], isr: [1, 2] }] } })
+  expect((await watch.run(8)).actions).toEqual(['start 3'])
+})
+
+it('names the certificate', async () => {
+  const cases: readonly Watch[] = [
+    new Watch({ kafka1: [certificate(365, 9)], kafka2: [certificate(365, 8)] }),
+    new Watch({ all: [expired, certificate(365, -1, 'Cluster CA')] }),
+    new Watch({ kafka1: [certificate(365, 366)] }),
+    new Watch({ all: [fresh, { ...certificate(365, -1, 'Cluster CA'), isOutdatedCopy: true }] }),
+    new Watch({ balancer: [expired] }),
+    new Watch({ kafka1: [expired] }, false),
+  ]
+  const lines = (await Promise.all(cases.map((watch) => watch.run(4)))).flatMap(({ store: { state } }) =>
+    findingsOf(state)
+      .filter(({ kind }) => kind.startsWith('certificate'))
+      .map(
+        ({ severity, text, advice }) =>
+          `${severity}: ${text}\n  ${briefAdviceOf(state, { maxLength: Infinity }) || advice}\n`,
+      ),
+  )
+  await expect(lines.join('')).toMatchFileSnapshot('__snapshots__/certificates.txt')
+})

@@ -1,0 +1,85 @@
+import { Readable } from 'node:stream'
+import { gzipSync } from 'node:zlib'
+import { describe, expect, it } from 'vitest'
+import { unpack } from '../../../../src/commands/analyze/input/unpack.ts'
+import { tarOf, zipOf } from '../archives.ts'
+import { run, type AnalyzeJson } from '../../../../testbed/exporter/analyze.ts'
+
+const lost =
+  '[2026-11-22 17:31:33,166] INFO [Controller id=3] Broker failure callback for 1 (kafka.controller.KafkaController)\n'
+const zip = zipOf({ 'server.log': lost })
+
+/** The pre-POSIX format has no `ustar` magic. */
+async function oldTar(): Promise<Buffer> {
+  const tar = await tarOf({ 'server.log': lost })
+  tar.fill(0, 257, 265).fill(' ', 148, 156)
+  const checksum = tar.subarray(0, 512).reduce((sum, byte) => sum + byte, 0)
+  tar.write(`${checksum.toString(8).padStart(6, '0')}\0`, 148)
+  return tar
+}
+
+describe('an archive on standard input', () => {
+  it.each<[name: string, build: () => Buffer | Promise<Buffer>, file: string]>([
+    ['zip', () => zip, '-/server.log'],
+    ['zip in zip', () => zipOf({ 'logs.zip': zip }), '-/logs.zip/server.log'],
+    ['zip in gzip', () => gzipSync(zip), '-/server.log'],
+    ['zip in tar.gz', async () => gzipSync(await tarOf({ 'logs.zip': zip })), '-/logs.zip/server.log'],
+    ['tar in zip', async () => zipOf({ 'logs.tar': await tarOf({ 'a.log': lost }) }), '-/logs.tar/a.log'],
+    ['tar of the old format', oldTar, '-/server.log'],
+  ])('is read: %s', async (_, build, file) => {
+    const { code, out } = await run(['--format=json', '-'], await build())
+    const { files, incidents, incomplete } = JSON.parse(out) as AnalyzeJson
+    expect([code, files.map((one) => one.file), incidents.length, incomplete]).toEqual([0, [file], 1, null])
+  })
+
+  it.each([
+    ['526172211a0700', 'unrar x'],
+    ['04224d1864', 'lz4 -d'],
+    ['1f9d90', 'uncompress'],
+  ])('that begins with %s is refused with the command %s', async (head, tool) => {
+    const { code, err } = await run(['-'], Buffer.from(head, 'hex'))
+    expect([code, err]).toEqual([1, expect.stringContaining(`extract the file first (${tool})`)])
+  })
+
+  it('is refused if it is nested too deeply', async () => {
+    let bytes = Buffer.from(lost)
+    for (let level = 0; level < 9; level++) bytes = gzipSync(bytes)
+    const { code, err } = await run(['-'], bytes)
+    expect([code, err]).toEqual([1, expect.stringContaining('nested more than 8 levels')])
+  })
+
+  it('is not decompressed beyond the limit', async () => {
+    const bomb = gzipSync(gzipSync(Buffer.alloc(4_000_000)))
+    const read = async (): Promise<number> => {
+      let length = 0
+      const work = { read: () => undefined, failed: () => undefined, skipped: () => undefined }
+      for await (const { bytes } of unpack('-', Readable.from([bomb]), work, 1_000_000)) {
+        for await (const some of bytes) length += some.length
+      }
+      return length
+    }
+    await expect(read()).rejects.toThrow('it decompresses to more than')
+  })
+})
+
+it('the size of a small log is reported', async () => {
+  const { out } = await run(['--format=json', '-'], lost)
+  expect((JSON.parse(out) as AnalyzeJson).files.map(({ bytes }) => bytes)).toEqual([lost.length])
+})
+
+it('decompresses zstd in steps, so that a highly compressed file is never held in memory at once', async () => {
+  /** A block that repeats one byte 128 KiB times. */
+  const block = Buffer.from('0200100a', 'hex')
+  const reserved = Buffer.from('06000000', 'hex')
+  const bytes = Buffer.concat([Buffer.from('28b52ffd0038', 'hex'), ...Array<Buffer>(300).fill(block), reserved])
+  const work = { read: (): void => undefined, failed: (): void => undefined, skipped: (): void => undefined }
+  let length = 0
+  const readAll = async (): Promise<void> => {
+    for await (const file of unpack('-', Readable.from([bytes]), work)) {
+      for await (const some of file.bytes) length += some.length
+    }
+  }
+  // The first blocks must be yielded before the damaged last block is reached.
+  await expect(readAll()).rejects.toThrow()
+  expect(length).toBeGreaterThan(0)
+})

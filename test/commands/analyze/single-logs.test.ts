@@ -1,0 +1,170 @@
+import { describe, expect, it } from 'vitest'
+import { analyzeInput, run } from '../../../testbed/exporter/analyze.ts'
+import { join } from 'node:path'
+
+// Users often have only one log, or a part of one.
+
+const titles = async (text: string): Promise<string[]> => (await analyzeInput(text)).incidents.map(({ title }) => title)
+
+const line = (second: number, text: string, logger = 'kafka.server.KafkaServer'): string =>
+  `[2026-11-22 17:25:${String(second).padStart(2, '0')},000] ${text} (${logger})`
+const started = line(1, 'INFO [KafkaServer id=2] started')
+const allFailed = line(5, 'ERROR Shutdown broker because all log dirs in /data have failed', 'kafka.log.LogManager')
+const fatal = 'ERROR Fatal error during KafkaServer startup. Prepare to shutdown'
+
+describe('a process that logs a fatal error', () => {
+  it.each<[name: string, text: string, title: string]>([
+    ['all log directories failed', `${started}\n${allFailed}`, 'Broker 2 exited: all log directories are offline'],
+    [
+      'its disk is full',
+      `${started}
+${line(4, 'ERROR Error while writing to checkpoint file /data/recovery-point-offset-checkpoint', 'kafka.server.LogDirFailureChannel')}
+java.io.IOException: No space left on device
+${allFailed}`,
+      'Broker 2 exited: disk full (/data/recovery-point-offset-checkpoint)',
+    ],
+    [
+      "ZooKeeper's ACLs reject it, and no line has its id",
+      `${line(1, fatal)}
+org.apache.zookeeper.KeeperException$NoAuthException: KeeperErrorCode = NoAuth for /brokers/ids
+${line(2, 'INFO Session: 0x101a73e679c000a closed', 'org.apache.zookeeper.ZooKeeper')}`,
+      'An unidentified broker failed to start: not authorized in ZooKeeper',
+    ],
+    [
+      'only one line is available',
+      line(1, 'ERROR Exiting Kafka due to fatal exception during startup.', 'kafka.Kafka$'),
+      'An unidentified broker failed to start',
+    ],
+    [
+      'the JVM terminates it, in lines without a timestamp',
+      `${started}
+java.lang.OutOfMemoryError: Java heap space
+Terminating due to java.lang.OutOfMemoryError: Java heap space
+${line(39, 'INFO starting')}
+${line(40, 'INFO [KafkaServer id=2] started')}`,
+      'Broker 2 exited: out of memory',
+    ],
+    [
+      'the JVM fails to start, next to another container',
+      `zookeeper_1  | 2018-07-17 03:51:34,565 [myid:] - INFO  [main:NIOServerCnxnFactory@89] - binding to port 0.0.0.0/0.0.0.0:2181
+kafka_1      | # There is insufficient memory for the Java Runtime Environment to continue.`,
+      'An unidentified broker failed to start: out of memory',
+    ],
+  ])('%s', async (_, text, title) => {
+    expect(await titles(text)).toEqual([title])
+  })
+
+  it('is no maintenance if it stopped cleanly before', async () => {
+    const text = `${started}
+${line(10, 'INFO [KafkaServer id=2] shutting down')}
+${line(11, 'INFO [KafkaServer id=2] shut down completed')}
+${line(20, 'INFO starting')}
+${line(21, fatal)}
+java.lang.IllegalArgumentException: Value not specified for key 'hunter2' in JAAS config`
+    expect(await titles(text)).toEqual([
+      "Broker 2 stopped cleanly, then failed to start: Value not specified for key '[hidden]' in JAAS config",
+    ])
+    expect(JSON.stringify(await analyzeInput(text))).not.toMatch(/hunter2|maintenance/)
+  })
+
+  it('is not lost if it survives an OutOfMemoryError', async () => {
+    const thread =
+      'Exception: java.lang.OutOfMemoryError thrown from the UncaughtExceptionHandler in thread "network-0"'
+    const { incidents, verdict } = await analyzeInput(`${started}\n${thread}\n${line(50, 'INFO [KafkaServer id=2] x')}`)
+    expect(incidents).toEqual([])
+    expect(verdict).toBe('Broker 2: out of memory; these logs show no loss of a node')
+  })
+})
+
+describe('the log of an application', () => {
+  const client = (second: number, node: number): string =>
+    `2024-01-25T15:08:${second}.499Z WARN 1792 --- [ad | producer-1] o.a.k.c.NetworkClient : [Producer clientId=producer-1] Connection to node ${node} (localhost/127.0.0.1:54760) could not be established. Broker may not be available.`
+  it('yields no loss of a broker', async () => {
+    const text = Array.from({ length: 20 }, (_, i) => client(20 + i, i % 2 === 0 ? 0 : -1)).join('\n')
+    const { incidents, verdict, files } = await analyzeInput(`${text}\njava.lang.OutOfMemoryError: Java heap space`)
+    expect(incidents).toEqual([])
+    expect(verdict).toBe('No loss of a node found in the log of a client, which could not reach broker 0')
+    expect(files[0]?.roles).toEqual(['client'])
+  })
+})
+
+describe('sessions of clients', () => {
+  const server = 'org.apache.zookeeper.server.ZooKeeperServer'
+  const closed = line(10, 'INFO Processed session termination for sessionid: 0x153d09409ca0002', server)
+  const expired = (ms: number): string =>
+    line(34, `INFO Expiring session 0x153d09409ca0001, timeout of ${ms}ms exceeded`, server)
+  it('are separate incidents if one was closed and one expired', async () => {
+    expect(await titles(`${closed}\n${expired(30_000)}`)).toEqual([
+      'Session 0x153d09409ca0002 was closed by its owner',
+      'Session 0x153d09409ca0001 expired (owner unknown)',
+    ])
+  })
+  it('are ignored if they belong to an exporter', async () => {
+    expect(await titles(expired(9_001))).toEqual([])
+  })
+})
+
+describe('a topic that is deleted', () => {
+  const offline =
+    'INFO [Controller id=0 epoch=1] Partition orders-0 state changed to (Leader:-1,ISR:0,LeaderEpoch:1,ControllerEpoch:1) after removing replica 0 from the ISR as part of transition to OfflineReplica'
+  const deleted = 'INFO [Topic Deletion Manager 0] Deletion of topic orders successfully completed'
+  it('is not reported as offline', async () => {
+    const lost = line(5, offline, 'state.change.logger')
+    expect((await analyzeInput(lost)).leaderless).toHaveLength(1)
+    expect(
+      (await analyzeInput(`${lost}\n${line(6, deleted, 'kafka.controller.TopicDeletionManager')}`)).leaderless,
+    ).toEqual([])
+  })
+})
+
+describe('a log that ZooKeeper and a broker write together', () => {
+  it('does not report their staggered start as a loss', async () => {
+    const { out } = await run(['--time-zone=UTC', join(import.meta.dirname, '../../fixtures/logs/one-file')])
+    expect(out).toContain('  1. 05:50:04.661  Broker 0 was stopped cleanly\n')
+    expect(out).not.toContain('crashed')
+  })
+})
+
+describe('a broker that was stopped twice', () => {
+  it('has two incidents, even if no log shows the start in between', async () => {
+    const stop = (day: number): string =>
+      [
+        'Terminating process due to signal SIGTERM',
+        '[KafkaServer id=2] shutting down',
+        '[KafkaServer id=2] shut down completed',
+      ]
+        .map((text, i) => `[2026-11-${day} 10:00:0${i},000] INFO ${text} (kafka.server.KafkaServer)`)
+        .join('\n')
+    const { incidents } = await analyzeInput(`${stop(10)}\n${stop(28)}`)
+    expect(incidents.map(({ title, figures }) => [title, figures])).toEqual([
+      ['Broker 2 was stopped cleanly', {}],
+      ['Broker 2 was stopped cleanly', {}],
+    ])
+  })
+})
+
+it('claims no wait for a former leader if only its own log shows the handover', async () => {
+  const change = (second: number, text: string) => line(second, `INFO [Broker id=3] ${text}`, 'state.change.logger')
+  const server = (second: number, text: string) =>
+    line(second, `INFO [BrokerServer id=3] ${text}`, 'kafka.server.BrokerServer')
+  const log = [
+    change(
+      4,
+      'Leader orders-2 with topic id Some(diE0ihC-Q7Gm4rppOaNOZA) starts at leader epoch 0 from offset 0 with partition epoch 0, high watermark 0, ISR [3,1,2], adding replicas [] and removing replicas [] . Previous leader None and previous leader epoch was -1.',
+    ),
+    server(20, 'shutting down'),
+    change(
+      20,
+      'Follower orders-2 starts at leader epoch 1 from offset 13 with partition epoch 1 and high watermark 12. Current leader is 1. Previous leader Some(1) and previous leader epoch was 1.',
+    ),
+    server(23, 'shut down completed'),
+    server(34, 'Starting broker'),
+    line(
+      40,
+      'ERROR Encountered fatal fault: Error starting LogManager',
+      'org.apache.kafka.server.fault.ProcessTerminatingFaultHandler',
+    ),
+  ]
+  const { incidentReports } = await analyzeInput(log.join('\n'))
+  expect(incidentReports.map(({ topics }) => topics)).toEqual([[]])
+})

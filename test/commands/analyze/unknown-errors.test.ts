@@ -1,0 +1,87 @@
+import { describe, expect, it } from 'vitest'
+import { formats } from '../../../src/commands/analyze/options.ts'
+import { analyzeInput, run } from '../../../testbed/exporter/analyze.ts'
+
+const line = (message: string, level = 'ERROR', time = '10:00:00'): string =>
+  `[2026-11-22 ${time},000] ${level} ${message} (org.apache.kafka.controller.QuorumController)\n`
+const heartbeat = (id: number): string =>
+  `[QuorumController id=1] processExpiredBrokerHeartbeat: controller event queue overloaded. Timed out heartbeat from broker ${id}.`
+const append = line('[ReplicaManager broker=1] Error processing append operation on partition a-0')
+
+describe('an error that no rule knows', () => {
+  it.each(formats)('is shown in %s, and is never "no loss"', async (format) => {
+    const { out, code } = await run([`--format=${format}`, '-'], line(heartbeat(3)))
+    expect(out).toContain('Timed out heartbeat from broker 3')
+    expect(out).not.toMatch(/no loss/i)
+    expect(code).toBe(0)
+  })
+  it.each([
+    [
+      'with its exception',
+      `${line('It broke')}java.io.IOException: why\n\tat a.B(B.java:1)\n`,
+      'It broke: java.io.IOException: why',
+    ],
+    ['if only its exception is unknown', `${append}java.lang.IllegalStateException: why\n`, 'IllegalStateException'],
+    [
+      'in JSON',
+      '{"@timestamp":"2026-11-22T10:00:00Z","level":"ERROR","logger_name":"kafka.log.LogCleaner","message":"It broke"}\n',
+      'It broke',
+    ],
+    ["in ZooKeeper's layout", '2026-11-22 10:00:00,000 [myid:1] - ERROR [main:Util@214] - It broke\n', 'It broke'],
+    ['behind a prefix', `kafka-1  | ${line('It broke', 'FATAL')}`, 'It broke'],
+  ])('is found %s', async (_, log, text) => {
+    const { groups } = (await analyzeInput(log)).unrecognizedErrors
+    expect(groups.map((group) => group.text)).toEqual([expect.stringContaining(text)])
+  })
+  it('is grouped with those that differ only in numbers', async () => {
+    const { unrecognizedErrors } = await analyzeInput(line(heartbeat(3)) + line(heartbeat(12), 'ERROR', '10:05:00'))
+    expect(unrecognizedErrors.groups).toMatchObject([{ lines: 2, until: '2026-11-22T10:05:00.000Z' }])
+  })
+  it('is counted beyond the limits, which never hide FATAL', async () => {
+    const word = (index: number): string => String(index).replace(/\d/g, (digit) => 'abcdefghij'.charAt(Number(digit)))
+    const many = Array.from({ length: 5_100 }, (_, index) => line(`Kind ${word(index)}`)).join('')
+    const { lines, groups } = (await analyzeInput(many + line('The last', 'FATAL'))).unrecognizedErrors
+    expect([lines, groups.length, groups[0]?.text]).toEqual([5_101, 20, 'The last'])
+  })
+  it('does not count outside the requested range', async () => {
+    const log = line('It broke') + line('All is well', 'INFO', '11:00:00') + line('It broke', 'ERROR', '12:00:00')
+    const { out } = await run(['--from=2026-11-22T10:30', '--to=2026-11-22T11:30', '-'], log)
+    expect(out).toContain('NO LOSS OF A NODE')
+  })
+  it('stays text in HTML', async () => {
+    const { out } = await run(['--format=html', '-'], line('<img src=x>'))
+    expect(out).toContain('&lt;img')
+    expect(out).not.toContain('<img')
+  })
+  it.each([
+    'Cannot load PlainLoginModule required username="a" password="two words hunter2";',
+    'Cannot load PlainLoginModule required user_alice="hunter2";',
+    "Rejected AlterableConfig(name='ssl.key.password', value='hunter2')",
+    'Invalid value hunter2 for configuration ssl.keystore.password',
+    "Value not specified for key 'hunter2' in JAAS config",
+    'Cannot reach https://alice:hunter2@registry.example/',
+    'The request with Bearer hunter2 failed',
+    'The response was {"access_token":"hunter2"}',
+    'Error when handling request: api=ALTER_CONFIGS, body={name=ssl.key.password,value=hunter2}',
+    'Cannot send SaslAuthenticateResponseData(errorCode=0, authBytes=hunter2)',
+    'Cannot renew with hmac=hunter2',
+    'Bad option -Dzookeeper.DigestAuthenticationProvider.superDigest=super:hunter2',
+    'Cannot handle SaslAuthenticateRequestData(authBytes=hunter2)',
+  ])('is shown without the secret in: %s', async (message) => {
+    const report = await analyzeInput(`${line(message)}java.io.IOException: ${message}\n`)
+    expect(report.unrecognizedErrors.lines).toBe(1)
+    expect(JSON.stringify(report)).not.toContain('hunter2')
+  })
+})
+
+it.each([
+  ['a warning', line('Something odd', 'WARN')],
+  ['the word in a message', line('The ERROR rate is 0', 'INFO')],
+  ['a retry after a leader change', `${append}org.apache.kafka.common.errors.OutOfOrderSequenceException: x\n`],
+  [
+    'a request to a standby controller',
+    `${line('Unexpected error handling request x')}org.apache.kafka.common.errors.NotControllerException: x\n`,
+  ],
+])('stays calm about %s', async (_, log) => {
+  expect((await analyzeInput(log)).verdict).toBe('No loss of a node found in these logs')
+})

@@ -1,0 +1,71 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { growHeapAsNeeded, startWithSmallHeap } from '../../../src/commands/cli/heap.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+/** Returns a function that reads the growth rates of the young and the old generation ten seconds later. */
+function start({ nodeMajor = 24, nodeFlags = '', isFleet = false, mebibytes = (): number => 110 }) {
+  const flags = new Map<string | undefined, number>()
+  const runtime = {
+    nodeMajor,
+    hasMaglev: false,
+    nodeFlags,
+    rssBytes: () => mebibytes() * 2 ** 20,
+    setFlag: (flag: string) => void flags.set(flag.split('=')[0], Number(flag.split('=')[1])),
+  }
+  startWithSmallHeap(runtime)
+  growHeapAsNeeded(isFleet, runtime)
+  return () => {
+    vi.advanceTimersByTime(10_000)
+    return [flags.get('--semi-space-growth-factor'), flags.get('--heap-growing-percent')]
+  }
+}
+
+it("keeps the heap small until the process is large, and then keeps V8's defaults", () => {
+  let size = 110
+  const rates = start({ mebibytes: () => size })
+  expect(rates()).toEqual([1, 20])
+  size = 200
+  expect(rates()).toEqual([2, 0])
+  size = 110
+  expect(rates()).toEqual([2, 0])
+})
+
+it("lets a fleet's young generation grow", () => {
+  expect(start({ isFleet: true })()).toEqual([2, 30])
+})
+
+it.each([
+  ['--max-semi-space-size=64', [undefined, 20]],
+  ['--max_semi_space_size=64', [undefined, 20]],
+  ['--heap-growing-percent=50', [1, undefined]],
+  ['--max-old-space-size=256', [1, 20]],
+])("does not override the user's %s", (nodeFlags, expected) => {
+  expect(start({ nodeFlags })()).toEqual(expected)
+})
+
+it('changes only the rates of a fleet before Node 24', () => {
+  expect(start({ nodeMajor: 22 })()).toEqual([undefined, undefined])
+  expect(start({ nodeMajor: 22, isFleet: true })()).toEqual([2, 30])
+})
+
+it.each([
+  ['', ['--no-maglev', '--maglev']],
+  ['--no-maglev', []],
+  ['--jitless', []],
+])('turns Maglev off while small, unless the user chose the compilers: "%s"', (nodeFlags, expected) => {
+  const flags: string[] = []
+  const setFlag = (flag: string) => void flags.push(flag)
+  const runtime = { nodeMajor: 24, hasMaglev: true, nodeFlags, rssBytes: () => 0, setFlag }
+  startWithSmallHeap(runtime)
+  growHeapAsNeeded(true, runtime)
+  expect(flags.filter((flag) => flag.includes('maglev'))).toEqual(expected)
+})
+
+it('stays small if the RSS cannot be read', () => {
+  const mebibytes = (): number => {
+    throw new Error('EMFILE')
+  }
+  expect(start({ mebibytes })()).toEqual([1, 20])
+})

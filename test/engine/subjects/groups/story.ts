@@ -1,0 +1,155 @@
+/** Plays polls of one consumer group through the store. A test changes the fields between polls. */
+import { defaultLimits, type GroupLimit } from '../../../../src/model/settings/group-limits.ts'
+import type { Group } from '../../../../src/model/facts/groups.ts'
+import { groupSection } from '../../../../src/outputs/state-file/groups-section.ts'
+import { isWithinLimits, lagBreaches, lossBreaches } from '../../../../src/engine/subjects/groups/breaches.ts'
+import { verdictOnGroup } from '../../../../src/engine/subjects/groups/states.ts'
+import { layoutOf } from '../../../../testbed/scenes/facts.ts'
+import { TestStore } from '../../../../testbed/scenes/state.ts'
+
+/** Each partition gets one record a second. `reads` is in records a second too. */
+export const partition = (topic = 'orders', committed = 10_000) => ({
+  topic,
+  start: 0,
+  end: 10_000,
+  committed,
+  reads: Infinity,
+})
+
+export class Story {
+  id = 'billing'
+  exists = true
+  /** The group's coordinator does not respond. */
+  hidden = false
+  group: Partial<Group> = {}
+  /** Sorted by topic. */
+  partitions = [partition(), partition()]
+  #exporter
+  readonly #entries: readonly GroupLimit[]
+
+  constructor(...entries: Partial<GroupLimit>[]) {
+    this.#entries = entries.map((entry, i) => ({ ...defaultLimits.byDefault, entry: i + 1, ...entry }))
+    this.#exporter = this.#start()
+  }
+
+  #start() {
+    const store = new TestStore()
+    const groupLimits = { ...defaultLimits, entries: this.#entries }
+    store.store.reconfigure({ bootstrapServers: [], brokerRetentionMs: 0, groupLimits })
+    const section = groupSection(store.store, () => store.now)
+    return { store, section }
+  }
+
+  restart(withStateFile: boolean): this {
+    const { section, store } = this.#exporter
+    const groups: unknown = JSON.parse(
+      JSON.stringify([...(section.write()?.parts['groups'] as Iterable<unknown>), { id: 7 }]),
+    )
+    this.#exporter = this.#start()
+    this.#exporter.store.setClock(store.now.wall - this.#exporter.store.now.wall)
+    if (withStateFile) this.#exporter.section.read({ groups }, store.now.wall)
+    return this
+  }
+
+  /** Changes the partitions with these indexes, or all of them. */
+  set(change: Partial<ReturnType<typeof partition>>, ...indexes: readonly number[]): this {
+    for (const [i, each] of this.partitions.entries())
+      if (indexes.length === 0 || indexes.includes(i)) Object.assign(each, change)
+    return this
+  }
+
+  with(fields: Partial<Pick<Story, 'id' | 'exists' | 'hidden' | 'group' | 'partitions'>>): this {
+    return Object.assign(this, fields)
+  }
+
+  stop(): this {
+    return this.with({ group: { members: 0, state: 'Empty' } }).set({ reads: 0 })
+  }
+
+  resume(): this {
+    return this.with({ group: {} }).set({ reads: Infinity })
+  }
+
+  run(seconds: number, interval = 15): this {
+    for (let passed = 0; passed < seconds; passed += interval) {
+      for (const each of this.partitions) {
+        each.end += interval
+        each.committed = Math.min(each.end, each.committed + Math.round(each.reads * interval))
+      }
+      this.#exporter.store.pass(1_000 * interval)
+      this.#poll()
+    }
+    return this
+  }
+
+  /** Polls while no records arrive. */
+  runQuietly(seconds: number): this {
+    for (let passed = 0; passed < seconds; passed += 15) {
+      this.#exporter.store.pass(15_000)
+      this.#poll()
+    }
+    return this
+  }
+
+  #poll(): void {
+    const { id, partitions } = this
+    const { store } = this.#exporter
+    const { mono } = store.now
+    const layout = layoutOf(
+      Object.fromEntries(
+        partitions.map(({ topic }) => [topic, partitions.filter((each) => each.topic === topic).map(() => ({}))]),
+      ),
+    )
+    const rows = partitions.filter(({ committed }) => this.exists && !this.hidden && !Number.isNaN(committed))
+    const column = (value: (row: (typeof rows)[number]) => number, of = rows) => Float64Array.from(of, value)
+    const knownIds = this.exists ? [id] : []
+    const ids = this.hidden ? [] : knownIds
+    const commits = {
+      layout: {
+        ids,
+        partitions: layout,
+        groupOf: new Int32Array(rows.length),
+        partitionOf: Int32Array.from(rows, (row) => partitions.indexOf(row)),
+      },
+      committed: column(({ committed }) => committed),
+      end: column(({ end }) => end),
+      start: column(({ start }) => start),
+      lag: column(({ end, committed }) => end - committed),
+      lost: column(({ start, committed }) => Math.max(0, start - committed)),
+      writtenAt: column(({ start, end, committed }) =>
+        end === committed ? NaN : mono - 1_000 * (end - Math.max(start, committed)),
+      ),
+      answeredBy: new Int32Array(rows.length),
+    }
+    const offsets = {
+      layout,
+      latest: column(({ end }) => end, partitions),
+      earliest: column(({ start }) => start, partitions),
+      observedAt: column(() => mono, partitions),
+      answeredBy: new Int32Array(partitions.length),
+    }
+    const group: Group = { id, type: 'classic', state: 'Stable', members: 1, coordinator: 1, ...this.group }
+    const groups = ids.map(() => group)
+    store.receives('offsets', offsets).receives('groups', { groups, commits, knownIds, deniedCount: 0, omitted: 0 })
+  }
+
+  get state() {
+    return this.#exporter.store.state
+  }
+
+  get verdict() {
+    return verdictOnGroup(this.state, this.id)
+  }
+
+  /** The diagnosis, and whether an alert for the lag begins, only lasts, or is over. */
+  get outcome(): string {
+    const [breach] = lagBreaches(this.state)
+    const withoutBreach = isWithinLimits(this.state, this.id) ? 'silent' : 'not known'
+    const alert = breach === undefined ? withoutBreach : breach.begins ? 'alerts' : 'lasts'
+    return `${this.verdict?.diagnosis.kind ?? 'deleted'}, ${alert}`
+  }
+
+  get loss() {
+    return lossBreaches(this.state).find(({ begins }) => begins)?.diagnosis
+  }
+}

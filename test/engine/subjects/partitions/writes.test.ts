@@ -1,0 +1,74 @@
+/** Whether a partition takes writes, as every output reads it, in stories of followers that do not answer the exporter. */
+import { describe, expect, it } from 'vitest'
+import { statusOf } from '../../../../src/answers/status/status.ts'
+import { writeStates } from '../../../../src/engine/subjects/partitions/health.ts'
+import { configs, down, liveness, topology, up } from '../../../../testbed/scenes/facts.ts'
+import { offsetsWith } from '../../../support/stalls.ts'
+import { TestStore } from '../../../../testbed/scenes/state.ts'
+
+const all = [1, 2, 3]
+
+/** One second. Broker 1 leads. By default Kafka lists the members of the ISR, and all brokers answer. */
+interface Second {
+  readonly isr: readonly number[]
+  readonly listed?: readonly number[]
+  readonly silent?: readonly number[]
+  readonly isStalled?: boolean
+}
+
+function played(seconds: readonly Second[], { kraft = false, hasOffsets = true, controllerId = 1 } = {}): TestStore {
+  const store = new TestStore().receives('configs', configs({ orders: 1, __transaction_state: 1 }))
+  for (const { isr, listed = isr, silent = [], isStalled = false } of [{ isr: all }, ...seconds]) {
+    const probe = (id: number) => (silent.includes(id) ? down() : up({ kraft, brokerIds: listed, controllerId }))
+    const partitions = [{ leader: 1, replicas: all, isr }]
+    store
+      .pass(1_000)
+      .receives('liveness', liveness({ 1: probe(1), 2: probe(2), 3: probe(3) }))
+      .receives(
+        'topology',
+        topology({ brokers: listed, topics: { __transaction_state: partitions, orders: partitions } }),
+      )
+    const looks = isStalled ? { 1: { logEnd: 151, highWatermark: 101 } } : {}
+    if (hasOffsets)
+      store.receives('offsets', offsetsWith(store.state.history.topology ?? topology(), store.now.mono, looks))
+  }
+  return store
+}
+
+const times = (count: number, second: Second): readonly Second[] => Array.from({ length: count }, () => second)
+const crashed: Second = { isr: all, silent: [3] }
+const dropped: Second = { isr: [1, 2], silent: [3] }
+const stalled: Second = { ...crashed, isStalled: true }
+
+describe('writes with acks=all, if a follower that does not answer', () => {
+  // prettier-ignore
+  it.each<[why: string, story: readonly Second[], writes: keyof typeof writeStates, blocking: number[], options?: object]>([
+    ['stays in the ISR', [crashed, crashed], 'waiting', [3]],
+    ['has left the ISR', [crashed, dropped], 'ok', []],
+    ['was added to the ISR again, so it fetches', [crashed, dropped, ...times(20, crashed)], 'ok', []],
+    ['was added again without losing its registration', [crashed, { ...dropped, listed: all }, crashed], 'ok', []],
+    ['returns together with another one', [{ isr: [1], silent: [2, 3] }, { isr: all, silent: [2, 3] }], 'ok', []],
+    ['may have joined just before it went down', [{ isr: [1, 2], listed: all }, crashed], 'waiting', [3]],
+    ['fetches, but a second one does not', [dropped, crashed, { isr: all, silent: [2, 3] }], 'waiting', [2]],
+    ['fetched, and then a partition stalls', [dropped, crashed, ...times(5, stalled)], 'waiting', [3]],
+    ['fetched some time ago, and a stall could not be seen', [dropped, ...times(4, crashed)], 'waiting', [3], { hasOffsets: false }],
+    ['fetched some time ago, and no controller could drop it', [dropped, ...times(40, crashed)], 'waiting', [3], { controllerId: -1 }],
+    ['has answered in between, and fails again', [dropped, crashed, { isr: all }, crashed], 'waiting', [3]],
+    ['has ended a stall in KRaft mode', [...times(5, stalled), crashed], 'ok', [], { kraft: true }],
+    ['seems to have ended a stall with ZooKeeper, where the ISR may have shrunk', [...times(5, stalled), crashed], 'waiting', [3]],
+  ])('%s', (_, story, writes, blocking, options) => {
+    const { health } = played(story, options).state.judgement
+    expect([...(health?.writes ?? [])]).toEqual([writeStates[writes], writeStates[writes]])
+    expect(health?.blockingFollowers).toEqual(blocking)
+    expect(health?.unreachableIsr).toBe(writes === 'ok' ? 0 : 2)
+  })
+})
+
+it.each([false, true])('a broker that is in the ISR before it answers is no outage (KRaft: %s)', (kraft) => {
+  const { state } = played([{ isr: [1, 2] }, ...times(10, dropped), crashed, crashed], { kraft })
+  expect(
+    statusOf(state, { version: '', changes: [] }).findings.filter(({ severity }) => severity === 'critical'),
+  ).toEqual([])
+  expect(state.conditions.find(({ condition }) => condition === 'unreachable_isr')?.holds).toBe(false)
+  expect(state.failovers.records.map(({ cost }) => cost.unwritableMs)).toEqual([0])
+})

@@ -1,0 +1,112 @@
+/** Keeps the tables of docs/metrics.md equal to the catalogue and the table of sources. */
+import { readFileSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import { catalogue } from '../../../src/outputs/metrics/catalogue.ts'
+import { fleetFamilies, reloadFamilies } from '../../../src/outputs/metrics/exporter.ts'
+import type { Family } from '../../../src/outputs/metrics/family.ts'
+import { factNames, sources, type FactName } from '../../../src/model/sources.ts'
+import { expectParts, pathOfPage, table } from '../../suites/docs/generated.ts'
+
+const ofCluster = catalogue({
+  wantsTopic: () => true,
+  offsetsMaxAgeMs: 1,
+  build: { version: '', revision: '', node: '' },
+})
+const ofProcess = [...reloadFamilies({ isSuccessful: true, succeededAt: 0 }), ...fleetFamilies(() => [])]
+const families = new Map([...ofCluster, ...ofProcess].map((family) => [family.name, family]))
+/** The rows of each table of families. A new family needs no more than its name in the first column. */
+const tables = /(?<=^\| family .*\n\| ---.*\n)(?:\|.*\n)+/gm
+const namesIn = (rows: string): string[] => [...rows.matchAll(/^\| `?(\w+)/gm)].map(([, name = '']) => name)
+
+/** Matches the sentence of a help text that says how to aggregate several exporters. The table shows it as a column. */
+const aggregationSentence = /\s*(?:Aggregate exporters with (\w+)\.|Do not aggregate exporters\.)/
+
+function row({ name, type, labels, help }: Family): string {
+  const [sentence = '', operator = '-'] = aggregationSentence.exec(help) ?? []
+  const meaning = help.replace(sentence, '').replaceAll('|', '\\|')
+  return `| \`${name}\`${type === 'histogram' ? ' (histogram)' : ''} | ${labels.join(', ')} | ${meaning} | ${operator} |`
+}
+
+/** `interval` replaces the pace of a source that decides in each poll which requests are due. */
+const sourceTexts: Readonly<Record<FactName, { polls: string; interval?: string; stale?: string }>> = {
+  liveness: { polls: 'half of the brokers and bootstrap servers in turn: Metadata without topics' },
+  topology: { polls: 'one broker for all topics; every broker while they disagree' },
+  offsets: {
+    polls: 'each leader: start offsets, log end offsets and high watermarks',
+    stale: ', or when the leader is down',
+  },
+  groups: {
+    polls: 'each coordinator for its groups, then leaders for end offsets',
+    stale: ', or when the coordinator or leader is down',
+  },
+  coordinators: { polls: 'a new group, transaction or share coordinator: whether it is still loading' },
+  transactions: { polls: 'each leader: last stable offsets, and the producers that block them' },
+  disks: {
+    polls:
+      'each broker: log directories; also at the first topology change after a calm minute, and for new offline replicas',
+  },
+  reassignments: { polls: 'the controller (KRaft: any broker): ongoing reassignments' },
+  replicas: {
+    polls:
+      'each broker: log end offsets, for partitions that are stalled or have an out-of-sync or unreachable replica, and a sample of others',
+  },
+  epochs: {
+    polls:
+      'leaders: OffsetForLeaderEpoch, only after an epoch change or a falling high watermark, and at start-up for out-of-sync replicas',
+    stale: '; stored high watermarks never',
+  },
+  configs: {
+    polls: 'one broker for topic configs, each broker for its own configs',
+    interval: '60 s, in a large cluster 300 s; unhealthy topics 15 s; under min ISR 2 s; new topics at once',
+  },
+  quorum: { polls: 'each `--kafka.controller`, or else one broker: the KRaft quorum' },
+  elr: { polls: 'one broker: eligible leader replicas of unhealthy partitions (KRaft 4.x)' },
+  certificates: {
+    polls: 'with TLS, each server: a handshake without a request',
+    interval: '60 s; 5 s around an expiry; at once when a server returns',
+  },
+  zookeeper: { polls: 'each server: `mntr`, or else `srvr`' },
+  sessions: {
+    polls: 'the leader: `dump`; each server: `cons`',
+    interval: '`dump` 10 s, `cons` 60 s; faster during changes',
+    stale: '; connections 75 s',
+  },
+  znodes: { polls: 'one server, in a read-only session: registrations and controller' },
+  logs: { polls: 'the followed log files', stale: '; counters never' },
+  canary: {
+    polls: 'each leader of `--canary.topic`: writes a record and reads it back',
+    interval: '`--canary.interval`',
+  },
+}
+
+function sourceRow(name: FactName): readonly string[] {
+  const { calmMs, alertMs, maxAgeMs } = sources[name].pace
+  const seconds = (ms: number): string => `${ms / 1_000} s`
+  const { polls, interval = [...new Set([calmMs, alertMs])].map(seconds).join(' / '), stale = '' } = sourceTexts[name]
+  return [`\`${name}\``, polls, interval, seconds(maxAgeMs) + stale]
+}
+
+it('the type of a family follows from its name, as docs/metrics.md says', () => {
+  for (const { name, type } of families.values()) {
+    expect(name.endsWith('_total') ? ['counter'] : ['gauge', 'histogram'], name).toContain(type)
+  }
+})
+
+it('docs/metrics.md has the type, labels and help text of every family', async () => {
+  const text = readFileSync(pathOfPage('metrics.md'), 'utf8')
+  const named = [...text.matchAll(tables)].flatMap(([rows]) => namesIn(rows))
+  expect([...named].sort()).toEqual([...families.keys()].sort())
+  const written = text.replaceAll(tables, (rows) =>
+    namesIn(rows)
+      .flatMap((name) => families.get(name) ?? [])
+      .map((family) => `${row(family)}\n`)
+      .join(''),
+  )
+  await expectParts(
+    'metrics.md',
+    {
+      sources: table(['source', 'polls', 'interval (calm / after a change)', 'stale after'], factNames.map(sourceRow)),
+    },
+    written,
+  )
+})

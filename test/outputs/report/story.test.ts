@@ -1,0 +1,79 @@
+/** How the page, the Markdown and the JSON present an incident's story. */
+import { expect, it } from 'vitest'
+import { markup } from '../../../src/model/text/html.ts'
+import { incidentHtml } from '../../../src/outputs/report/html.ts'
+import { incidentJson } from '../../../src/outputs/report/json.ts'
+import { incidentMarkdown } from '../../../src/outputs/report/markdown.ts'
+import { sentence } from '../../../src/outputs/report/sentence.ts'
+import { incidentListView } from '../../../src/outputs/web/pages/incidents.ts'
+import { brokerCount } from '../../../src/outputs/web/pages/overview/counts.ts'
+import { after, brokerEpisode, sampleNow as now, totalOutage } from '../../support/sample-incidents.ts'
+
+it('begins with the three sentences', () => {
+  const incident = totalOutage({ summary: { impact: 'One.', cause: 'Two.', end: 'Three.' } })
+  expect(incidentMarkdown(incident, now).split('\n\n')[1]).toBe('One. Two. Three.')
+  expect(incidentHtml(incident, now).toString()).toMatch(/<\/h1>\n<div[^>]*><p>One\.<\/p>\n<p>Two\.<\/p>\n<p>Three\./)
+})
+
+it('gives the sum of the periods as the impact, and not their span', () => {
+  const impactPeriods = [
+    { from: after(0), until: after(4) },
+    { from: after(69), until: after(72) },
+  ]
+  const incident = totalOutage({ impact: { from: after(0), until: after(72) }, impactPeriods })
+  expect(incidentJson(incident, now)).toMatchObject({ impactSeconds: 7, impact: { seconds: 72 } })
+  expect(incidentListView([incident], now).toString()).toContain('<b>7 s</b>')
+  expect(incidentMarkdown(incident, now)).not.toMatch(/[ (]72 s/)
+})
+
+it.each([
+  ['maintenance', 'maintenance'],
+  ['outage', 'critical'],
+] as const)('draws a pause in an incident of the kind %s as %s', (kind, state) => {
+  const segments = [{ from: after(5), until: after(8), state: 'critical', label: '3 partitions' }] as const
+  const incident = totalOutage({ kind, lanes: [{ kind: 'writes', name: 'writes', segments }] })
+  expect(incidentHtml(incident, now).toString()).toContain(`writes: 3 partitions (${state})`)
+})
+
+it('folds brief symptoms and advice away, and keeps them in the JSON', () => {
+  const incident = totalOutage({
+    advice: [{ at: after(5), text: 'Check the disk.', isBrief: true }],
+    servers: [brokerEpisode(7, 0, 15, { isBrief: true })],
+  })
+  const [open, folded] = incidentHtml(incident, now).toString().split('id="brief-')
+  for (const text of [open, incidentMarkdown(incident, now)]) expect(text).not.toMatch(/broker 7|Check the disk/i)
+  expect(folded).toMatch(/broker 7.*Check the disk/s)
+  expect(incidentJson(incident, now)).toMatchObject({ advice: [{ isBrief: true }], servers: [{ isBrief: true }] })
+})
+
+it.each([true, false])('says that the incident ended only once it is final (provisional: %s)', (isProvisional) => {
+  const incident = totalOutage({ isProvisional })
+  for (const text of [incidentHtml(incident, now).toString(), incidentMarkdown(incident, now)]) {
+    expect([text.includes('Provisional'), text.includes('The incident ended')]).toEqual([isProvisional, !isProvisional])
+  }
+})
+
+it.each([
+  ['outage', 'Outage', true],
+  ['failover', 'Routine failover', false],
+  ['failover_test', 'Failover test', false],
+  ['maintenance', 'Maintenance', false],
+] as const)('the list calls %s "%s" (red: %s)', (category, name, isRed) => {
+  const html = incidentListView([totalOutage({ category })], now).toString()
+  expect(html).toContain(`>${name}<`)
+  expect(html.includes('-critical')).toBe(isRed)
+})
+
+it('keeps a duration on one line', () => {
+  const html = markup`${sentence('2 servers for 3 min 31 s.')}`.toString()
+  expect(html).toBe('2 servers for <span class="nowrap">3 min 31 s</span>.')
+})
+
+it.each([
+  [1, 0, undefined, 'critical'],
+  [2, 0, 0, 'warning'],
+  [2, 0, -1, 'critical'],
+  [2, 1, -1, 'maintenance'],
+])('%i of 3 brokers answer, %i in maintenance, margin %s: %s', (up, planned, tolerated, level) => {
+  expect(brokerCount({ up, total: 3, planned, unknown: 0 }, tolerated).level).toBe(level)
+})

@@ -1,0 +1,94 @@
+import { expect, it } from 'vitest'
+import type { Incident } from '../../../src/model/records/incident.ts'
+import { outcomeOf } from '../../../src/outputs/report/history.ts'
+import {
+  chronologyOf,
+  figuresOf,
+  impactText,
+  lengthText,
+  openingOf,
+  statementsOf,
+  timesOf,
+} from '../../../src/outputs/report/summary.ts'
+import { utc } from '../../../src/outputs/report/time.ts'
+import * as sample from '../../support/sample-incidents.ts'
+
+const { after, sampleIncident, totalOutage, ongoingOutage, incidentFromLogs } = sample
+const now = after(180)
+const uncounted = totalOutage({ dataLoss: { state: 'lost', basis: '', records: undefined, topics: [] } })
+const foundBroken = sampleIncident({ until: after(90), isLowerBound: true })
+
+it.each<[string, Incident, string, string]>([
+  ['a gap makes it a lower bound', ongoingOutage(), 'clients affected', 'at least 3 min'],
+  ['no effect is only "seen"', sampleIncident(), 'clients affected', 'none seen'],
+  ['an outage without known topics', totalOutage({ topics: [] }), 'topics affected', 'not known'],
+  ['the cluster was not reachable', sampleIncident({ kind: 'unconfirmed' }), 'clients affected', 'not known'],
+  ['unlisted topics count', totalOutage({ moreTopics: 1_000 }), 'topics affected', '1,003'],
+  ['unknown groups are not zero', ongoingOutage(), 'groups stalled', 'not known'],
+  ['unknown loss is not zero', incidentFromLogs(), 'records lost', 'not known'],
+  ['a loss without a number is a loss', uncounted, 'records lost', 'some'],
+])('a figure: %s', (_, incident, name, text) => {
+  const figure = figuresOf(incident).find((candidate) => candidate.name === name)
+  expect(`${figure?.isLowerBound === true ? 'at least ' : ''}${figure?.value}`).toBe(text)
+})
+
+it('the head of a report has one duration, apart from those of its topics', () => {
+  const head = JSON.stringify([
+    openingOf(totalOutage()),
+    statementsOf(totalOutage(), now, utc),
+    figuresOf(totalOutage()),
+  ])
+  const withoutTopics = head.replaceAll(/partitions of [^,]+,/g, '')
+  expect(new Set(withoutTopics.match(/\d+ min(?: \d+ s)?|\d+ s\b/g))).toEqual(new Set(['4 min 6 s']))
+})
+
+it.each<[string, Incident, string]>([
+  ['the start was not seen', foundBroken, 'At least 90 s.'],
+  ['it is open', ongoingOutage(), '3 min so far.'],
+  ['logs that end early', { ...incidentFromLogs(), until: undefined }, 'At least 3 min.'],
+])('the whole incident: %s', (_, incident, text) => {
+  expect(timesOf(incident, now, utc)).toContainEqual({ name: 'Whole incident', text })
+})
+
+it.each<[string, Incident, string]>([
+  ['it goes on', ongoingOutage(), '3 min so far'],
+  ['the logs end', { ...incidentFromLogs(), until: undefined }, 'at least 3 min'],
+  ['it does not grow after the incident', sampleIncident(), 'not known'],
+])('a span without an end: %s', (_, incident, text) => {
+  expect(lengthText({ from: after(0), until: undefined }, incident, now)).toBe(text)
+})
+
+const interrupted = totalOutage({ gaps: [{ from: after(60), until: after(3_600) }], isLowerBound: true })
+
+it.each<[string, Incident, from: number, until: number, string]>([
+  ['all was observed', totalOutage(), 0, 90, '90 s'],
+  ['it was over before the gap', interrupted, 20, 50, '30 s'],
+  ['it lasted when the gap began', interrupted, 20, 60, 'at least 40 s'],
+  ['it ended at some time in the gap', interrupted, 20, 3_601, 'at least 40 s'],
+  ['it began at some time in the gap', interrupted, 3_601, 3_631, 'at least 30 s'],
+  ['none of it was seen', interrupted, 3_601, 3_601, 'not known'],
+  ['both ends were seen', interrupted, 20, 3_620, '1 h'],
+  ['it had begun before the exporter started', foundBroken, 0, 90, 'at least 90 s'],
+])('a finished span: %s', (_, incident, from, until, text) => {
+  expect(lengthText({ from: after(from), until: after(until) }, incident, now)).toBe(text)
+})
+
+it('does not call clients unaffected by an outage whose impact was not recorded', () => {
+  const incident = sampleIncident({ kind: 'outage' })
+  expect(impactText(incident)).toBe('not known')
+  expect(outcomeOf(incident)).toBe('Whether clients were affected is not known.')
+})
+
+it('qualifies "no effect" in the list if the start was not seen', () => {
+  expect(outcomeOf(foundBroken)).toBe('No effect on clients was seen. Partly not observed.')
+})
+
+it('orders the chronology by time, with a cause before its effect', () => {
+  expect(chronologyOf(ongoingOutage(), utc).map(({ offset, source }) => `${offset} ${source}`)).toEqual([
+    '+0 s broker 2',
+    '+0 s clients',
+    '+40 s alert',
+    '+60 s observation',
+    '+80 s observation',
+  ])
+})

@@ -1,0 +1,276 @@
+/** The routes and inhibitions of the shipped alertmanager.yaml, on the Alertmanager that is first on the PATH. */
+import { execFileSync, execSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { parse, stringify } from 'yaml'
+import { startAlertmanager } from '../../../testbed/monitoring/monitoring.ts'
+import { messageOf, openingsOf } from '../../../testbed/monitoring/transcripts/message.ts'
+import { redirected, startReceivers, type Receivers } from '../../../testbed/monitoring/transcripts/receivers.ts'
+import { maySkip, optionalTools } from '../../support/optional-tools.ts'
+import { alertmanagerFile } from './receivers.ts'
+import { printedRules, rules } from './rules.ts'
+
+type Labels = Readonly<Record<string, string>>
+
+interface Route {
+  readonly group_interval?: string
+  readonly repeat_interval?: string
+  readonly routes?: readonly Route[]
+}
+
+interface File {
+  readonly route: Route
+  readonly inhibit_rules: readonly Record<'source_matchers' | 'target_matchers' | 'equal', readonly string[]>[]
+  readonly receivers: readonly { readonly name: string }[]
+}
+
+const fileFor = (...flags: readonly string[]) => parse(printedRules('--format=alertmanager', ...flags)) as File
+const shipped = fileFor()
+const ours = shipped.route.routes?.[0]
+
+const manual = readFileSync(new URL('../../../docs/alerts.md', import.meta.url), 'utf8')
+
+const namesIn = (matchers: readonly string[]): readonly string[] =>
+  matchers.flatMap((matcher) => /^alertname=~?"(.+)"$/.exec(matcher)?.[1]?.split('|') ?? [])
+const pairs = shipped.inhibit_rules.flatMap(({ source_matchers, target_matchers }) =>
+  namesIn(source_matchers).flatMap((cause) => namesIn(target_matchers).map((consequence) => [cause, consequence])),
+)
+const urgent = ['KafkaHaClusterUnreachable', 'KafkaQuorumLost', 'KafkaPartitionsLeaderless']
+
+it('the file is the same for the plain and the full rules, and for any severities', () => {
+  expect(fileFor('--plain', '--severity=KafkaBrokerDown=critical')).toEqual(shipped)
+})
+
+it('critical alerts are repeated every 4 hours, and warnings every 12', () => {
+  expect(ours?.repeat_interval).toBe('12h')
+  expect(JSON.stringify(ours?.routes).match(/"repeat_interval":"\w+"/g)).toEqual(['"repeat_interval":"4h"'])
+})
+
+it.each([
+  ['5s', '80s'],
+  ['30s', '105s'],
+  ['60s', '135s'],
+])("with an interval of %s, the shared incident waits %s, which outlasts Prometheus' resends", (interval, wait) => {
+  const [route] = fileFor(`--interval=${interval}`).route.routes ?? []
+  expect([route?.group_interval, route?.routes?.[1]?.routes?.[0]?.group_interval]).toEqual(['135s', wait])
+})
+
+describe.skipIf(maySkip && optionalTools.amtool.isMissing)('amtool', () => {
+  function receiversOf(file: object, alerts: readonly string[]): readonly string[] {
+    const directory = mkdtempSync(join(tmpdir(), 'amtool-'))
+    onTestFinished(() => rmSync(directory, { recursive: true }))
+    const path = join(directory, 'alertmanager.yaml')
+    writeFileSync(path, stringify(file))
+    const command = ['config', 'routes', 'test', `--config.file=${path}`]
+    return alerts.map((labels) =>
+      execFileSync('amtool', [...command, ...labels.split(' ')], { encoding: 'utf8', stdio: 'pipe' }).trim(),
+    )
+  }
+  const own = 'alertname=KafkaBrokerDown component=kafka'
+
+  it('accepts the file', () => {
+    expect(execFileSync('amtool', ['check-config', alertmanagerFile], { encoding: 'utf8' })).toContain('SUCCESS')
+  })
+
+  it("routes the user's other alerts by their severity", () => {
+    const alerts = ['critical', 'warning'].map((severity) => `alertname=DiskFull severity=${severity}`)
+    expect(receiversOf(shipped, alerts)).toEqual(['page', 'chat'])
+  })
+
+  it("in a shared file, the first route takes only the exporter's alerts", () => {
+    const shared = {
+      route: { receiver: 'default', routes: [ours, { matchers: ['severity="critical"'], receiver: 'ops' }] },
+      inhibit_rules: shipped.inhibit_rules,
+      receivers: [{ name: 'default' }, { name: 'ops' }, ...shipped.receivers],
+    }
+    const others = ['alertname=DiskFull component=kafka', 'alertname=KafkaRunningOutOfSpace']
+    const alerts = [own, ...others].flatMap((labels) => [`${labels} severity=critical`, `${labels} severity=warning`])
+    expect(receiversOf(shared, alerts)).toEqual(['page', 'chat', 'ops', 'default', 'ops', 'default'])
+  })
+
+  it("the manual's route takes a team's alerts, and no others", () => {
+    const [route] = parse(/```yaml\n(- matchers:.*?)```/s.exec(manual)?.[1] ?? '') as Route[]
+    const file = {
+      route: { ...shipped.route, routes: [route, ours] },
+      receivers: [...shipped.receivers, { name: 'payments' }],
+    }
+    const alerts = ['payments', 'search'].flatMap((team) =>
+      ['critical', 'warning'].map((severity) => `${own} consumergroup=g team=${team} severity=${severity}`),
+    )
+    expect(receiversOf(file, alerts)).toEqual(['payments', 'payments', 'page', 'chat'])
+  })
+})
+
+/** Only the waits differ from the shipped file. */
+function hurried({ routes, group_interval: interval, ...route }: Route): object {
+  return { ...route, group_wait: '300ms', ...(interval && { group_interval: '1s' }), routes: routes?.map(hurried) }
+}
+
+describe.skipIf(maySkip && optionalTools.Alertmanager.isMissing).each([
+  ['the default labels', shipped, 'job'],
+  ['--cluster-labels=region', fileFor('--cluster-labels=region'), 'region'],
+])('a real Alertmanager, with %s', (_, file, siteLabel) => {
+  const directory = mkdtempSync(join(tmpdir(), 'alertmanager-'))
+  let receivers: Receivers
+  let alertmanager: Awaited<ReturnType<typeof startAlertmanager>>
+  let clusters = 0
+
+  beforeAll(async () => {
+    receivers = await startReceivers()
+    const routing = stringify({
+      ...file,
+      route: hurried(file.route),
+      receivers: file.receivers.map((receiver) => redirected(receiver, receivers.url)),
+    })
+    alertmanager = await startAlertmanager({ directory, routing })
+  })
+
+  afterAll(async () => {
+    await alertmanager?.stop()
+    receivers.stop()
+    rmSync(directory, { recursive: true, force: true })
+  })
+
+  /** Each test has a cluster of its own. An alert is its name, followed by its further labels. */
+  function cluster(common: Labels = { [siteLabel]: 'a' }, texts: Labels = {}) {
+    const name = `cluster-${clusters++}`
+    const startsAt = new Date(Date.now() - 1).toISOString()
+    async function post(alerts: readonly string[], endsInMs: number): Promise<void> {
+      const body = alerts.map((text) => {
+        const [alertname = '', ...more] = text.split(' ')
+        const { labels, annotations } = rules.find(({ alert }) => alert === alertname) ?? expect.fail(alertname)
+        const own = Object.fromEntries(more.map((pair) => pair.split('=') as [string, string]))
+        return {
+          labels: { ...common, kafka_cluster: name, alertname, ...labels, ...own },
+          annotations: { summary: annotations['summary'], problem: `${text}.`, ...texts },
+          startsAt,
+          endsAt: new Date(Date.now() + endsInMs).toISOString(),
+        }
+      })
+      const response = await fetch(`http://${alertmanager?.address}/api/v2/alerts`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify(body),
+        signal: AbortSignal.timeout(60_000),
+      })
+      expect(response.status).toBe(200)
+    }
+    const messages = () =>
+      receivers.received
+        .map(messageOf)
+        .filter(({ firing, resolved }) => [...firing, ...resolved][0]?.['kafka_cluster'] === name)
+    const namesOf = (alerts: readonly Labels[]) => alerts.map(({ alertname = '' }) => alertname).sort()
+    return {
+      name,
+      messages,
+      fire: (...alerts: readonly string[]) => post(alerts, 3_600_000),
+      end: (...alerts: readonly string[]) => post(alerts, 0),
+      /** The alerts with which each incident at the pager was opened. */
+      incidents: () => openingsOf(messages()).map(({ firing }) => namesOf(firing).join(' ')),
+      /** The alerts that each notification lists as firing. */
+      notified: () => messages().map(({ firing }) => namesOf(firing).join(' ')),
+    }
+  }
+
+  it.concurrent.for(
+    urgent.flatMap((name) => [{}, { job: 'kafka', region: 'a' }].map((labels) => [name, labels] as const)),
+  )(
+    '%s with the labels %j opens its own incident during another, and closes it',
+    async ([name, labels], { expect }) => {
+      const { fire, end, incidents, notified } = cluster(labels)
+      await fire('KafkaPartitionsUnderMinIsr')
+      await expect.poll(incidents).toHaveLength(1)
+      await fire(name)
+      await expect.poll(incidents).toEqual(['KafkaPartitionsUnderMinIsr', name])
+      await end(name)
+      await expect.poll(notified).toEqual(['KafkaPartitionsUnderMinIsr', name, ''])
+    },
+  )
+
+  // A cause and a consequence in different notification groups, and then in the same.
+  it.concurrent.for([
+    ['KafkaRecordsTruncated', 'KafkaCanaryRecordsLost'],
+    ['KafkaQuorumLost', 'KafkaControllerUnableToAct'],
+    ['KafkaHaClusterUnreachable', 'KafkaBrokerDown'],
+    ['KafkaBrokerDown severity=critical', 'KafkaNoBrokerFailureMargin'],
+    ['KafkaBrokerDown', 'KafkaNoBrokerFailureMargin severity=critical'],
+    ['KafkaBrokerDown severity=critical', 'KafkaNoBrokerFailureMargin severity=critical'],
+    ...pairs,
+  ])('after %s, %s notifies again when it returns', async ([cause = '', consequence = ''], { expect }) => {
+    const { fire, end, notified, messages } = cluster()
+    const [causeName, name] = [cause, consequence].map((alert) => alert.split(' ')[0] ?? '')
+    await fire(consequence)
+    await expect.poll(notified).toEqual([name])
+    await fire(cause)
+    await expect.poll(notified).toEqual([name, causeName])
+    await end(consequence)
+    // Lets the group flush while the cause still fires. No notification would show that.
+    await new Promise((resolve) => setTimeout(resolve, 2_500))
+    await end(cause)
+    await expect
+      .poll(() => messages().some(({ resolved }) => resolved.some(({ alertname }) => alertname === causeName)))
+      .toBe(true)
+    await fire(consequence)
+    await expect.poll(() => notified().filter((firing) => firing === name)).toHaveLength(2)
+  })
+
+  it.concurrent(
+    "a cluster's other critical alerts share an incident, except for data loss, groups and the monitoring",
+    async ({ expect }) => {
+      const { fire, incidents } = cluster()
+      const shared = ['KafkaAcksAllWritesStalled', 'KafkaControllerUnableToAct', 'KafkaPartitionsUnderMinIsr']
+      const alone = ['KafkaCanaryRecordsLost', 'KafkaHaBlind', 'KafkaHaNoExporter', 'KafkaRecordsTruncated']
+      const groups = ['a', 'b'].map((id) => `KafkaConsumerGroupBehind severity=critical consumergroup=${id}`)
+      await fire('KafkaNextStepsChanged', 'KafkaOutageWorsened', ...shared, ...alone, ...groups)
+      const expected = [shared.join(' '), ...alone, 'KafkaConsumerGroupBehind', 'KafkaConsumerGroupBehind']
+      await expect.poll(() => incidents().sort()).toEqual(expected.sort())
+    },
+  )
+
+  it.concurrent('a cause mutes its consequences only in its own cluster, and on its own broker', async ({ expect }) => {
+    const [first, second] = [cluster(), cluster()]
+    const muted = ['KafkaBrokerDown broker=3', 'KafkaPartitionsUnderReplicated broker=1', 'KafkaNoBrokerFailureMargin']
+    await first.fire('KafkaBrokerDegraded broker=3', 'KafkaBrokerDown broker=4', 'KafkaNextStepsChanged', ...muted)
+    await second.fire('KafkaNoBrokerFailureMargin')
+    await expect.poll(second.notified).toEqual(['KafkaNoBrokerFailureMargin'])
+    await expect
+      .poll(() => first.messages().at(-1)?.text)
+      .toBe(`${first.name}: warning\nKafkaBrokerDegraded broker=3.\nKafkaBrokerDown broker=4.`)
+  })
+
+  it("the manual's silence covers one broker and its consequences", async () => {
+    const { name, fire, notified, messages } = cluster()
+    const command = /^amtool .*--comment=maintenance \\\n.*/m.exec(manual)?.[0] ?? 'false'
+    execSync(command.replace('URL', `http://${alertmanager?.address}`).replace('shop', name), { stdio: 'pipe' })
+    await fire('KafkaNoBrokerFailureMargin', 'KafkaQuorumNoFailureMargin', 'KafkaPartitionsUnderMinIsr')
+    await expect.poll(notified).toEqual(['KafkaPartitionsUnderMinIsr'])
+    await fire('KafkaBrokerDown broker=2', 'KafkaBrokerDown broker=12')
+    await expect.poll(notified).toEqual(['KafkaPartitionsUnderMinIsr', 'KafkaBrokerDown'])
+    expect(messages()[1]?.firing).toMatchObject([{ broker: '12' }])
+  })
+
+  it.concurrent.for(['KafkaBrokerDown', 'KafkaLogDirOffline'])(
+    '%s has its steps, until an alert resolves after their time',
+    async (alert, { expect }) => {
+      const texts = { first_steps: 'To do: Start it.', steps_at: '2020-01-01 00:00:00 UTC', status_url: 'http://e/' }
+      const { fire, end, messages } = cluster(undefined, texts)
+      const last = () => messages().at(-1)?.text
+      await fire(`${alert} broker=1`, `${alert} broker=2`)
+      await expect.poll(last).toMatch(/broker=1.*To do: Start it\. \(As of 2020-01-01 00:00:00 UTC\.\)/s)
+      await end(`${alert} broker=1`)
+      await expect.poll(last).toMatch(/broker=2.*Read the current steps/s)
+      expect(last()).not.toMatch(/broker=1|Start it/)
+      expect(last()).toContain('http://e/')
+    },
+  )
+
+  it.concurrent("a lasting warning does not hide a broker's recovery", async ({ expect }) => {
+    const { fire, end, notified, messages } = cluster()
+    await fire('KafkaCertificateExpiresSoon', 'KafkaBrokerDown broker=1')
+    await expect.poll(notified).toHaveLength(2)
+    await end('KafkaBrokerDown broker=1')
+    await expect.poll(() => messages().at(-1)?.text).toContain('Resolved: KafkaBrokerDown (broker 1)')
+  })
+})

@@ -1,0 +1,198 @@
+/** The plain rules, and the series in which the exporter holds its decisions for them. */
+import { describe, expect, it } from 'vitest'
+import { parse } from 'yaml'
+import { alertKeyOf } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
+import { noDecisions, type Decision } from '../../../src/engine/tracking/alert-lifecycle/decisions.ts'
+import { HeldAlerts, type HeldAlert } from '../../../src/engine/tracking/alert-lifecycle/held.ts'
+import { AlertsForRules } from '../../../src/outputs/alerts/for-rules.ts'
+import { heldAlertSection } from '../../../src/outputs/state-file/alerts-section.ts'
+import { alertNames } from '../../../src/engine/tracking/faults/alerts.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
+import { unknownNames } from '../../support/names.ts'
+import { describeWithPromtool } from '../../support/promtool.ts'
+import { plainRules, printedRules, queriesIn, rules, testFiles, withDefaultSeverity, type Rule } from './rules.ts'
+import { firingsOf } from './side-by-side.ts'
+import { find, type Found } from '../alerts/watched.ts'
+
+describe('the file', () => {
+  const text = printedRules('--plain')
+
+  it('has nothing in which rulers differ', () => {
+    expect(text).not.toMatch(/record:|kafka_ha:|ALERTS|keep_firing_for|@/)
+    const { groups } = parse(text) as { groups: { rules: unknown[] }[] }
+    expect(Math.max(...groups.map((group) => group.rules.length))).toBeLessThanOrEqual(20)
+  })
+
+  it("has every alert that the exporter decides, with the full rule's labels", () => {
+    const identity = ({ alert, labels }: Rule) => [alert, labels]
+    expect(plainRules.map(({ alert }) => alert)).toEqual(expect.arrayContaining(alertNames))
+    expect(rules.map(identity)).toEqual(expect.arrayContaining(plainRules.map(withDefaultSeverity).map(identity)))
+  })
+
+  it("links to the user's runbook if there is one, and never to a placeholder", () => {
+    expect(text).not.toContain('example.com')
+    const own = printedRules('--plain', '--runbook-url=https://ops.test/r')
+    const expected = plainRules.map(({ alert }) => `https://ops.test/r#${alert.toLowerCase()}`)
+    expect(own.match(/(?<=runbook_url: ).*/g)).toEqual(expected)
+  })
+
+  it('uses only metrics and labels that exist', () => {
+    const queries = plainRules.flatMap(({ expr, annotations }) => [
+      expr,
+      ...Object.values(annotations).flatMap(queriesIn),
+    ])
+    // The labels of a replica are only dropped, if a target has them.
+    expect(queries.flatMap((query) => unknownNames(query.replace(/without \(.*?\)/, '')))).toEqual([])
+  })
+
+  it('has a promtool test for each rule', () => {
+    const tests = JSON.stringify(testFiles.find(({ name }) => name === 'plain.test.yaml')?.tests)
+    expect(plainRules.map(({ alert }) => alert).filter((alert) => !tests.includes(`"${alert}\\"`))).toEqual([])
+  })
+})
+
+describe('a held alert', () => {
+  function exporter(saved?: object) {
+    const [store, forRules] = [new TestStore(), new AlertsForRules('a')]
+    const section = heldAlertSection(forRules.held)
+    if (saved !== undefined) section.read(JSON.parse(JSON.stringify(saved)) as never, 0)
+    /** The distinct values of the alert during these seconds. */
+    const pass = (seconds: number, found: Found = {}) => {
+      const values = Array.from({ length: seconds }, () => {
+        find(store.tick(1_000), found)
+        forRules.decisions(store.state)
+        return forRules.held.reported.find(({ name }) => name === 'KafkaPartitionsLeaderless')?.isFiring
+      })
+      return values.filter((value, i) => i === 0 || value !== values[i - 1])
+    }
+    const brief = () =>
+      forRules.heldTexts(store.state).get(alertKeyOf({ name: 'KafkaPartitionsLeaderless', labels: {} }))?.text.brief
+    return { pass, section, brief }
+  }
+  const offline = { topics: { orders: [{ leader: -1, replicas: [2, 3], isr: [2] }] }, dead: [2, 3] }
+  const blind = { ...offline, isBlind: true }
+
+  function inOutage() {
+    const started = exporter()
+    started.pass(10)
+    expect(started.pass(30, offline).at(-1)).toBe(true)
+    return started
+  }
+
+  it('lasts while its state is unknown, resolves with the repair, and is then forgotten', () => {
+    const { pass } = inOutage()
+    expect(pass(900, blind)).toEqual([true])
+    expect(pass(500).slice(-2)).toEqual([false, undefined])
+  })
+
+  it.each([
+    ['fires without a new wait', offline, [true]],
+    ['fires after the first polls if it cannot be checked', blind, [undefined, true]],
+    ['does not fire again if it is over', {}, [false]],
+  ])('from the state file %s', (_, found, values) => {
+    expect(exporter(inOutage().section.write()?.parts).pass(200, found)).toEqual(values)
+  })
+
+  it('has a text while it is held, which claims only what is known', () => {
+    const { pass, section, brief } = inOutage()
+    const seen = brief()
+    expect(seen?.first_steps).toMatch(/^2 of 3 brokers do not answer\. To do: Start broker 2 first/)
+    pass(60, blind)
+    expect(brief()?.problem).toContain(`${seen?.problem} This cannot be checked now.`)
+    expect(brief()?.first_steps).toBe('')
+    const restarted = exporter(section.write()?.parts)
+    restarted.pass(3, offline)
+    expect(restarted.brief()?.problem).toBe(seen?.problem)
+  })
+
+  it('has the text and the time of a fault that was seen only between two scrapes', () => {
+    const [store, forRules] = [new TestStore(), new AlertsForRules('a')]
+    const pass = (seconds: number, found: Found): void => {
+      for (let second = 0; second < seconds; second++) {
+        find(store.tick(1_000), found)
+        forRules.tick(store.state)
+      }
+    }
+    pass(10, {})
+    forRules.heldTexts(store.state)
+    pass(30, offline)
+    pass(60, blind)
+    const { text } =
+      forRules.heldTexts(store.state).get(alertKeyOf({ name: 'KafkaPartitionsLeaderless', labels: {} })) ?? {}
+    expect(text?.problem).toBe('Partition orders-0 has no leader. This cannot be checked now.')
+    expect(text?.trueAt).toBeLessThan(store.now.wall - 30_000)
+  })
+
+  it("is dropped if the state file was another cluster's", () => {
+    const { pass, section } = exporter(inOutage().section.write()?.parts)
+    pass(2, blind)
+    section.read({}, 0)
+    expect(pass(60, blind)).toEqual([undefined])
+  })
+
+  const alert: HeldAlert = { name: 'KafkaConsumerGroupBehind', labels: { consumergroup: 'pay' }, agreement: 'any' }
+  const decision = (state: Decision['state']): Decision => ({ ...alert, state, isPlanned: false })
+  const otherFault: Decision = { ...decision('inactive'), agreement: 'all' }
+
+  it.each([
+    ['resolves once its subject is gone', { unchecked: new Set([]) }, [], false],
+    ['lasts while its fault is deferred', { unchecked: new Set([]) }, [alert], true],
+    ['lasts if only another fault of the alert is over', { known: [otherFault] }, [], true],
+  ])('%s', (_, later, deferred, isFiring) => {
+    const held = new HeldAlerts()
+    held.take({ ...noDecisions, known: [decision('firing')] }, () => [], 0)
+    held.take({ ...noDecisions, ...later }, () => deferred, 300_000)
+    expect(held.reported).toMatchObject([{ isFiring }])
+  })
+})
+
+describeWithPromtool('in Prometheus', () => {
+  /** A value lasts 5 s. */
+  const play = (input: Readonly<Record<string, string>>) => {
+    const series = Object.entries(input).map(([name, values]) => ({ series: name.replace('{', '{job="j",'), values }))
+    const firings = [...(firingsOf(plainRules, series, 500).get('j') ?? [])]
+    return Object.fromEntries(firings.map(([name, { from, until, times }]) => [name, { from, until, times }]))
+  }
+  const down = (instance: string) =>
+    `kafka_ha_alert_firing{alertname="KafkaBrokerDown",broker="2",instance="${instance}"}`
+  const scraped = (values: string, more = '') => ({
+    [`kafka_ha_cluster_reachable{instance="a"${more}}`]: values,
+    [`kafka_ha_alert_firing_series{instance="a"${more}}`]: values,
+  })
+
+  it.each([
+    ['failed scrapes', { [down('a')]: '1 stale _x38 1x39 0' }],
+    ['a new pod', { [down('a')]: '1 stale', [down('b')]: '_x40 1x39 0' }],
+  ])('one alert outlasts %s, and resolves at once', (_, input) => {
+    expect(play(input)).toEqual({ 'KafkaBrokerDown broker=2': { from: 0, until: 395, times: 1 } })
+  })
+
+  it.each([
+    ['with', '1 stale'],
+    ['without', '1'],
+  ])('a missing exporter pages before its alerts resolve, %s staleness markers', (_, values) => {
+    const firings = play({ ...scraped(values), [down('a')]: values })
+    expect(firings['KafkaHaNoExporter']?.from).toBeLessThan(200)
+    expect(firings['KafkaBrokerDown broker=2']?.until).toBeGreaterThan(290)
+  })
+
+  const fleet = { ...scraped('1 stale', ',kafka_cluster="pay"'), 'kafka_ha_clusters{instance="a"}': '1x100' }
+
+  it.each([
+    ['a healthy exporter', scraped('1x100'), []],
+    ['an older exporter', { 'kafka_ha_cluster_reachable{instance="a"}': '1x100' }, ['KafkaHaNoDecisions']],
+    ['a cluster that was removed from a fleet', fleet, []],
+    [
+      "a fleet's cluster that is not scraped",
+      { ...fleet, 'kafka_ha_cluster_configured{instance="a",kafka_cluster="pay"}': '1x100' },
+      ['KafkaHaNoExporter'],
+    ],
+    [
+      'an exporter that is down, beside another program',
+      { ...scraped('1 stale'), 'up{instance="a"}': '1 0x100', 'up{instance="other"}': '0x100' },
+      ['KafkaHaExporterDown instance=a', 'KafkaHaNoExporter'],
+    ],
+  ])('%s', (_, input, alerts) => {
+    expect(Object.keys(play(input)).sort()).toEqual(alerts)
+  })
+})

@@ -1,0 +1,133 @@
+/** Reads the shipped rule files and their promtool tests. */
+import { readdirSync, readFileSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
+import { parse } from 'yaml'
+import { runRules } from '../../../src/commands/cli/rules.ts'
+
+export interface Rule {
+  readonly alert: string
+  readonly expr: string
+  readonly for?: string
+  readonly keep_firing_for?: string
+  readonly labels: Readonly<Record<string, string>>
+  readonly annotations: Readonly<Record<string, string>>
+}
+
+/** One test of a promtool test file. */
+export interface RuleTest {
+  readonly name?: string
+  readonly promql_expr_test?: readonly { readonly expr: string }[]
+}
+
+const alerts = new URL('../../../alerts/', import.meta.url)
+export const ruleFile = new URL('kafka-ha.rules.yaml', alerts).pathname
+export const plainRuleFile = new URL('plain/kafka-ha.rules.yaml', alerts).pathname
+export const lagExportersFile = new URL('lag-exporters.rules.yaml', alerts).pathname
+export const canarySloFile = new URL('canary-slo.rules.yaml', alerts).pathname
+export const releasedRuleFiles = Object.fromEntries(
+  ['32626c8', '9b366c2', '1.2.0'].map((commit) => [
+    commit,
+    new URL(`../../fixtures/rules/${commit}.yaml`, import.meta.url).pathname,
+  ]),
+)
+
+export interface Recording {
+  readonly record: string
+  readonly expr: string
+}
+
+/** The output of the `rules` command. Throws its error message. */
+export function printedRules(...flags: readonly string[]): string {
+  let [output, error] = ['', '']
+  const code = runRules(flags, { write: (text) => (output += text), warn: (text) => (error += text) })
+  if (code !== 0) throw new Error(`exit ${code}, output ${JSON.stringify(output)}: ${error}`)
+  return output
+}
+
+interface Group {
+  readonly name: string
+  readonly rules: readonly (Rule | Recording)[]
+}
+
+export function groupsIn(file: string): readonly Group[] {
+  return (parse(readFileSync(file, 'utf8'), { merge: true }) as { groups: readonly Group[] }).groups
+}
+
+/** The rules of the named group, or of all groups. */
+export function rulesIn(file: string, name?: string): readonly (Rule | Recording)[] {
+  return groupsIn(file)
+    .filter((group) => name === undefined || group.name === name)
+    .flatMap((group) => group.rules)
+}
+
+/** A rule whose severity can come from `group.limits` has its default in the expression. */
+export function withDefaultSeverity(rule: Rule): Rule {
+  const severity = /, "severity", "(\w+)", "severity", ""\)/.exec(rule.expr)?.[1]
+  return severity === undefined ? rule : { ...rule, labels: { ...rule.labels, severity } }
+}
+
+/** The alerting rules, without the recording rules. */
+export const rules = rulesIn(ruleFile)
+  .filter((rule) => 'alert' in rule)
+  .map(withDefaultSeverity)
+/** The alerting rules that users install only if they want them. */
+export const optionalRules = rulesIn(canarySloFile).filter((rule) => 'alert' in rule)
+export const plainRules = (
+  parse(printedRules('--plain'), { merge: true }) as { groups: { rules: Rule[] }[] }
+).groups.flatMap((group) => group.rules)
+export const recordings = rulesIn(ruleFile).filter((rule) => 'record' in rule)
+
+interface TestFile {
+  readonly rule_files: readonly string[]
+  readonly group_eval_order?: readonly string[]
+  readonly tests: readonly RuleTest[]
+}
+
+/** The promtool test files that `alerts/tests/*.yaml` matches. */
+export const testFiles = readdirSync(new URL('tests/', alerts))
+  .filter((name) => name.endsWith('.yaml'))
+  .map((name) => {
+    const path = new URL(`tests/${name}`, alerts).pathname
+    const content = parse(readFileSync(path, 'utf8')) as TestFile
+    const ruleFiles = content.rule_files.map((file) => resolve(dirname(path), file))
+    return { name, path, ruleFiles, groupOrder: content.group_eval_order, tests: content.tests }
+  })
+
+/** Each test of alerts/tests. */
+export const ruleTests = testFiles.flatMap(({ tests }) => tests.map((test) => ({ test })))
+
+/**
+ * The rules that decide the result of a generated test. Promtool evaluates every rule and expands every annotation at each step of
+ * simulated hours, which takes minutes for the whole file.
+ */
+export function rulesFor(test: RuleTest, all: readonly (Rule | Recording)[]): readonly object[] {
+  const text = JSON.stringify(test)
+  const candidates = text.includes('exp_annotations') ? all : all.map((rule) => ({ ...rule, annotations: undefined }))
+  const readsAnyAlert = test.promql_expr_test?.some(({ expr }) => /ALERTS(?!\{alertname=")/.test(expr)) === true
+  const namedIn = (texts: string) =>
+    candidates.filter((rule) =>
+      'alert' in rule ? readsAnyAlert || texts.includes(rule.alert) : texts.includes(rule.record),
+    )
+  const needed = new Set(namedIn(text))
+  // The loop also visits the rules that it adds.
+  for (const rule of needed) for (const named of namedIn(JSON.stringify(rule))) needed.add(named)
+  return candidates.filter((rule) => needed.has(rule))
+}
+
+/** Extracts the PromQL queries from an annotation's template, with dummy values for the placeholders %q and %s. */
+export function queriesIn(template: string): readonly string[] {
+  return [...template.matchAll(/(?:printf|query) ("(?:[^"\\]|\\.)*")/g)]
+    .map(([, quoted = '""']) => (JSON.parse(quoted) as string).replaceAll('%q', '"x"'))
+    .filter((query) => /[{:]/.test(query) && !query.startsWith('job='))
+    .map((query) => query.replaceAll('%s', 'job="x"'))
+}
+
+/** Labels of the alert that a template shows. */
+export function labelsIn(template: string): readonly string[] {
+  return [...template.matchAll(/\$labels\.(\w+)/g)].map(([, label = '']) => label)
+}
+
+/** Thanos Ruler sets its own labels on every result, as a rule's `labels` do. */
+export function withRulerLabel(all: readonly Rule[]): readonly Rule[] {
+  return all.map((rule) => ({ ...rule, labels: { ...rule.labels, cluster: 'ruler' } }))
+}

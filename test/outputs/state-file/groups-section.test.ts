@@ -1,0 +1,37 @@
+import { expect, it } from 'vitest'
+import { groupSection, maxSavedPartitions } from '../../../src/outputs/state-file/groups-section.ts'
+import { withGroups } from '../../../testbed/scenes/consumer-groups.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
+
+const sectionOf = (store: TestStore) => groupSection(store.store, () => store.now)
+
+it('keeps every group, and the partitions of those that are behind first', () => {
+  const offsets = Array.from({ length: maxSavedPartitions }, () => ({ lag: 0 }))
+  const store = withGroups(new TestStore(), [
+    { id: 'large', offsets },
+    { id: 'stuck', offsets: [{ lag: 500, ageMs: 300_000 }] },
+  ])
+  expect([...(sectionOf(store).write()?.parts['groups'] as Iterable<unknown>)]).toMatchObject([
+    { id: 'stuck', topics: [{ pasts: [expect.arrayContaining([9_999_500, 300_000])] }] },
+    { id: 'large', topics: [{ pasts: undefined, partitions: maxSavedPartitions }] },
+  ])
+})
+
+it('reads a row of 1.1.0 whole', () => {
+  const rowAt = (at: number) => ({
+    id: 'billing',
+    ...{ createdAt: at - 9, usedAt: at - 1, advancedAt: at - 2, resumedAt: at - 3, lostAt: at - 4 },
+    ...{ hadMembers: true, isIdle: true, lastIdleMs: 5, lost: 6 },
+    skipped: [{ topic: 'orders', partition: 1, records: 80, isInferred: true, at }],
+    topics: [
+      {
+        ...{ topic: 'orders', isDropped: true, wasAssigned: true, wasOverLimit: true, wasComplete: true },
+        ...{ committed: 7, partitions: 2, records: 8, usedAt: at - 5, oldestAt: at - 6, expiredAt: at },
+        uncommitted: [{ partition: 2, end: 3, since: at - 7 }],
+      },
+    ],
+  })
+  const store = new TestStore()
+  sectionOf(store).read({ groups: [rowAt(store.now.wall)] }, store.now.wall)
+  expect(store.state.history.groupUses.byId.get('billing')).toMatchObject(rowAt(store.now.mono))
+})

@@ -1,0 +1,52 @@
+/** A group's alert on the overview and in `status`, from pending to resolved. */
+import { expect, it } from 'vitest'
+import { AlertsForRules } from '../../../../src/outputs/alerts/for-rules.ts'
+import { defaultLimits } from '../../../../src/model/settings/group-limits.ts'
+import { statusOf } from '../../../../src/answers/status/status.ts'
+import { statusText } from '../../../../src/answers/status/text.ts'
+import { overviewView } from '../../../../src/outputs/web/pages/overview/view.ts'
+import { withGroups, type OffsetSpec } from '../../../../testbed/scenes/consumer-groups.ts'
+import { depsWith } from '../../../../testbed/scenes/web-deps.ts'
+import { find, watched } from '../../alerts/watched.ts'
+
+it('shows a group first for as long as it alerts, and keeps the level of the cluster', () => {
+  const { store } = watched(['--alert.webhook=http://127.0.0.1:1/'])
+  const entry = {
+    ...defaultLimits.byDefault,
+    entry: 1,
+    groups: ['pay*'],
+    waitMs: 60_000,
+    severity: 'critical',
+  } as const
+  const { bootstrapServers } = store.state
+  store.store.reconfigure({
+    bootstrapServers,
+    brokerRetentionMs: 60_000,
+    groupLimits: { ...defaultLimits, entries: [entry] },
+  })
+  const forRules = new AlertsForRules('salt')
+  const after = (seconds: number, offset: OffsetSpec) => {
+    for (let second = 0; second < seconds; second += 5) {
+      find(store.tick(5_000), {})
+      forRules.tick(withGroups(store, [{ id: 'pay<b>', offsets: [offset] }]).state)
+    }
+    return statusOf(store.state, { version: '', changes: [], decisions: forRules.latest })
+  }
+  const behind = { lag: 500, ageMs: 3 * 3_600_000 }
+  expect(after(45, behind).groupAlerts).toMatchObject({ firing: 0, pending: 1 })
+
+  const status = after(60, behind)
+  const { level } = statusOf(store.state, { version: '', changes: [] })
+  expect(status).toMatchObject({ level, groupAlerts: { firing: 1, pending: 0 } })
+  expect(statusText(status)).toMatch(
+    /1 consumer group alerting\n {2}pay<b> .*KafkaConsumerGroupBehind is firing \(critical\)/,
+  )
+  const links = { root: './', hasRunbook: false }
+  const html = overviewView(depsWith({}), { ...status, level: 'ok' }, links, new URLSearchParams()).body.toString()
+  const [top, rest] = html.split('id="verdict"')
+  for (const part of [top, rest]) expect(part).toContain('<a href="./groups?group=pay%3Cb%3E">pay&lt;b&gt;</a>')
+  expect(rest).toContain('<dt>group alerting</dt><dd class="critical">1<')
+
+  expect(after(20, { lag: Number.NaN }).groupAlerts?.firing).toBe(1)
+  expect(after(120, { lag: 0 }).groupAlerts).toBeUndefined()
+})

@@ -1,0 +1,142 @@
+/** Checks the look and the accessibility of the pages in Chromium, served by the exporter's real web server. */
+import axe from 'axe-core'
+import type { Page } from 'playwright-core'
+import { describe, expect, it } from 'vitest'
+import { screens } from '../../../testbed/pictures/scenes.ts'
+import { fleetOf, member, mixedFleet, playedMember, throwing } from '../../../testbed/scenes/fleet-scenes.ts'
+import { logEvent, logsOf } from '../../../testbed/scenes/logs.ts'
+import { depsOf, hugeOutage, pageScenes, played } from '../../../testbed/scenes/page-scenes.ts'
+import { scenes } from '../../../testbed/scenes/scenes.ts'
+import { SimulatedCluster } from '../../../testbed/scenes/simulated-cluster.ts'
+import { useSite } from './site.ts'
+import { layoutProblems } from './visual-checks.ts'
+
+const site = useSite({ reusesTab: true })
+
+/** The script would patch the page in the middle of a check. */
+const stillQuery = '?refresh=off'
+
+/** Checks the layout on a phone and a laptop, with axe-core in light mode on one and in dark mode on the other. */
+async function visualProblems(page: Page, { withAxe = true } = {}): Promise<readonly string[]> {
+  const found: string[] = []
+  // On a slow machine, the page would otherwise fade as out of date.
+  await page.evaluate("document.body.className = ''")
+  if (withAxe) await page.evaluate(axe.source)
+  for (const [screen, colorScheme] of [
+    ['phone', 'dark'],
+    ['laptop', 'light'],
+  ] as const) {
+    await page.setViewportSize(screens[screen])
+    await page.emulateMedia({ colorScheme })
+    const problems = [...(await page.evaluate(layoutProblems))]
+    if (withAxe) problems.push(...(await page.evaluate(seriousViolations)))
+    found.push(...problems.map((text) => `${screen}, ${colorScheme}: ${text}`))
+  }
+  return found
+}
+
+/** Runs in the browser. */
+async function seriousViolations(): Promise<readonly string[]> {
+  const { violations } = await (window as unknown as { axe: typeof axe }).axe.run({ resultTypes: ['violations'] })
+  return violations
+    .filter(({ impact }) => impact === 'serious' || impact === 'critical')
+    .flatMap(({ id, nodes }) => nodes.slice(0, 3).map(({ html }) => `${id}: ${html.slice(0, 120)}`))
+}
+
+async function bottomOf(page: Page, selector: string): Promise<number> {
+  const box = await page.locator(selector).boundingBox()
+  return box === null ? Infinity : box.y + box.height
+}
+
+/** axe-core is slow, so it skips the scenes that only repeat the elements and colours of others. */
+const axeScenes = {
+  manyBrokers: ['maintenance', 'two-crashes'],
+  foldOuts: ['before-anything', 'b-leaderless', 'quorum-lost', 'followed-logs'],
+}
+
+describe.each([3, 100])('with %i brokers', (brokers) => {
+  it.each(Object.entries(pageScenes))(
+    '%s has its verdict on the first screen, and no visual problems',
+    async (name, play) => {
+      const { page, complaints } = await site.open(played(play, { brokers }, 10), stillQuery, {
+        viewport: screens.phone,
+      })
+      expect(await bottomOf(page, 'h1')).toBeLessThan(screens.phone.height / 2)
+      const withAxe = brokers === 3 || axeScenes.manyBrokers.includes(name)
+      expect(await visualProblems(page, { withAxe })).toEqual([])
+      expect(await bottomOf(page, '#nodes')).toBeLessThan(screens.laptop.height)
+      expect(complaints).toEqual([])
+    },
+  )
+})
+
+it.each(Object.entries(scenes))('%s has no visual problems with its fold-outs open', async (name, scene) => {
+  const { page, complaints } = await site.open(depsOf(scene()), stillQuery)
+  await page.evaluate(() => document.querySelectorAll('details').forEach((foldOut) => (foldOut.open = true)))
+  expect(await visualProblems(page, { withAxe: axeScenes.foldOuts.includes(name) })).toEqual([])
+  expect(complaints).toEqual([])
+})
+
+it.each(['incidents', 'groups', 'risks', 'exporter', 'runbook'])('%s has no visual problems', async (view) => {
+  const { page, complaints } = await site.open(played(pageScenes['two-crashes'], { brokers: 3 }), view + stillQuery)
+  expect(await visualProblems(page)).toEqual([])
+  expect(complaints).toEqual([])
+})
+
+it.each([2_000, 1])('stays short with a third of 100,000 partitions offline in %i topics', async (topics) => {
+  const { page } = await site.open(hugeOutage(topics).deps, stillQuery)
+  expect(await page.getByRole('status').innerText()).toMatch(/33,?\d{3} partitions/)
+  expect(await page.evaluate('document.body.scrollHeight')).toBeLessThan(2.5 * screens.laptop.height)
+  expect(await visualProblems(page, { withAxe: false })).toEqual([])
+})
+
+it('shows external text of any length as text, and executes none of it', async () => {
+  const image = '<img src=x onerror=alert(1)>'
+  const line = `ERROR </span></li><script>alert(2)</script><a href="javascript:alert(3)">${'x'.repeat(400)}`
+  const [name, group] = ['"><svg onload=alert(4)>', '</text></svg><iframe src=x>']
+  const cluster = new SimulatedCluster({ brokers: 3, topics: { [image]: 2, ['t'.repeat(249)]: 1 }, groups: [group] })
+  const deps = depsOf(cluster.store, name.replace('=', ':'))
+  cluster.run(10).kill(2, 3).run(30)
+  const newest = [logEvent('kafka_logdir_failed', { severity: 'critical', text: line, at: cluster.store.now.wall })]
+  cluster.store.receives('logs', logsOf({ newest }))
+  const { page, complaints } = await site.open(deps, stillQuery)
+  const text = await page.locator('#page').textContent()
+  for (const external of [image, line.slice(0, 100), name.replace('=', ':'), group]) expect(text).toContain(external)
+  expect(await page.locator('#page :is(img, script, iframe, [onload], a[href^="javascript"])').count()).toBe(0)
+  expect(await visualProblems(page)).toEqual([])
+  expect(complaints).toEqual([])
+})
+
+it('leads by keyboard from the verdict to the right section of the runbook', async () => {
+  const { page, complaints } = await site.open(depsOf(scenes['b-leaderless']()), '', { viewport: screens.phone })
+  // The skip link, then past the link to the incident.
+  for (const key of ['Tab', 'Enter', 'Tab', 'Tab']) await page.keyboard.press(key)
+  expect(await page.locator('#verdict :focus').innerText()).toBe('Runbook')
+  await page.keyboard.press('Enter')
+  const heading = page.locator('h2:target')
+  expect(await heading.innerText()).toMatch(/^Kafka[A-Z]/)
+  expect((await heading.boundingBox())?.y).toBeLessThan(screens.phone.height / 2)
+  expect(complaints).toEqual([])
+})
+
+describe('a fleet', () => {
+  const longName = 'payments.eu-central-1.production.mirror-of-the-old-data-centre'
+
+  it.each([5, 100])('of %i clusters has the worst on the first screen, and no visual problems', async (size) => {
+    const others = [throwing('broken'), playedMember('upgraded', 'maintenance'), member(longName)]
+    const { page, complaints } = await site.open(fleetOf([...mixedFleet(size), ...others]), stillQuery, {
+      viewport: screens.phone,
+    })
+    expect(await bottomOf(page, '#cluster-payments')).toBeLessThan(screens.phone.height)
+    expect(await visualProblems(page, { withAxe: size === 5 })).toEqual([])
+    expect(complaints).toEqual([])
+  })
+
+  it('has cluster pages without visual problems', async () => {
+    const fleet = fleetOf([playedMember(longName, 'crash')])
+    const { page, complaints } = await site.open(fleet, `clusters/${longName}${stillQuery}`)
+    expect(await page.locator('#header .cluster').innerText()).toBe(`All clusters › ${longName}`)
+    expect(await visualProblems(page)).toEqual([])
+    expect(complaints).toEqual([])
+  })
+})

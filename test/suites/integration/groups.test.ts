@@ -1,0 +1,136 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Kafka, logLevel } from 'kafkajs'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { offsetsPartitionOf, offsetsTopic } from '../../../src/model/facts/groups.ts'
+import { startCluster } from '../../../testbed/cluster.ts'
+import type { Cluster } from '../../../testbed/types.ts'
+import { startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
+import { series, value } from '../../../testbed/scenes/exposition.ts'
+
+const topic = 'orders'
+const soon = { timeout: 25_000, interval: 250 }
+
+describe.each([
+  ['2.6.0', 'kafka.admin.ConsumerGroupCommand'],
+  ['4.4.0', 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand'],
+])('consumer groups on Kafka %s', (kafka, groupsTool) => {
+  let cluster: Cluster
+  let exporter: ExporterProcess
+  let client: Kafka
+  const start = (): Promise<ExporterProcess> => startExporter([`--kafka.server=${cluster.bootstrap.join()}`])
+
+  beforeAll(async () => {
+    const brokerConfig = { 'offsets.topic.replication.factor': '3' }
+    // With KRaft a dead broker must not take a controller with it.
+    const placed = kafka.startsWith('2.') ? {} : ({ controllers: 'separate' } as const)
+    cluster = await startCluster({ kafka, sessionTimeoutMs: 6_000, brokerConfig, ...placed })
+    await cluster.createTopic({ name: topic, partitions: 3, replicationFactor: 3 })
+    await cluster.produce(topic, 0, 20)
+    await cluster.produce(topic, 1, 7)
+    client = new Kafka({ brokers: [...cluster.bootstrap], logLevel: logLevel.NOTHING })
+    exporter = await start()
+  })
+  afterAll(async () => {
+    await exporter.stop()
+    await cluster.destroy()
+  }, 30_000)
+
+  async function commit(groupId: string, offsets: readonly number[]): Promise<void> {
+    const admin = client.admin()
+    await admin.connect()
+    const partitions = offsets.map((offset, partition) => ({ partition, offset: String(offset) }))
+    await admin.setOffsets({ groupId, topic, partitions })
+    await admin.disconnect()
+  }
+
+  /** Partition -> value, for one group. */
+  async function shown(family: string, group: string): Promise<Record<string, number>> {
+    const lead = `consumergroup=${group},topic=${topic},partition=`
+    const found = Object.entries(series(await exporter.metrics(), family) ?? {})
+    return Object.fromEntries(
+      found.flatMap(([labels, sample]) => (labels.startsWith(lead) ? [[labels.slice(lead.length), sample]] : [])),
+    )
+  }
+
+  it('have the offsets and the lag that kafka-consumer-groups prints', async () => {
+    await commit('batch', [5, 7])
+    await vi.waitFor(async () => expect(await shown('kafka_consumergroup_lag', 'batch')).toEqual({ 0: 15, 1: 0 }), soon)
+    const args = ['--bootstrap-server', cluster.bootstrap.join(), '--describe', '--group', 'batch']
+    const { stdout } = await cluster.tool(groupsTool, args, 30_000)
+    const rows = stdout.split('\n').map((line) => line.trim().split(/\s+/))
+    const groupRows = rows.filter(([group]) => group === 'batch')
+    const column = (at: number): Record<string, number> =>
+      Object.fromEntries(groupRows.map((row) => [row[2] ?? '', Number(row[at])]))
+    expect(Object.keys(column(3))).toHaveLength(2)
+    expect(await shown('kafka_consumergroup_current_offset', 'batch')).toEqual(column(3))
+    expect(await shown('kafka_consumergroup_lag', 'batch')).toEqual(column(5))
+  }, 60_000)
+
+  it('have members and a state', async () => {
+    const consumer = client.consumer({ groupId: 'live' })
+    await consumer.connect()
+    await consumer.subscribe({ topics: [topic], fromBeginning: true })
+    await consumer.run({ eachMessage: () => Promise.resolve() })
+    const members = async (): Promise<unknown> => {
+      const exposition = await exporter.metrics()
+      const state = Object.keys(series(exposition, 'kafka_ha_consumergroup_state') ?? {})
+      return [
+        series(exposition, 'kafka_consumergroup_members')?.['consumergroup=live'],
+        state.find((labels) => labels.includes('=live')),
+      ]
+    }
+    await vi.waitFor(async () => expect(await members()).toEqual([1, 'consumergroup=live,state=Stable']), soon)
+    await vi.waitFor(async () => expect(await shown('kafka_consumergroup_lag', 'live')).toEqual({ 0: 0, 1: 0 }), soon)
+    await consumer.disconnect()
+    await vi.waitFor(async () => expect(await members()).toEqual([0, 'consumergroup=live,state=Empty']), soon)
+  }, 90_000)
+
+  it('report the age of the next record as lag, within a second, also after a restart of the exporter', async () => {
+    await cluster.produce(topic, 1, 1)
+    const written = Date.now()
+    const isRight = async (): Promise<void> => {
+      const seconds = (await shown('kafka_ha_consumergroup_lag_seconds', 'batch'))['1'] ?? Number.NaN
+      expect(Math.abs(seconds - (Date.now() - written) / 1_000)).toBeLessThan(1)
+    }
+    await vi.waitFor(isRight, soon)
+    await exporter.stop()
+    exporter = await start()
+    await vi.waitFor(isRight, soon)
+    // The lag must stay correct between polls, too.
+    for (let i = 0; i < 20; i++) {
+      await isRight()
+      await sleep(500)
+    }
+  }, 90_000)
+
+  it('are correct or absent after their coordinator is killed, count as stalled, and return soon after the failover', async () => {
+    const partitions = await cluster.describeTopics()
+    const offsetsPartitions = partitions.filter((entry) => entry.topic === offsetsTopic)
+    const partition = offsetsPartitionOf('batch', offsetsPartitions.length)
+    const coordinator = offsetsPartitions.find((entry) => entry.partition === partition)?.leader ?? 0
+    const right: Record<string, number> = { 0: 5, 1: 7 }
+    await cluster.act('kill', `kafka${coordinator}`)
+    let stalled = 0
+    let movedAt: number | undefined
+    let backAt: number | undefined
+    const key = `topic=${offsetsTopic},partition=${partition}`
+    const until = Date.now() + 40_000
+    while (backAt === undefined && Date.now() < until) {
+      const exposition = await exporter.metrics()
+      stalled = Math.max(stalled, value(exposition, 'kafka_ha_stalled_consumergroups') ?? 0)
+      const leader = series(exposition, 'kafka_topic_partition_leader')?.[key]
+      if (leader !== coordinator) movedAt ??= Date.now()
+      const offsets = await shown('kafka_consumergroup_current_offset', 'batch')
+      for (const [at, offset] of Object.entries(offsets)) expect(offset).toBe(right[at])
+      if (movedAt !== undefined && Object.keys(offsets).length === 2) backAt = Date.now()
+      await sleep(200)
+    }
+    expect(stalled).toBeGreaterThan(0)
+    expect(backAt, 'the offsets never returned').toBeDefined()
+    expect((backAt ?? 0) - (movedAt ?? 0)).toBeLessThan(5_000)
+    await vi.waitFor(
+      async () => expect(value(await exporter.metrics(), 'kafka_ha_stalled_consumergroups')).toBe(0),
+      soon,
+    )
+  }, 90_000)
+})

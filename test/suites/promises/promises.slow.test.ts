@@ -1,0 +1,62 @@
+// Backward compatibility. The .txt lists in this folder contain everything that users can depend on, and only grow.
+//
+// - After adding a flag, metric or key: run `node --import tsx test/suites/promises/add.ts`, and commit unreleased.txt.
+// - If an entry is reported missing: restore it. After a rename, the old name must keep working.
+// - For a release: rename unreleased.txt after the release, add its checksum below, and create an empty unreleased.txt.
+import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { addCommand, entriesOf, listNames, missingFrom, promised, sorted, unreleased } from './list.ts'
+import { surface } from './surface.ts'
+
+/** What each release added, with the `sha256sum` of its list. Never change a row. */
+const releases: Readonly<Record<string, string>> = {
+  'a03ee25.txt': '36f51ee5a1555eed81bc07e372d3cbf2dab35fadf3c8e3fde922d7d12cd23f8b',
+  '7b0b74a.txt': '857b2fdbcb8ab408dcd95287786f589f557adaa066c0e2603dfe95cd78c88029',
+  '3a07be0.txt': '3ab563c8a37afd7cada5df82bdb848198c36839c1e93b93fe42123a315d3c383',
+  // Also has what 32626c8 and 9b366c2 added, which both called themselves 1.0.0.
+  '1.1.0.txt': '50546beffe66619fceb58687d5bb2b084d2135c1d351921fd13980fff36cf211',
+  '1.2.0.txt': '12a3b464650e8e8ea4a18fddbdee4f0645fee2b342189b38d456c236d4cf2214',
+}
+
+describe('the product', () => {
+  let today: ReadonlySet<string> = new Set()
+  beforeAll(async () => {
+    today = await surface(promised())
+  })
+
+  it.each(listNames())('has everything in %s', (list) => {
+    expect(missingFrom(today, entriesOf(list)), 'Users depend on these: bring them back').toEqual([])
+  })
+
+  it('has no public API that is missing from the lists', () => {
+    expect(missingFrom(promised(), today), `To promise these, run: ${addCommand}`).toEqual([])
+  })
+})
+
+describe('the lists', () => {
+  it('are one per release, plus unreleased.txt', () => {
+    expect(sorted(listNames())).toEqual(sorted([...Object.keys(releases), unreleased]))
+  })
+
+  it.each(Object.entries(releases))('%s is as it was released', (list, checksum) => {
+    const text = `${entriesOf(list).join('\n')}\n`
+    expect(createHash('sha256').update(text).digest('hex'), 'The list of a release never changes').toBe(checksum)
+  })
+
+  it.each(listNames())('%s is sorted', (list) => {
+    expect(entriesOf(list)).toEqual(sorted(entriesOf(list)))
+  })
+
+  it('have no additions under a released version', () => {
+    const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { readonly version: string }
+    const additions = `${version}.txt` in releases ? entriesOf(unreleased) : []
+    expect(additions, `${version} is released: start the next version (contributing/architecture.md#releases)`).toEqual(
+      [],
+    )
+  })
+
+  it('have each entry once', () => {
+    expect(listNames().flatMap(entriesOf)).toHaveLength(promised().size)
+  })
+})

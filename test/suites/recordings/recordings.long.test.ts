@@ -1,0 +1,31 @@
+/** Replays what real clusters reported. After an intended change, run this with `-u` and read the diff. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { beforeAll, expect, it } from 'vitest'
+import { recordingNames } from '../../../testbed/recordings/recording.ts'
+import { checkNews } from '../../../testbed/monitoring/transcripts/message-checks.ts'
+import { directMessagesIn, faultsOf } from '../../outputs/rules/rendered-messages.ts'
+import { cautionFlaws } from '../../support/cautions.ts'
+import { bundleProduct, loadProduct, thisCheckout } from './bundle.ts'
+import type { StartExporter } from './exporter.ts'
+import { expectedFileOf, replay } from './replay.ts'
+
+let startExporter: StartExporter
+
+beforeAll(async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'kafka-ha-replay-'))
+  startExporter = loadProduct(await bundleProduct(thisCheckout, directory))
+  return () => rmSync(directory, { recursive: true, force: true })
+})
+
+it.each(recordingNames())('gives the expected outputs for %s', async (name) => {
+  const { timeline } = await replay(name, startExporter)
+  // A line of this family has the pieces of several alerts' texts.
+  const whole = timeline.replaceAll(/^kafka_ha_alert_brief.*/gm, '')
+  const advice = whole.match(/(?<=^status\.advice = ).*|(?<=To do: (?=\S)|"steps":")(?:\\"|[^"\\\n])*/gm) ?? []
+  expect(advice.flatMap(cautionFlaws)).toEqual([])
+  expect.soft(faultsOf(directMessagesIn(timeline), 'Kafka')).toEqual([])
+  expect.soft(checkNews(directMessagesIn(timeline))).toEqual([])
+  await expect(timeline).toMatchFileSnapshot(expectedFileOf(name))
+})

@@ -1,0 +1,71 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { describe, expect, it } from 'vitest'
+import { bundle } from '../../../testbed/simulator/bundle.ts'
+import { drawStory } from '../../../testbed/simulator/draw.ts'
+import { fixedStories } from '../../../testbed/simulator/fixed-stories.ts'
+import { shrink } from '../../../testbed/simulator/shrink.ts'
+import { storyText, type Story } from '../../../testbed/simulator/story.ts'
+import type * as Suite from '../../../testbed/simulator/suite.ts'
+
+/** The test runner's indirection for each import would slow the stories down. */
+async function bundledSuite(): Promise<typeof Suite> {
+  const directory = mkdtempSync(join(tmpdir(), 'simulator-'))
+  try {
+    const file = join(directory, 'suite.mjs')
+    await bundle('suite.ts', file)
+    return (await import(pathToFileURL(file).href)) as typeof Suite
+  } finally {
+    rmSync(directory, { recursive: true })
+  }
+}
+
+const { batches, describeFinding, play, search } = await bundledSuite()
+
+describe('the exporter on a simulated cluster', () => {
+  it.each(Object.entries(fixedStories))('keeps every invariant in the story %s', async (_, story) => {
+    expect(await play(story)).toEqual([])
+  })
+
+  it.each(batches)(
+    'keeps every invariant in $stories stories of $kind from seed $seed',
+    async ({ seed, stories, draw }) => {
+      const [first] = await search(seed, stories, false, draw)
+      expect(first && (await describeFinding(first))).toBeUndefined()
+    },
+  )
+})
+
+describe('the simulator', () => {
+  it('plays a printed story as it plays its seed', async () => {
+    const traceOf = async (story: Story): Promise<readonly string[]> => {
+      const lines: string[] = []
+      await play(story, { trace: (line) => lines.push(line) })
+      return lines
+    }
+    const trace = await traceOf(drawStory(3))
+    expect(trace.length).toBeGreaterThan(10)
+    expect(await traceOf(JSON.parse(storyText(drawStory(3))) as Story)).toEqual(trace)
+  })
+
+  it('shrinks a story to what its failure needs', async () => {
+    const story: Story = {
+      setup: { mode: 'elr', brokers: 5, topics: [{ name: 'a', replicas: '123 345', minIsr: 2 }], canary: true },
+      acts: [
+        { after: 30, do: 'pause', broker: 5 },
+        { after: 30, do: 'kill', broker: 2 },
+        { after: 30, do: 'heal' },
+      ],
+    }
+    const fails = ({ setup, acts }: Story): Promise<boolean> =>
+      Promise.resolve(
+        setup.topics.some(({ replicas }) => replicas.includes('2')) && acts.some((act) => act.do === 'kill'),
+      )
+    expect(await shrink(story, fails)).toEqual({
+      setup: { mode: 'kraft', brokers: 3, topics: [{ name: 'a', replicas: '123', minIsr: 2 }] },
+      acts: [{ after: 4, do: 'kill', broker: 2 }],
+    })
+  })
+})

@@ -1,0 +1,47 @@
+import { describe, expect, it } from 'vitest'
+import { falseAlarms, phaseDelays, type Sample } from '../../../testbed/migration/judge.ts'
+
+describe('the delay of the phase', () => {
+  // One character a second. A dash is no state.
+  const stateOf = (letter: string | undefined) => (letter === '-' ? undefined : letter)
+  const samplesOf = (truths: string, reports: string): Sample[] =>
+    Array.from(truths, (truth, second) => ({
+      at: second * 1_000,
+      truth: stateOf(truth),
+      reported: stateOf(reports[second]),
+      problems: [],
+    }))
+
+  it.each([
+    ['lasts until the exporter agrees', 'aabbb', 'aaaab', { a: 0, b: 2_000 }],
+    ['counts a state that is never reported', 'aaaa', '----', { a: 3_000 }],
+    ['counts a relapse', 'aaaaaa', '-abbba', { a: 3_000 }],
+    ['leaves out the time without an active controller', 'a---a', 'abbba', { a: 0 }],
+  ])('%s', (_, truths, reports, delays) => {
+    expect(Object.fromEntries(phaseDelays(samplesOf(truths, reports)))).toEqual(delays)
+  })
+})
+
+describe('false alarms of a migration', () => {
+  const faults = [{ names: ['leftover_znode'], from: 10_000, until: 20_000 }]
+  const alert = (seconds: number, status: 'firing' | 'resolved' = 'firing', problem = 'leftover_znode') => ({
+    at: seconds * 1_000,
+    status,
+    labels: { alertname: 'KafkaMigrationUnsafe', problem },
+  })
+
+  it.each([
+    ['an alert during its fault, and repeated later', [alert(15), alert(60)], []],
+    ['an alert before its fault', [alert(5)], ['false alert leftover_znode']],
+    ['an alert that fires again', [alert(15), alert(50, 'resolved'), alert(60)], ['false alert leftover_znode']],
+    ['an alert for another problem', [alert(15, 'firing', 'finalized_early')], ['false alert finalized_early']],
+  ])('%s', (_, alerts, found) => {
+    expect(falseAlarms([], alerts, faults)).toEqual(found)
+  })
+
+  it('a problem that outlasts its cure', () => {
+    const sample = { truth: undefined, reported: undefined, problems: ['leftover_znode'] }
+    expect(falseAlarms([{ ...sample, at: 25_000 }], [], faults)).toEqual([])
+    expect(falseAlarms([{ ...sample, at: 31_000 }], [], faults)).toEqual(['false problem leftover_znode'])
+  })
+})
