@@ -59,7 +59,12 @@ export default defineConfig({
         },
       },
       {
-        test: { name: 'gate', include: ['test/suites/integration/gate.test.ts'], sequence: { groupOrder: 3 }, ...onClusters },
+        test: {
+          name: 'gate',
+          include: ['test/suites/integration/gate.test.ts'],
+          sequence: { groupOrder: 3 },
+          ...onClusters,
+        },
       },
       {
         test: {

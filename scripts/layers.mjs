@@ -1,98 +1,149 @@
-// The ESLint rule for the layers of src/: data flows one way, and a layer may import only from earlier layers. The rule
-// resolves paths, so it also covers `import()` and subfolders. A folder that is missing from the table may import
-// nothing, and no file may import from outside src/. It also keeps test/ and bench/ apart: what both need is in testbed/.
+// The ESLint rule for the layers of src/: data flows one way, so a layer imports only from earlier layers. Finer rules
+// narrow that for each folder. The rule resolves paths, so it also covers `import()` and subfolders. It also keeps test/
+// and bench/ apart: what both need is in testbed/.
 import { dirname, join, relative, resolve, sep } from 'node:path'
 
 const root = join(import.meta.dirname, '..')
 const source = join(root, 'src')
 
-const judged = ['verdicts/', 'alert-lifecycle/', 'incidents/', 'advice/']
-const answers = ['may-stop/', 'risks/']
-const protocols = ['net/', 'kafka/', 'zookeeper/', 'logs/']
+const order = [
+  'model/',
+  'collect/',
+  'engine/',
+  'config/',
+  'answers/',
+  'outputs/',
+  'server/',
+  'app.ts',
+  'commands/',
+  'main.ts',
+]
+
+const net = 'collect/net/'
+const protocols = [net, 'collect/kafka/', 'collect/zookeeper/', 'collect/logs/']
+const sources = 'collect/sources/'
+const verdicts = ['engine/']
+const faults = 'engine/tracking/faults/'
+const lifecycle = 'engine/tracking/alert-lifecycle/'
+const store = 'engine/store.ts'
+const judged = [...verdicts, lifecycle, 'answers/incidents/', 'answers/advice/']
+const decisions = ['answers/may-stop/', 'answers/risks/']
+const status = 'answers/status/'
+const journal = 'answers/journal/'
+const turns = 'answers/turns/'
+const failoverTest = 'answers/failover-test/'
+const stateFile = 'outputs/state-file/'
+
+/** Parts of the engine that are not pure verdicts. A folder may import them only if its row names them. */
+const byNameOnly = [store, lifecycle]
 
 /** By folder or file, what it may import besides itself and model/. The longest matching key applies. */
 const mayImport = {
   'model/': [],
-  // Options name alerts, and those are columns of the table of faults.
-  'config/': ['verdicts/faults/alerts.ts'],
-  'net/': [],
-  'kafka/': ['net/'],
-  'zookeeper/': ['net/'],
-  'kubernetes/': ['net/'],
+
+  [net]: [],
+  'collect/kafka/': [net],
+  'collect/zookeeper/': [net],
+  'collect/kubernetes/': [net],
   // The file follower and the line parser are independent. sources/logs.ts connects them.
-  'logs/follow/': ['net/'],
-  'logs/rules/': [],
-  'logs/parse/': ['logs/rules/'],
-  'sources/': protocols,
-  // Only this file maps the configuration to sources. The sources themselves do not depend on config/.
-  'sources/create.ts': ['sources/', ...protocols, 'config/'],
-  'verdicts/': [],
-  'alert-lifecycle/': ['verdicts/'],
-  'incidents/': ['verdicts/', 'alert-lifecycle/'],
-  'advice/': ['verdicts/'],
+  'collect/logs/follow/': [net],
+  'collect/logs/rules/': [],
+  'collect/logs/parse/': ['collect/logs/rules/'],
+  [sources]: protocols,
+
+  'engine/': [],
+  [lifecycle]: verdicts,
+  [store]: [...verdicts, sources],
+
+  // Options name alerts, and those are columns of the table of faults.
+  'config/': [`${faults}alerts.ts`],
+
+  'answers/incidents/': [...verdicts, lifecycle],
+  'answers/incidents/incident-log.ts': [...judged, store],
+  'answers/advice/': verdicts,
+  [turns]: [...verdicts, store, net],
+  [journal]: [...judged, store],
+  'answers/may-stop/': [...judged, store, turns, journal],
+  'answers/risks/': [
+    ...verdicts,
+    store,
+    'answers/advice/commands.ts',
+    'answers/advice/sentences.ts',
+    'answers/advice/certificate-text.ts',
+  ],
+  [status]: [...judged, ...decisions, store, journal],
+  [failoverTest]: [...judged, store, 'answers/may-stop/', status],
+
   // The state file reuses the log follower's atomic file replacement, and net/'s deadlines for a slow disk.
-  'state/': [...judged, 'sources/', 'logs/follow/', 'net/'],
-  'journal/': [...judged, 'state/'],
-  'may-stop/': [...judged, 'state/', 'journal/'],
-  'risks/': ['verdicts/', 'advice/commands.ts', 'advice/sentences.ts', 'advice/certificate-text.ts', 'state/'],
-  'metrics/': [...judged, 'state/', 'may-stop/may-stop.ts', 'status/verdict.ts', 'alerts/'],
-  'status/': [...judged, ...answers, 'state/', 'journal/'],
-  'failover-test/': [...judged, 'state/', 'may-stop/', 'status/'],
-  'alerts/': [...judged, 'state/', 'status/', 'config/', 'net/'],
-  'rules/': ['verdicts/faults/', 'alerts/alert-text.ts', 'advice/alert-cautions.ts', 'alert-lifecycle/held.ts'],
-  // Renders model/incident.ts for both the web server and analyze, so it depends on neither.
-  'report/': [],
+  [stateFile]: [...judged, store, turns, 'collect/logs/follow/', net],
+  'outputs/metrics/': [...judged, store, 'answers/may-stop/may-stop.ts', `${status}verdict.ts`, 'outputs/alerts/'],
+  'outputs/alerts/': [...judged, store, stateFile, status, 'config/', net],
+  'outputs/rules/': [faults, `${lifecycle}held.ts`, 'answers/advice/alert-cautions.ts', 'outputs/alerts/alert-text.ts'],
+  // Renders model/records/incident.ts for both the web server and analyze, so it depends on neither.
+  'outputs/report/': [],
   // The kinds of cause are enumerated values of the public JSON.
-  'report/json.ts': ['report/', 'incidents/cause-kinds.ts'],
-  'web/': [
-    ...answers,
-    'status/',
-    'advice/sentences.ts',
-    'verdicts/what-if/tolerance.ts',
-    'failover-test/',
-    'report/',
-    'net/event-loop.ts',
+  'outputs/report/json.ts': ['outputs/report/', 'answers/incidents/cause-kinds.ts'],
+  'outputs/web/': [
+    ...decisions,
+    status,
+    failoverTest,
+    'answers/advice/sentences.ts',
+    'engine/questions/what-if/tolerance.ts',
+    'outputs/report/',
+    `${net}event-loop.ts`,
   ],
   // The contract names the type of the state, which the views pass on to status/.
-  'web/contract.ts': ['web/', ...answers, 'status/', 'failover-test/', 'state/store.ts'],
+  'outputs/web/contract.ts': ['outputs/web/', ...decisions, status, failoverTest, store],
+
+  'server/': [...verdicts, store, 'config/', net, 'collect/kubernetes/', sources, turns],
+  // Only this file maps the configuration to sources. The sources themselves do not depend on config/.
+  'server/create-sources.ts': [sources, ...protocols, 'config/'],
+  'server/cluster.ts': [
+    ...judged,
+    ...decisions,
+    ...[store, turns, journal, status, failoverTest],
+    ...['server/', 'config/', sources, `${net}disk-slots.ts`],
+    ...[stateFile, 'outputs/metrics/', 'outputs/alerts/', 'outputs/web/contract.ts'],
+  ],
+  'server/fleet.ts': [
+    'server/cluster.ts',
+    'config/',
+    net,
+    journal,
+    'answers/may-stop/shared-turns.ts',
+    'outputs/metrics/',
+    'outputs/web/fleet-contract.ts',
+  ],
+  'server/reload/': ['config/', net, journal, 'outputs/web/fleet-contract.ts'],
+
+  'app.ts': [
+    ...['server/cluster.ts', 'server/fleet.ts', 'server/reload/'],
+    ...['collect/kubernetes/pods.ts', 'config/', journal, 'outputs/metrics/', 'outputs/web/'],
+  ],
+
   // analyze is not part of the running exporter, but it parses the exporter's log and shares the wording of exit
   // causes.
-  'analyze/': ['logs/parse/', 'logs/rules/', 'verdicts/', 'incidents/', 'journal/', 'report/'],
-  'cluster/': ['verdicts/', 'config/', 'net/', 'kubernetes/', 'sources/', 'state/'],
-  'cluster.ts': [
+  'commands/analyze/': [
+    'collect/logs/parse/',
+    'collect/logs/rules/',
+    ...verdicts,
+    'answers/incidents/',
+    journal,
+    'outputs/report/',
+  ],
+  'commands/check/': [
     ...judged,
-    ...answers,
-    ...['cluster/', 'net/disk-slots.ts'],
-    ...['config/', 'sources/', 'state/', 'metrics/', 'journal/', 'status/', 'failover-test/', 'alerts/'],
-    'web/contract.ts',
+    ...[store, 'answers/risks/', status],
+    ...['config/', net, sources, 'outputs/report/markdown-text.ts'],
+    ...['server/running-sources.ts', 'server/create-sources.ts'],
   ],
-  'fleet.ts': [
-    'cluster.ts',
-    'config/',
-    'journal/',
-    'metrics/',
-    'net/',
-    'may-stop/shared-turns.ts',
-    'web/fleet-contract.ts',
+  'commands/cli/': [
+    ...['app.ts', 'commands/check/', 'server/reload/', 'config/', net],
+    ...[...decisions, journal, status, failoverTest],
+    ...['outputs/alerts/', 'outputs/rules/', 'outputs/report/'],
   ],
-  'reload/': ['config/', 'journal/', 'net/', 'web/fleet-contract.ts'],
-  'app.ts': ['cluster.ts', 'kubernetes/pods.ts', 'fleet.ts', 'reload/', 'config/', 'journal/', 'metrics/', 'web/'],
-  'check/': [...judged, 'risks/', 'cluster/', 'config/', 'net/', 'state/', 'status/', 'report/markdown-text.ts'],
-  'cli/': [
-    'app.ts',
-    'check/',
-    'reload/',
-    'config/',
-    'net/',
-    'journal/',
-    ...answers,
-    'status/',
-    'failover-test/',
-    'alerts/',
-    'rules/',
-    'report/',
-  ],
-  'main.ts': ['cli/', 'config/', 'analyze/'],
+
+  'main.ts': ['commands/cli/', 'commands/analyze/', 'config/'],
 }
 
 const inSource = (path) => relative(source, path).replaceAll(sep, '/')
@@ -103,7 +154,7 @@ const inRoot = (path) => relative(root, path).replaceAll(sep, '/')
 const mustNotImport = {
   'testbed/': ['test/', 'bench/'],
   'bench/': ['test/'],
-  'test/bench/': [],
+  'test/tooling/bench/': [],
   'test/': ['bench/'],
 }
 
@@ -119,15 +170,26 @@ export function importProblem(file, specifier) {
   const folder = Object.keys(mustNotImport).find((key) => inRoot(file).startsWith(key))
   if (folder !== undefined) return machineryProblem(folder, file, specifier)
   const path = inSource(file)
-  const [layer] = Object.keys(mayImport)
-    .filter((key) => path.startsWith(key))
+  const [key] = Object.keys(mayImport)
+    .filter((prefix) => path.startsWith(prefix))
     .sort((a, b) => b.length - a.length)
-  if (layer === undefined) return `src/${path} is in no layer: add its folder to scripts/layers.mjs`
+  if (key === undefined) return `src/${path} is in no layer: add its folder to scripts/layers.mjs`
   if (!specifier.startsWith('.')) return undefined
   const target = inSource(resolve(dirname(file), specifier))
-  const allowed = [layer, 'model/', ...mayImport[layer]]
-  if (allowed.some((prefix) => target.startsWith(prefix))) return undefined
-  return `${layer} must not import ${target}; it may import ${allowed.join(', ')} (scripts/layers.mjs)`
+  return orderProblem(path, target) ?? folderProblem(key, target)
+}
+
+function orderProblem(path, target) {
+  const [from, to] = [path, target].map((each) => order.findIndex((layer) => each.startsWith(layer)))
+  if (to !== -1 && to <= from) return undefined
+  return `${order[from]} must not import ${target}: the layers are ${order.join(', ')} (scripts/layers.mjs)`
+}
+
+function folderProblem(key, target) {
+  const allowed = [key, 'model/', ...mayImport[key]]
+  const part = byNameOnly.find((prefix) => target.startsWith(prefix)) ?? ''
+  if (allowed.some((prefix) => target.startsWith(prefix) && prefix.startsWith(part))) return undefined
+  return `${key} must not import ${target}; it may import ${allowed.join(', ')} (scripts/layers.mjs)`
 }
 
 export const layers = {

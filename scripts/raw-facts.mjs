@@ -5,31 +5,19 @@ import { join, relative, sep } from 'node:path'
 
 const source = join(import.meta.dirname, '..', 'src')
 
-/** The layers that receive the store's state. Other layers cannot import its type (scripts/layers.mjs). */
-const outputs = [
-  'advice/',
-  'alerts/',
-  'check/',
-  'failover-test/',
-  'alert-lifecycle/',
-  'incidents/',
-  'journal/',
-  'may-stop/',
-  'metrics/',
-  'risks/',
-  'status/',
-  'web/',
-  'cluster.ts',
-]
+/** The code that receives the store's state. Other code cannot import its type (scripts/layers.mjs). */
+const readers = ['engine/tracking/alert-lifecycle/', 'answers/', 'outputs/', 'server/cluster.ts', 'commands/check/']
+/** These save and restore the history, or read facts to decide how to connect. They answer no question. */
+const exempt = ['outputs/state-file/', 'answers/turns/', 'commands/check/find-zookeeper.ts']
 
 /** Returns why `file` must not read the property `name`, or undefined if it may. */
 export function readProblem(file, name) {
   const path = relative(source, file).replaceAll(sep, '/')
-  if (!outputs.some((prefix) => path.startsWith(prefix))) return undefined
-  if (name === 'history')
-    return 'Only the engine reads the history. Read the judgement, or add a query to src/engine/.'
+  const isIn = (prefixes) => prefixes.some((prefix) => path.startsWith(prefix))
+  if (!isIn(readers) || isIn(exempt)) return undefined
+  if (name === 'history') return 'Only the engine reads the history. Read the judgement, or add a query to src/engine/.'
   // A metric family may export a fact as it is.
-  if (name !== 'view' || path.startsWith('metrics/')) return undefined
+  if (name !== 'view' || isIn(['outputs/metrics/'])) return undefined
   return 'Only the engine reads raw facts. Read the judgement, or add a query to src/engine/.'
 }
 

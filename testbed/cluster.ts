@@ -6,7 +6,14 @@ import { atExit } from './helpers/at-exit.ts'
 import { releaseDisks } from './faults/disks.ts'
 import { ClusterFaults } from './faults/faults.ts'
 import { InterBrokerListeners } from './faults/inter-broker.ts'
-import { brokerServer, controllerServer, loopbackNodes, networkNodes, zookeeperServer, type Node } from './servers/layout.ts'
+import {
+  brokerServer,
+  controllerServer,
+  loopbackNodes,
+  networkNodes,
+  zookeeperServer,
+  type Node,
+} from './servers/layout.ts'
 import { clearLeftovers, createDirectory, recordedProcesses, releaseDirectory } from './servers/ledger.ts'
 import { formatAndCopyStorage, formatStorage } from './servers/kraft.ts'
 import { Network } from './servers/network.ts'

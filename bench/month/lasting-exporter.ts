@@ -1,6 +1,7 @@
 /**
- * The simulator's exporter with everything else that src/server/cluster.ts keeps for the life of a process: the journal, the
- * last changes, the lag history and the state file. The invariants see only what happened since `beginStory`.
+ * The simulator's exporter with everything else that src/server/cluster.ts keeps for the life of a process: the
+ * journal, the last changes, the lag history and the state file. The invariants see only what happened since
+ * `beginStory`.
  */
 import { Journal } from '../../src/answers/journal/journal.ts'
 import { availabilitySection } from '../../src/outputs/state-file/availability-section.ts'

@@ -99,7 +99,12 @@ import {
   type Quorums,
 } from './subjects/quorum/metadata-mode.ts'
 import { nextOverdueElections, noOverdueElections, type OverdueElections } from './subjects/quorum/overdue-elections.ts'
-import { nextRecognition, nothingRecognized, type Recognition, type ServiceSettings } from './subjects/service/recognition.ts'
+import {
+  nextRecognition,
+  nothingRecognized,
+  type Recognition,
+  type ServiceSettings,
+} from './subjects/service/recognition.ts'
 import { interpret } from './subjects/service/interpretation.ts'
 import { hasKraftController, nextMigration, noMigration, type MigrationMemory } from './questions/migration/memory.ts'
 

@@ -45,7 +45,13 @@ import { ClusterPods, type PodQuestions } from '../answers/may-stop/cluster-pods
 import { hostsOfPod, runsServer } from '../answers/may-stop/server-names.ts'
 import { SharedTurns } from '../answers/may-stop/shared-turns.ts'
 import { restartPlanOf } from '../answers/may-stop/answers.ts'
-import { doubts, foreignEntries, turnRequests, type EvictionTurns, type TurnEffects } from '../answers/may-stop/turn-requests.ts'
+import {
+  doubts,
+  foreignEntries,
+  turnRequests,
+  type EvictionTurns,
+  type TurnEffects,
+} from '../answers/may-stop/turn-requests.ts'
 import { turnsOf, type TurnStatus } from '../answers/status/turns.ts'
 import { dataLossSection } from '../outputs/state-file/data-loss.ts'
 import { StateFile, type Section } from '../outputs/state-file/file.ts'

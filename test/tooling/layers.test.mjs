@@ -6,17 +6,17 @@ import { layers } from '../../scripts/layers.mjs'
 const config = { files: ['**/*.ts'], plugins: { layout: { rules: { layers } } }, rules: { 'layout/layers': 'error' } }
 
 it.each([
-  ['may-stop/may-stop.ts', "import '../verdicts/quorum/quorum.ts'", true],
-  ['verdicts/brokers/brokers.ts', "import '../../model/view.ts'", true],
-  ['verdicts/brokers/brokers.ts', "import '../quorum/zookeeper.ts'", true],
-  ['sources/create.ts', "import '../config/config.ts'", true],
-  ['sources/topology.ts', "import '../config/config.ts'", false],
-  ['verdicts/brokers/brokers.ts', "import '../../advice/next-steps.ts'", false],
-  ['alert-lifecycle/alerts.ts', "export * from '../state/store.ts'", false],
-  ['web/incidents.ts', "import '../report/html.ts'", true],
-  ['analyze/analyze.ts', "import '../report/html.ts'", true],
-  ['report/html.ts', "import '../alert-lifecycle/alerts.ts'", false],
-  ['cluster.ts', "import './app.ts'", false],
+  ['answers/may-stop/may-stop.ts', "import '../../engine/subjects/quorum/quorum.ts'", true],
+  ['engine/subjects/brokers/brokers.ts', "import '../../../model/view.ts'", true],
+  ['engine/subjects/brokers/brokers.ts', "import '../quorum/zookeeper.ts'", true],
+  ['server/create-sources.ts', "import '../config/config.ts'", true],
+  ['collect/sources/topology.ts', "import '../../config/config.ts'", false],
+  ['engine/subjects/brokers/brokers.ts', "import '../../../answers/advice/next-steps.ts'", false],
+  ['engine/tracking/alert-lifecycle/alerts.ts', "export * from '../../store.ts'", false],
+  ['outputs/web/pages/incidents.ts', "import '../../report/html.ts'", true],
+  ['commands/analyze/analyze.ts', "import '../../outputs/report/html.ts'", true],
+  ['outputs/report/html.ts', "import '../../engine/tracking/alert-lifecycle/alerts.ts'", false],
+  ['server/cluster.ts', "import '../app.ts'", false],
   ['main.ts', "await import('../deploy/strimzi/kafka_exporter_run.js')", false],
   ['canary/write.ts', "import 'node:net'", false],
 ])('src/%s: %s is allowed: %s', (file, code, isAllowed) => {
@@ -25,11 +25,11 @@ it.each([
 })
 
 it.each([
-  ['test/web/page.test.ts', "import '../../testbed/wait.ts'", true],
-  ['bench/page.ts', "import '../testbed/wait.ts'", true],
+  ['test/outputs/page.test.ts', "import '../../testbed/helpers/wait.ts'", true],
+  ['bench/page.ts', "import '../testbed/helpers/wait.ts'", true],
   ['testbed/demo/main.ts', "import '../../src/model/view.ts'", true],
-  ['test/bench/trends.test.ts', "import '../../bench/soak/trends.ts'", true],
-  ['test/web/page.test.ts', "import '../../bench/page.ts'", false],
+  ['test/tooling/bench/trends.test.ts', "import '../../../bench/soak/trends.ts'", true],
+  ['test/outputs/page.test.ts', "import '../../bench/page.ts'", false],
   ['bench/page.ts', "export * from '../test/support/views.ts'", false],
   ['testbed/demo/main.ts', "import '../../test/support/views.ts'", false],
   ['testbed/demo/main.ts', "await import('../../bench/page.ts')", false],

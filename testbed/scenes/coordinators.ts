@@ -1,7 +1,13 @@
 /**
  * Builders for the facts about ZooKeeper ensembles and KRaft quorums.
  */
-import type { Ensemble, EnsembleMember, EnsembleServer, Membership, ServerState } from '../../src/model/facts/zookeeper.ts'
+import type {
+  Ensemble,
+  EnsembleMember,
+  EnsembleServer,
+  Membership,
+  ServerState,
+} from '../../src/model/facts/zookeeper.ts'
 import type { KraftQuorum, QuorumAnswer, QuorumDescription, QuorumReplica } from '../../src/model/facts/kraft.ts'
 import { failed, type FailureReason } from '../../src/model/helpers/result.ts'
 import type { Znodes } from '../../src/model/facts/znodes.ts'

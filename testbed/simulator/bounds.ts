@@ -11,7 +11,10 @@ export const bounds = {
   recoveryMs: 6_000,
   /** The same table: "KRaft quorum lost by a kill". */
   quorumMs: 8_000,
-  /** src/engine/subjects/quorum/proof.ts: without its addresses, ZooKeeper is tested every 15 s. A poll may come just too early. */
+  /**
+   * src/engine/subjects/quorum/proof.ts: without its addresses, ZooKeeper is tested every 15 s. A poll may come just
+   * too early.
+   */
   unwatchedQuorumMs: 30_000,
   /** contributing/drills.md, the oracle's "serving": writes that fail at a leader that still appends. */
   stallMs: 10_000,
@@ -32,7 +35,10 @@ export const bounds = {
   calmPollMs: 5_000,
   /** src/engine/pace.ts: the polls are calm again this long after the last change, even in an outage. */
   alertPaceMs: 60_000,
-  /** The default waits in src/engine/tracking/faults/kinds.ts, by the way in which writes fail. Of two waits, the longer one. */
+  /**
+   * The default waits in src/engine/tracking/faults/kinds.ts, by the way in which writes fail. Of two waits, the longer
+   * one.
+   */
   alertWaitMs: { offline: 120_000, leader_down: 30_000, leader_hung: 45_000, stalled: 45_000, rejected: 60_000 },
   /** contributing/drills.md, "The story of an incident": faults this close may be told in either order. */
   togetherMs: 2_000,

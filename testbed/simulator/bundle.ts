@@ -1,11 +1,11 @@
 /**
  * Bundles the simulator with the exporter, because a loader's indirection for each import slows the stories down.
  *
- * SIMULATOR_SRC names the src/ of another checkout to test. If its layout differs, SIMULATOR_ADAPTER names a copy of
+ * SIMULATOR_SRC names the src/ of another checkout to test. If its exports differ, SIMULATOR_ADAPTER names a copy of
  * exporter.ts that fits it.
  */
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -13,10 +13,20 @@ import { build, type Plugin } from 'esbuild'
 
 const here = dirname(fileURLToPath(import.meta.url))
 
+/** The number of names at the end of two paths that are the same. */
+function sharedEnd(path: string, other: string): number {
+  const [names, others] = [path.split('/').reverse(), other.split('/').reverse()]
+  const first = names.findIndex((name, i) => name !== others[i])
+  return first === -1 ? names.length : first
+}
+
+/** Files have moved between releases, so each import goes to the file whose path ends most like it. */
 function importingFrom(src: string, text: string): string {
-  // Up to 1.1.0, the life cycle of alerts was in incidents/.
-  const inLayout = existsSync(join(src, 'alert-lifecycle')) ? text : text.replaceAll('/alert-lifecycle/', '/incidents/')
-  return inLayout.replaceAll(/'(?:\.\.\/)+src\//g, `'${resolve(src)}/`)
+  const files = readdirSync(src, { recursive: true, encoding: 'utf8' })
+  return text.replaceAll(/'(?:\.\.\/)+src\/([^']+)'/g, (_, path: string) => {
+    const [best = path] = files.toSorted((a, b) => sharedEnd(path, b) - sharedEnd(path, a))
+    return `'${resolve(src, sharedEnd(path, best) > 0 ? best : path)}'`
+  })
 }
 
 const otherSource = (src: string | undefined, adapter: string | undefined): Plugin => ({

@@ -2,7 +2,11 @@
 import { validityText } from '../../model/facts/certificates.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { brokers, capitalize, list, truncate } from '../../model/text/text.ts'
-import { certificatesOf, rejectedCertificates, type CertificateVerdict } from '../../engine/questions/servers/certificates.ts'
+import {
+  certificatesOf,
+  rejectedCertificates,
+  type CertificateVerdict,
+} from '../../engine/questions/servers/certificates.ts'
 import { caution, type Caution } from './sentences.ts'
 import type { Words } from './step-words.ts'
 

@@ -4,7 +4,12 @@
  */
 import { randomUUID } from 'node:crypto'
 import type { IncidentRecorder } from '../incidents/recorder.ts'
-import { abandonedAfterMs, defaultTestDeadline, maxTestMs, type FailoverTestStatus } from '../../model/records/failover-test.ts'
+import {
+  abandonedAfterMs,
+  defaultTestDeadline,
+  maxTestMs,
+  type FailoverTestStatus,
+} from '../../model/records/failover-test.ts'
 import type { Incident } from '../../model/records/incident.ts'
 import { parseDuration, wallOf } from '../../model/time/instant.ts'
 import { brokers, capitalize } from '../../model/text/text.ts'

@@ -9,7 +9,11 @@ import type { QuorumKind, QuorumVerdict } from '../../engine/subjects/quorum/quo
 import { canaryTopicOf } from '../../engine/subjects/partitions/table.ts'
 import type { Situation } from '../../engine/situation.ts'
 import type { FailoverHistory } from '../../engine/tracking/failovers/failovers.ts'
-import { isHealthProven, isOutageOutOfSight, isQuorumStillLost } from '../../engine/tracking/failovers/recovery-proofs.ts'
+import {
+  isHealthProven,
+  isOutageOutOfSight,
+  isQuorumStillLost,
+} from '../../engine/tracking/failovers/recovery-proofs.ts'
 import { isCombinedController } from '../../engine/questions/servers/controllers.ts'
 import { allServers } from '../../engine/tracking/failovers/servers.ts'
 import { nothingAffected, type Account, type AffectedByName } from '../../engine/tracking/ledger/account.ts'

@@ -5,7 +5,12 @@
 import { judgeStop, type Premise, type StopVerdict } from './may-stop.ts'
 import { planRestarts } from './restart-plan.ts'
 import { isEmpty, noServers } from '../../engine/questions/what-if/processes.ts'
-import { acceptableReasons, ruleOf, type PremiseName, type StopReason } from '../../engine/questions/what-if/objections.ts'
+import {
+  acceptableReasons,
+  ruleOf,
+  type PremiseName,
+  type StopReason,
+} from '../../engine/questions/what-if/objections.ts'
 import type { Stop } from '../../model/records/turns.ts'
 import { list, truncate, fullList } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'

@@ -7,7 +7,13 @@ import { sharedLeadership } from '../../engine/questions/what-if/shared-isrs.ts'
 import type { Effects } from '../../engine/questions/what-if/without.ts'
 import { degradedAdvice } from '../advice/replication-faults.ts'
 import { areLogEndsWithheld, isProgressKnown } from '../../engine/subjects/partitions/stalled-writes.ts'
-import { assumes, holds, type Evidence, type Objection, type Question } from '../../engine/questions/what-if/objections.ts'
+import {
+  assumes,
+  holds,
+  type Evidence,
+  type Objection,
+  type Question,
+} from '../../engine/questions/what-if/objections.ts'
 
 export function areOthersReplicating(question: Question, { faultyReplica }: Effects): Evidence {
   const { situation, running } = question

@@ -9,7 +9,12 @@ import type { Situation } from '../../engine/situation.ts'
 import { judgeStop, type StopVerdict } from './may-stop.ts'
 import { causeWhenInSync } from '../../engine/questions/what-if/without.ts'
 import { leavingServers, mayVote, noServers } from '../../engine/questions/what-if/processes.ts'
-import { acceptableReasons, ruleOf, type GateSituation, type StopReason } from '../../engine/questions/what-if/objections.ts'
+import {
+  acceptableReasons,
+  ruleOf,
+  type GateSituation,
+  type StopReason,
+} from '../../engine/questions/what-if/objections.ts'
 import { blocksOtherStops } from '../../engine/questions/what-if/open-faults.ts'
 import { arePartitionsJudged } from '../../engine/questions/what-if/freshness.ts'
 

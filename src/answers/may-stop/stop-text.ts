@@ -16,7 +16,15 @@ import {
 } from '../../engine/questions/what-if/objections.ts'
 import { listHas } from '../../model/helpers/int-lists.ts'
 import { heldTurns, isSameServer, serversText, type Turn, type TurnServer } from '../../model/records/turns.ts'
-import { brokers, count, list, capitalize, truncate, durationText, withoutControlCharacters } from '../../model/text/text.ts'
+import {
+  brokers,
+  count,
+  list,
+  capitalize,
+  truncate,
+  durationText,
+  withoutControlCharacters,
+} from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import { presenceOf } from '../../engine/subjects/brokers/presence.ts'
 import { degradedClause, replicaLagSuffix } from '../advice/replication-clauses.ts'

@@ -1,4 +1,7 @@
-/** Says why replicas and configs must not be changed now, as clauses. engine/questions/risks/change-blockers.ts decides that. */
+/**
+ * Says why replicas and configs must not be changed now, as clauses. engine/questions/risks/change-blockers.ts decides
+ * that.
+ */
 import { brokers, count } from '../../model/text/text.ts'
 import type { ChangeBlocker, ReassignmentBlocker } from '../../engine/questions/risks/change-blockers.ts'
 

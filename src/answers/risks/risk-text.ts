@@ -1,4 +1,7 @@
-/** The wording of each risk of engine/questions/risks/kinds.ts: what would happen, and the fix. The commands are in fix-steps.ts. */
+/**
+ * The wording of each risk of engine/questions/risks/kinds.ts: what would happen, and the fix. The commands are in
+ * fix-steps.ts.
+ */
 import { safeReplicationFactor } from '../../model/facts/configs.ts'
 import { certificateProblemText, renewalSentences } from '../advice/certificate-text.ts'
 import { offsetsTopic } from '../../model/facts/groups.ts'

@@ -1,5 +1,11 @@
 /** The wording of lost records and unclean leader elections. */
-import type { IncompleteCheck, TopicEvent, Truncation, UncheckedReason, UncleanElection } from '../../model/records/data-loss.ts'
+import type {
+  IncompleteCheck,
+  TopicEvent,
+  Truncation,
+  UncheckedReason,
+  UncleanElection,
+} from '../../model/records/data-loss.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { count, list, ranges, records, truncate, thousands } from '../../model/text/text.ts'
 import type { Wording } from './finding.ts'

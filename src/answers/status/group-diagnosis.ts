@@ -3,7 +3,16 @@ import { isPrintable, tool } from '../advice/commands.ts'
 import type { GroupLimit } from '../../model/settings/group-limits.ts'
 import { membersOf, readsTopics, type Member } from '../../model/facts/groups.ts'
 import { shellWord } from '../../model/text/shell.ts'
-import { count, durationText, nameText, ranges, records, thousands, timeOfDay, truncate } from '../../model/text/text.ts'
+import {
+  count,
+  durationText,
+  nameText,
+  ranges,
+  records,
+  thousands,
+  timeOfDay,
+  truncate,
+} from '../../model/text/text.ts'
 import type { Blockage } from '../../engine/subjects/groups/blockages.ts'
 import type { Breach } from '../../engine/subjects/groups/breaches.ts'
 import {

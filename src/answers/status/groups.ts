@@ -8,7 +8,12 @@ import { sampleOf, trendOf, type LagSamples, type LagUnit, type Trend } from './
 
 // The web views must not import from the engine.
 export { exceeds } from '../../engine/subjects/groups/breaches.ts'
-export { groupDetailOf, type GroupDetail, type PartitionLag, type TopicLag } from '../../engine/subjects/groups/detail.ts'
+export {
+  groupDetailOf,
+  type GroupDetail,
+  type PartitionLag,
+  type TopicLag,
+} from '../../engine/subjects/groups/detail.ts'
 export { diagnosisTraits, groupLevels, type GroupLevel } from '../../engine/subjects/groups/diagnosis.ts'
 export type { Lag } from '../../engine/subjects/groups/lag-totals.ts'
 export { labelsOf } from '../../engine/subjects/groups/limits.ts'

@@ -3,7 +3,12 @@ import { code } from '../advice/sentences.ts'
 import { missingAclTexts } from '../advice/setup-text.ts'
 import { brokers, capitalize, count, fullList, list, truncate } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
-import { canaryOmissions, differingMinIsr, shortServerLists, strictTopics } from '../../engine/questions/risks/details.ts'
+import {
+  canaryOmissions,
+  differingMinIsr,
+  shortServerLists,
+  strictTopics,
+} from '../../engine/questions/risks/details.ts'
 import { worstFailures } from '../../engine/questions/what-if/worst-failures.ts'
 import type { TypedFinding } from './finding.ts'
 import { leaderImbalance } from '../risks/leader-imbalance.ts'

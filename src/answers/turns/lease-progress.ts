@@ -1,9 +1,9 @@
 /**
  * Combines what this replica has seen of a server in a shared turn with what the Lease says.
  *
- * Each replica follows the phases on its own facts (engine/tracking/turn-phases.ts), because the other's phase, judged on facts
- * of another age, would look like a second stop or a return. The Lease only supplies what a replica has missed. Its
- * progress never goes back, so two replicas that disagree cannot overwrite each other for ever.
+ * Each replica follows the phases on its own facts (engine/tracking/turn-phases.ts), because the other's phase, judged
+ * on facts of another age, would look like a second stop or a return. The Lease only supplies what a replica has
+ * missed. Its progress never goes back, so two replicas that disagree cannot overwrite each other for ever.
  */
 import { isSameServer, type Turn, type TurnServer } from '../../model/records/turns.ts'
 import { enterTurn } from '../../engine/tracking/turn-phases.ts'

@@ -2,7 +2,13 @@
 import type { X509Certificate } from 'node:crypto'
 import tls from 'node:tls'
 import type { Address } from '../../model/helpers/address.ts'
-import { invalidIn, validityText, type Certificate, type Chain, type ChainReading } from '../../model/facts/certificates.ts'
+import {
+  invalidIn,
+  validityText,
+  type Certificate,
+  type Chain,
+  type ChainReading,
+} from '../../model/facts/certificates.ts'
 import { failed, success, type Failure, type Result } from '../../model/helpers/result.ts'
 import { truncate, withoutControlCharacters } from '../../model/text/text.ts'
 import { openSocket, tlsContextOf } from './socket.ts'

@@ -3,7 +3,12 @@
  * and the result. The exporter measures and judges (src/answers/failover-test/). This file decides when the test ends.
  */
 import type { StartAnswer } from '../../answers/failover-test/requests.ts'
-import { abandonedAfterMs, defaultTestDeadline, maxTestMs, type FailoverTestStatus } from '../../model/records/failover-test.ts'
+import {
+  abandonedAfterMs,
+  defaultTestDeadline,
+  maxTestMs,
+  type FailoverTestStatus,
+} from '../../model/records/failover-test.ts'
 import { withoutControlCharacters } from '../../model/text/text.ts'
 import { connectionHelp, connectionOf, defaultUrl, messageOf, parseFlags, PermanentFailure } from './client.ts'
 import { Exporters } from './exporters.ts'

@@ -7,7 +7,13 @@ import { isAbsolute } from 'node:path'
 import { decodeText, pemOf } from '../../model/helpers/pem.ts'
 import { shellWord } from '../../model/text/shell.ts'
 import { binaryFormatHint, isJavaKeyStore, isPkcs12, mangledStoreHint } from '../security/certificate-formats.ts'
-import { checkCertificates, checkPair, isEncryptedKey, issuerWarning, validityWarning } from '../security/certificates.ts'
+import {
+  checkCertificates,
+  checkPair,
+  isEncryptedKey,
+  issuerWarning,
+  validityWarning,
+} from '../security/certificates.ts'
 import type { KeyPair, PemFile } from '../config.ts'
 import { isInvalid, show, type Invalid } from '../values/invalid.ts'
 import { identityIn } from '../security/key-stores/identity.ts'

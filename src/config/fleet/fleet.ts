@@ -6,7 +6,15 @@ import type { Config } from '../config.ts'
 import { checkBetweenClusters } from './fleet-conflicts.ts'
 import { inheritedSecretsCheck } from './inherited-secrets.ts'
 import { show } from '../values/invalid.ts'
-import { builtInSettings, isEmpty, replacedBy, secretOptions, type Files, type Findings, type Layer } from '../input/layer.ts'
+import {
+  builtInSettings,
+  isEmpty,
+  replacedBy,
+  secretOptions,
+  type Files,
+  type Findings,
+  type Layer,
+} from '../input/layer.ts'
 import { OPTION_NAMES, optionsWithPrefix, type OptionName } from '../options.ts'
 import { Secret } from '../values/secret.ts'
 import type { Settings } from '../input/settings.ts'

@@ -1,4 +1,7 @@
-/** What the exporter knows of Kubernetes pods. kubernetes/pods.ts reads them, and engine/questions/servers/pods.ts matches them. */
+/**
+ * What the exporter knows of Kubernetes pods. kubernetes/pods.ts reads them, and engine/questions/servers/pods.ts
+ * matches them.
+ */
 import type { ServerName, TurnServer } from '../records/turns.ts'
 
 export interface PodName {

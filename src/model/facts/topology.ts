@@ -76,7 +76,10 @@ export interface Topology extends ClusterMetadata {
   readonly leaderDisagreements: number
   /** The number of topics that are missing from some of the merged responses. */
   readonly topicDisagreements: number
-  /** The partitions as the brokers list them, if the engine has translated them (engine/subjects/service/interpretation.ts). */
+  /**
+   * The partitions as the brokers list them, if the engine has translated them
+   * (engine/subjects/service/interpretation.ts).
+   */
   readonly reported?: Partitions
 }
 

@@ -1,7 +1,7 @@
 /**
  * A turn is a restart lock. A caller takes it when may-stop approves stopping some servers. While the turn is held,
- * may-stop answers other callers as if those servers were already down. answers/turns/turns.ts takes and releases turns, and
- * engine/tracking/turn-phases.ts tracks the phase of each server.
+ * may-stop answers other callers as if those servers were already down. answers/turns/turns.ts takes and releases
+ * turns, and engine/tracking/turn-phases.ts tracks the phase of each server.
  */
 import type { Instant } from '../time/instant.ts'
 import { list } from '../text/text.ts'

@@ -4,7 +4,12 @@ import { steadyAdviceOf } from '../../answers/advice/full-advice.ts'
 import { nextSteps } from '../../answers/advice/next-steps.ts'
 import { nextDecisions, noDecisions, type Decisions } from '../../engine/tracking/alert-lifecycle/decisions.ts'
 import { deferralsOf, type Deferral } from '../../engine/tracking/alert-lifecycle/deferrals.ts'
-import { alertKeyOf, withInherited, type Alert, type InheritedAlert } from '../../engine/tracking/alert-lifecycle/alerts.ts'
+import {
+  alertKeyOf,
+  withInherited,
+  type Alert,
+  type InheritedAlert,
+} from '../../engine/tracking/alert-lifecycle/alerts.ts'
 import { HeldAlerts, type ReportedAlert } from '../../engine/tracking/alert-lifecycle/held.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { alertSection } from '../state-file/alerts-section.ts'

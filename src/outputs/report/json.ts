@@ -3,7 +3,15 @@
  * contract, so the types are written out. Times are ISO 8601 in UTC. What is not known, or has not ended, is null.
  */
 import type { Availability } from '../../model/records/availability.ts'
-import type { Category, Ending, Event, Evidence, Incident, Span, UndeliveredReason } from '../../model/records/incident.ts'
+import type {
+  Category,
+  Ending,
+  Event,
+  Evidence,
+  Incident,
+  Span,
+  UndeliveredReason,
+} from '../../model/records/incident.ts'
 import { availabilityJson, type AvailabilityJson } from './availability.ts'
 import { isImpactUnknown, lengthOf } from './summary.ts'
 import type { CauseKind } from '../../answers/incidents/cause-kinds.ts'

@@ -1,6 +1,7 @@
 /**
- * The colours and the CSS of everything in src/outputs/report. The exporter's pages and `analyze` both include `colourCss` and
- * `reportCss`. No element has a `style` attribute, so a Content-Security-Policy can allow the style sheet by its hash.
+ * The colours and the CSS of everything in src/outputs/report. The exporter's pages and `analyze` both include
+ * `colourCss` and `reportCss`. No element has a `style` attribute, so a Content-Security-Policy can allow the style
+ * sheet by its hash.
  */
 
 /**

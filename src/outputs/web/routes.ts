@@ -6,7 +6,16 @@ import { whyForbidden } from './http/access.ts'
 import { defaultLimits, type FailoverList, type WebDeps } from './contract.ts'
 import { failoverTestReply } from './api/failover-test.ts'
 import { mayStopReply } from './api/may-stop.ts'
-import { appOf, healthPages, pageAt, queryOf, sendJson, sendText, withoutShadowed, type Page } from './http/page-table.ts'
+import {
+  appOf,
+  healthPages,
+  pageAt,
+  queryOf,
+  sendJson,
+  sendText,
+  withoutShadowed,
+  type Page,
+} from './http/page-table.ts'
 import { browserPages } from './pages/pages.ts'
 import { reloadPage, withFailedReload } from './api/reload.ts'
 import { scrapeHandler } from './api/scrape.ts'

@@ -1,6 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { findingsOfAlert } from '../../../src/outputs/alerts/alert-text.ts'
-import { down, liveness, offsets, replicaEnds, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import {
+  down,
+  liveness,
+  offsets,
+  replicaEnds,
+  topology,
+  up,
+  type PartitionSpec,
+} from '../../../testbed/scenes/facts.ts'
 import { all, onlyAnswering, rf3, running, settingsOf, statusIn, stepsIn } from '../../support/outages.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 

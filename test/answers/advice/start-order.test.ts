@@ -2,7 +2,16 @@ import { describe, expect, it } from 'vitest'
 import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
 import { idsOf, isRecovery } from '../../../src/answers/advice/recovery.ts'
 import { down, liveness, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
-import { all, allDown, onlyAnswering, rf3, running, statusIn, stepsIn, storedInZookeeper } from '../../support/outages.ts'
+import {
+  all,
+  allDown,
+  onlyAnswering,
+  rf3,
+  running,
+  statusIn,
+  stepsIn,
+  storedInZookeeper,
+} from '../../support/outages.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 
 const pair = (leader: number, replicas: readonly number[], isr = [leader]): PartitionSpec => ({ leader, replicas, isr })

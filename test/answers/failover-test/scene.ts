@@ -3,7 +3,15 @@ import { FailoverTests } from '../../../src/answers/failover-test/requests.ts'
 import { IncidentRecorder } from '../../../src/answers/incidents/recorder.ts'
 import type { CanaryAttempt, CanaryError } from '../../../src/model/facts/canary.ts'
 import { turnRequests } from '../../../src/answers/may-stop/turn-requests.ts'
-import { dead, described, ensemble, follows, kraftQuorum, leads, replica } from '../../../testbed/scenes/coordinators.ts'
+import {
+  dead,
+  described,
+  ensemble,
+  follows,
+  kraftQuorum,
+  leads,
+  replica,
+} from '../../../testbed/scenes/coordinators.ts'
 import { addressOf, configs, down, liveness, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 

@@ -2,7 +2,16 @@
 import { describe, expect, it } from 'vitest'
 import { findingsOf, headlineOf } from '../../../src/answers/status/findings.ts'
 import { described, kraftQuorum, notLeader, replica, silent, znodes } from '../../../testbed/scenes/coordinators.ts'
-import { addressOf, configs, down, liveness, replicaEnds, offsets, topology, up } from '../../../testbed/scenes/facts.ts'
+import {
+  addressOf,
+  configs,
+  down,
+  liveness,
+  replicaEnds,
+  offsets,
+  topology,
+  up,
+} from '../../../testbed/scenes/facts.ts'
 import type { TestStore } from '../../../testbed/scenes/state.ts'
 import { answerTo, ask, cluster, everywhere, on, outcome, take } from '../../../testbed/scenes/stops.ts'
 

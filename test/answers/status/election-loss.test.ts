@@ -1,6 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { maxSeries } from '../../../src/outputs/metrics/family.ts'
-import { down, liveness, offsets, replicaEnds, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import {
+  down,
+  liveness,
+  offsets,
+  replicaEnds,
+  topology,
+  up,
+  type PartitionSpec,
+} from '../../../testbed/scenes/facts.ts'
 import { exposition, series } from '../../../testbed/scenes/exposition.ts'
 import { statusIn } from '../../support/outages.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'

@@ -1,6 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { groupDetailOf, groupListOf, wordingOf as groupWording } from '../../../src/answers/status/groups.ts'
-import { keptSamples, LagHistory, maxTrackedGroups, sampleIntervalMs, trendOf } from '../../../src/answers/status/lag-history.ts'
+import {
+  keptSamples,
+  LagHistory,
+  maxTrackedGroups,
+  sampleIntervalMs,
+  trendOf,
+} from '../../../src/answers/status/lag-history.ts'
 import { groupsBehind } from '../../../src/engine/subjects/groups/consumer-lag.ts'
 import { find } from '../../outputs/alerts/watched.ts'
 import { withGroups, type GroupSpec } from '../../../testbed/scenes/consumer-groups.ts'

@@ -1,6 +1,11 @@
 import { expect, it } from 'vitest'
 import type { ApiVersions } from '../../../src/collect/kafka/api.ts'
-import { describeQuorumCall, isKraftBroker, readAnswer, readControllerAnswer } from '../../../src/collect/kafka/describe-quorum.ts'
+import {
+  describeQuorumCall,
+  isKraftBroker,
+  readAnswer,
+  readControllerAnswer,
+} from '../../../src/collect/kafka/describe-quorum.ts'
 
 const keys = { LeaderAndIsr: 4, DescribeLogDirs: 35, DescribeQuorum: 55, UpdateFeatures: 57 } as const
 type Newest = Partial<Record<keyof typeof keys, number>>

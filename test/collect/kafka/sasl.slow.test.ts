@@ -5,7 +5,13 @@ import type { Failure } from '../../../src/model/helpers/result.ts'
 import { useFakeBrokers } from '../../support/brokers.ts'
 import { askMetadata, opened, longTimeoutMs, plain, timed, EventLog } from '../../support/connections.ts'
 import { announces, close, http, reset, sends, silent, trickle } from '../../../testbed/fake-kafka/behaviours.ts'
-import { bearerServer, plainServer, scramServer, requireSasl, type SaslServer } from '../../../testbed/fake-kafka/sasl.ts'
+import {
+  bearerServer,
+  plainServer,
+  scramServer,
+  requireSasl,
+  type SaslServer,
+} from '../../../testbed/fake-kafka/sasl.ts'
 import type { FakeBroker } from '../../../testbed/fake-kafka/broker.ts'
 import { failureOf } from '../../support/results.ts'
 

@@ -4,7 +4,10 @@ import { decodeDescribeProducers, describeProducersCall } from '../../../src/col
 import { decodeListTransactions, listTransactionsCall } from '../../../src/collect/kafka/list-transactions.ts'
 import { unknownTags } from '../../../testbed/fake-kafka/protocol/replies.ts'
 import { failureOf, valueOf } from '../../support/results.ts'
-import { describeProducersBody, listTransactionsBody } from '../../../testbed/fake-kafka/protocol/transaction-replies.ts'
+import {
+  describeProducersBody,
+  listTransactionsBody,
+} from '../../../testbed/fake-kafka/protocol/transaction-replies.ts'
 
 const offered = new Map([
   [apiKeys.DescribeProducers, { min: 0, max: 0 }],

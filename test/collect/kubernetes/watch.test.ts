@@ -1,5 +1,10 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { apiFailure, type ApiFailure, type ApiResult, type KubernetesClient } from '../../../src/collect/kubernetes/client.ts'
+import {
+  apiFailure,
+  type ApiFailure,
+  type ApiResult,
+  type KubernetesClient,
+} from '../../../src/collect/kubernetes/client.ts'
 import { watch } from '../../../src/collect/kubernetes/watch.ts'
 
 const object = (name: string, resourceVersion = '1') => ({ metadata: { name, resourceVersion } })

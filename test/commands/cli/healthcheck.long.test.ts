@@ -23,7 +23,10 @@ async function runCheck(server: Server, settings: Readonly<Record<string, string
   await once(server, 'listening')
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`
   const env = { PATH: process.env['PATH'], KAFKA_HA_WEB_LISTEN_ADDRESS: address, ...settings }
-  const check = spawn(process.execPath, ['--import', 'tsx', 'src/commands/cli/healthcheck.ts'], { env, stdio: 'inherit' })
+  const check = spawn(process.execPath, ['--import', 'tsx', 'src/commands/cli/healthcheck.ts'], {
+    env,
+    stdio: 'inherit',
+  })
   const [code] = (await once(check, 'exit')) as [number | null]
   server.closeAllConnections()
   server.close()

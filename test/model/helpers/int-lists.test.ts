@@ -1,5 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { countIds, intLists, listHas, listLength, listOf, pickLists, sameInts } from '../../../src/model/helpers/int-lists.ts'
+import {
+  countIds,
+  intLists,
+  listHas,
+  listLength,
+  listOf,
+  pickLists,
+  sameInts,
+} from '../../../src/model/helpers/int-lists.ts'
 import { Prng, seeds } from '../../../testbed/helpers/prng.ts'
 
 function randomLists(random: Prng): number[][] {

@@ -30,7 +30,8 @@ it("the chart's table of rules is current", async () => {
       'canary-slo': templateOf(canarySloGroups),
     },
   }
-  const header = '# Generated from src/outputs/rules by `npm run docs`. templates/_rules.tpl fills in the placeholders.\n'
+  const header =
+    '# Generated from src/outputs/rules by `npm run docs`. templates/_rules.tpl fills in the placeholders.\n'
   await expect(header + stringify(table, printOptions)).toMatchFileSnapshot(
     '../../../deploy/helm/kafka-ha-exporter/files/rules.yaml',
   )

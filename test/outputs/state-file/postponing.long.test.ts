@@ -8,7 +8,15 @@ import { sources, type FactName, type Facts } from '../../../src/model/sources.t
 import { IncidentLog } from '../../../src/answers/incidents/incident-log.ts'
 import { Store, tickMs } from '../../../src/engine/store.ts'
 import { triggered } from '../../../src/engine/pace.ts'
-import { dead, described, ensemble, follows, kraftQuorum, leads, notLeader } from '../../../testbed/scenes/coordinators.ts'
+import {
+  dead,
+  described,
+  ensemble,
+  follows,
+  kraftQuorum,
+  leads,
+  notLeader,
+} from '../../../testbed/scenes/coordinators.ts'
 import { notServing, replica, silent } from '../../../testbed/scenes/coordinators.ts'
 import { configs, down, liveness, offsets, topology, up } from '../../../testbed/scenes/facts.ts'
 import { Prng } from '../../../testbed/helpers/prng.ts'

@@ -1,4 +1,7 @@
-/** The machine's configurations in docs/getting-started.md. test/suites/deploy/chart.test.ts renders those for Kubernetes. */
+/**
+ * The machine's configurations in docs/getting-started.md. test/suites/deploy/chart.test.ts renders those for
+ * Kubernetes.
+ */
 import { execSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -40,7 +40,10 @@ import {
 } from '../../../testbed/fake-kafka/protocol/replies.ts'
 import { stat } from '../../support/fake-zookeeper-session.ts'
 import { parseRequest } from '../../../testbed/fake-kafka/protocol/requests.ts'
-import { describeProducersBody, listTransactionsBody } from '../../../testbed/fake-kafka/protocol/transaction-replies.ts'
+import {
+  describeProducersBody,
+  listTransactionsBody,
+} from '../../../testbed/fake-kafka/protocol/transaction-replies.ts'
 import {
   clusterWrong,
   elrWrong,

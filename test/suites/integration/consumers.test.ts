@@ -13,7 +13,12 @@ let record: TrialRecord
 
 beforeAll(async () => {
   const directory = mkdtempSync(join(tmpdir(), 'kafka-ha-consumers-'))
-  record = await playTrial({ cases: SHORT_CASES, isShort: true, build: join(import.meta.dirname, '../../..'), directory })
+  record = await playTrial({
+    cases: SHORT_CASES,
+    isShort: true,
+    build: join(import.meta.dirname, '../../..'),
+    directory,
+  })
   if (process.env['KEEP_TESTBED'] !== '1') rmSync(directory, { recursive: true })
 }, 900_000)
 

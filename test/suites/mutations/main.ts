@@ -25,7 +25,13 @@ const print = (text: string): void => void process.stdout.write(`${text}\n`)
 const judges: Readonly<Record<string, Judge>> = {
   unit(copy) {
     const flags = ['--project=unit', '--bail=1', '--maxWorkers=1', '--reporter=json', '--outputFile=report.json']
-    const args = ['node_modules/vitest/vitest.mjs', 'run', ...flags, 'test/answers/may-stop', 'test/engine/questions/what-if']
+    const args = [
+      'node_modules/vitest/vitest.mjs',
+      'run',
+      ...flags,
+      'test/answers/may-stop',
+      'test/engine/questions/what-if',
+    ]
     rmSync(join(copy, 'report.json'), { force: true })
     const { status, stderr } = spawnSync(process.execPath, args, { cwd: copy, encoding: 'utf8', timeout })
     if (status === 0) return undefined

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { setFlagsFromString } from 'node:v8'
 import { compileFunction } from 'node:vm'
@@ -10,13 +10,18 @@ import { build } from 'esbuild'
 import type { StartExporter } from './exporter.ts'
 
 export const thisCheckout = fileURLToPath(new URL('../../..', import.meta.url))
-const adapter = 'test/suites/recordings/product.ts'
+/** Up to 1.2.0, product.ts had this path. Its imports are relative, so it has to stay there. */
+const formerAdapter = 'test/recordings/product.ts'
+const adapters = ['test/suites/recordings/product.ts', formerAdapter]
+
+const adapterIn = (checkout: string): string | undefined =>
+  adapters.map((path) => join(checkout, path)).find((path) => existsSync(path))
 
 /** Writes the bundle of a checkout, and its source map, into `directory`. Returns the bundle's path. */
 export async function bundleProduct(checkout: string, directory: string): Promise<string> {
   const outfile = join(directory, 'product.cjs')
   await build({
-    entryPoints: [join(checkout, adapter)],
+    entryPoints: [adapterIn(checkout) ?? checkout],
     outfile,
     bundle: true,
     format: 'cjs',
@@ -47,10 +52,13 @@ export function loadProduct(bundle: string): StartExporter {
 /** Unpacks a commit's src/ and product.ts. A commit from before the replay gets the first product.ts there was. */
 export function unpackCommit(commit: string, directory: string): void {
   const git = (...args: string[]): Buffer => execFileSync('git', args, { cwd: thisCheckout, maxBuffer: 2 ** 28 })
-  const paths = git('ls-tree', '--name-only', commit, 'src', adapter).toString().trim().split('\n')
-  mkdirSync(join(directory, 'test/suites/recordings'), { recursive: true })
+  const paths = git('ls-tree', '--name-only', commit, 'src', ...adapters)
+    .toString()
+    .trim()
+    .split('\n')
+  mkdirSync(join(directory, dirname(formerAdapter)), { recursive: true })
   execFileSync('tar', ['-x', '-C', directory], { input: git('archive', commit, ...paths) })
-  if (existsSync(join(directory, adapter))) return
-  const first = git('log', '--format=%H', '--diff-filter=A', '--', adapter).toString().trim().split('\n').at(-1)
-  writeFileSync(join(directory, adapter), git('show', `${first ?? ''}:${adapter}`))
+  if (adapterIn(directory) !== undefined) return
+  const first = git('log', '--format=%H', '--diff-filter=A', '--', formerAdapter).toString().trim().split('\n').at(-1)
+  writeFileSync(join(directory, formerAdapter), git('show', `${first ?? ''}:${formerAdapter}`))
 }

@@ -35,7 +35,13 @@ const { values: flags, positionals } = parseArgs({
     folder: {
       type: 'string',
       multiple: true,
-      default: ['src/engine', 'src/answers/advice', 'src/answers/may-stop', 'src/answers/incidents', 'src/answers/status'],
+      default: [
+        'src/engine',
+        'src/answers/advice',
+        'src/answers/may-stop',
+        'src/answers/incidents',
+        'src/answers/status',
+      ],
     },
     help: { type: 'boolean' },
   },

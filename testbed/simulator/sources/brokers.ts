@@ -1,4 +1,7 @@
-/** The facts that come from brokers. Each method is one poll, and follows the source of the same name in src/collect/sources/. */
+/**
+ * The facts that come from brokers. Each method is one poll, and follows the source of the same name in
+ * src/collect/sources/.
+ */
 import type { BrokerConfig, Configs, TopicConfig } from '../../../src/model/facts/configs.ts'
 import type { Disks } from '../../../src/model/facts/disks.ts'
 import { intLists } from '../../../src/model/helpers/int-lists.ts'
@@ -216,7 +219,9 @@ export class BrokerFacts {
     return isr.length < replicas.length && isr.length < (this.#topicConfigs.get(topic)?.minInsyncReplicas ?? 0)
   }
 
-  /** Reads what is due by the intervals of src/collect/sources/configs/schedule.ts. `isRefresh`: everything, for a turn. */
+  /**
+   * Reads what is due by the intervals of src/collect/sources/configs/schedule.ts. `isRefresh`: everything, for a turn.
+   */
   configs(at: number, isRefresh: boolean): Configs | undefined {
     const responding = this.responding()
     if (responding.length === 0) return undefined

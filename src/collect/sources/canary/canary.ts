@@ -4,7 +4,12 @@
  * their attempts.
  */
 import { addressText } from '../../../model/helpers/address.ts'
-import { maxPartitionsPerWrite, minCanaryIntervalMs, type Canary, type CanaryBroker } from '../../../model/facts/canary.ts'
+import {
+  maxPartitionsPerWrite,
+  minCanaryIntervalMs,
+  type Canary,
+  type CanaryBroker,
+} from '../../../model/facts/canary.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { listOf } from '../../../model/helpers/int-lists.ts'
 import { advertisersOf, probeResponsesOf } from '../../../model/facts/liveness.ts'

@@ -6,7 +6,12 @@
  * - Other topics, and brokers: every 60 s in a small cluster, else every 300 s.
  * - Everything, before may-stop grants a turn or plans a restart (`Poll.refreshAt`).
  */
-import { currentConfigsMs, minReplicationFactor, safeReplicationFactor, zookeeperReadAt } from '../../../model/facts/configs.ts'
+import {
+  currentConfigsMs,
+  minReplicationFactor,
+  safeReplicationFactor,
+  zookeeperReadAt,
+} from '../../../model/facts/configs.ts'
 import { listLength } from '../../../model/helpers/int-lists.ts'
 import { probeResponsesOf } from '../../../model/facts/liveness.ts'
 import type { View } from '../../../model/view.ts'

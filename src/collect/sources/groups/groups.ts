@@ -5,7 +5,13 @@
  */
 import { latest } from '../../kafka/list-offsets.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
-import { offsetsPartitionOf, offsetsTopic, type Commits, type GroupLayout, type Groups } from '../../../model/facts/groups.ts'
+import {
+  offsetsPartitionOf,
+  offsetsTopic,
+  type Commits,
+  type GroupLayout,
+  type Groups,
+} from '../../../model/facts/groups.ts'
 import { findRow, topicsByName, type Layout, type Offsets, type Partitions } from '../../../model/facts/topology.ts'
 import { runInSlice } from '../../net/event-loop.ts'
 import { answeringBrokers, type AnsweringBroker } from '../answering-brokers.ts'

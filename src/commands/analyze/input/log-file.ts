@@ -2,7 +2,13 @@
 import { basename, dirname } from 'node:path'
 import { createParser } from '../../../collect/logs/parse/line-parser.ts'
 import { owned, printable } from '../../../collect/logs/parse/owned.ts'
-import type { Coverage, LogParser, ParserOptions, ReadLine, UnknownErrorLine } from '../../../collect/logs/parse/parser.ts'
+import type {
+  Coverage,
+  LogParser,
+  ParserOptions,
+  ReadLine,
+  UnknownErrorLine,
+} from '../../../collect/logs/parse/parser.ts'
 import type { LogComponent, LogEvent, LogLevel } from '../../../model/facts/log-event.ts'
 import { maxSilences, type LogFileFacts, type LogRole, type LogSilence } from '../parsed-logs.ts'
 import type { AnalyzeOptions } from '../options.ts'

@@ -1,5 +1,10 @@
 /** Compares the brokers' settings with those of the KRaft controllers, whose values apply from the takeover on. */
-import { controllerDefaults, isForZookeeper, settingKeys, type SettingKey } from '../../../model/facts/controller-settings.ts'
+import {
+  controllerDefaults,
+  isForZookeeper,
+  settingKeys,
+  type SettingKey,
+} from '../../../model/facts/controller-settings.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
 import { isOfOtherCluster } from './memory.ts'

@@ -1,5 +1,10 @@
 /** Detects what planned work leaves behind: a throttle, a broker's registration, and a canary topic that no longer fits. */
-import { canaryReplicationFactor, clientReplicas, isUnused, replicasOfTopic } from '../../../model/facts/canary-topic.ts'
+import {
+  canaryReplicationFactor,
+  clientReplicas,
+  isUnused,
+  replicasOfTopic,
+} from '../../../model/facts/canary-topic.ts'
 import { highestMinIsr, minReplicationFactor } from '../../../model/facts/configs.ts'
 import { topicsByName } from '../../../model/facts/topology.ts'
 import type { ThrottleKeys } from '../../subjects/partitions/throttles.ts'

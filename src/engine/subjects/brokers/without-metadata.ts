@@ -3,7 +3,12 @@
  * inter-broker address. If that address is wrong or blocked when the broker starts, the broker registers and responds,
  * but never learns of its replicas. It then has no offsets that could be stuck, so replica-progress.ts misses it.
  */
-import { probeResponsesOf, respondingAddresses, type KnownBrokers, type Liveness } from '../../../model/facts/liveness.ts'
+import {
+  probeResponsesOf,
+  respondingAddresses,
+  type KnownBrokers,
+  type Liveness,
+} from '../../../model/facts/liveness.ts'
 
 /** A busy controller may take this long to send its first metadata to a broker that has just registered. */
 export const firstMetadataMs = 30_000

@@ -2,7 +2,12 @@
  * Follows the canary's writes over time: each broker's consecutive failures and recent latency, the totals that the
  * counters and histograms export, and when a record was last lost.
  */
-import { isCanarySetupError, type CanaryAttempt, type CanaryBroker, type CanaryError } from '../../../model/facts/canary.ts'
+import {
+  isCanarySetupError,
+  type CanaryAttempt,
+  type CanaryBroker,
+  type CanaryError,
+} from '../../../model/facts/canary.ts'
 import { emptyHistogram, observe, type Histogram } from '../../../model/helpers/histogram.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import type { FactName, View } from '../../../model/view.ts'

@@ -2,7 +2,12 @@
  * Finds the stopped brokers that may hold the last copy of records that Kafka has lost. Such a broker truncates its logs
  * when it starts, so the operator has to know before following a step that starts it.
  */
-import { dataLossNoteMs, eventsWithin, type ElectedPartition, type TopicEvent } from '../../../model/records/data-loss.ts'
+import {
+  dataLossNoteMs,
+  eventsWithin,
+  type ElectedPartition,
+  type TopicEvent,
+} from '../../../model/records/data-loss.ts'
 import { listHas } from '../../../model/helpers/int-lists.ts'
 import { findRow, topicsByName, type Partitions } from '../../../model/facts/topology.ts'
 import { lastResponseAt } from '../brokers/responses.ts'

@@ -3,7 +3,13 @@
  * their partition count as under-replicated.
  */
 import { listCount, listHas, listLength, listOf } from '../../../model/helpers/int-lists.ts'
-import { findRow, topicsByName, type Partitions, type Reassignment, type Reassignments } from '../../../model/facts/topology.ts'
+import {
+  findRow,
+  topicsByName,
+  type Partitions,
+  type Reassignment,
+  type Reassignments,
+} from '../../../model/facts/topology.ts'
 import type { Observed } from '../../../model/view.ts'
 import { derive, type Memo } from '../memo.ts'
 

@@ -3,7 +3,13 @@
  * summed up by link (one follower that fetches from one leader), because Kafka runs its replica fetchers per link.
  */
 import { listHas, listLength } from '../../../model/helpers/int-lists.ts'
-import { mapRows, type BrokerEnds, type Layout, type Partitions, type ReplicaEnds } from '../../../model/facts/topology.ts'
+import {
+  mapRows,
+  type BrokerEnds,
+  type Layout,
+  type Partitions,
+  type ReplicaEnds,
+} from '../../../model/facts/topology.ts'
 import { leaderOffsets } from './replica-lag.ts'
 
 /** An in-sync follower fetches twice a second. This is ten missed fetches, and longer than a usual GC pause. */

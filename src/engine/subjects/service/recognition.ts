@@ -17,7 +17,13 @@ import {
   type ServiceTraits,
   type SpecialTopics,
 } from '../../../model/facts/service.ts'
-import { sameLayout, type BrokerNode, type Layout, type Partitions, type Topology } from '../../../model/facts/topology.ts'
+import {
+  sameLayout,
+  type BrokerNode,
+  type Layout,
+  type Partitions,
+  type Topology,
+} from '../../../model/facts/topology.ts'
 import type { View } from '../../../model/view.ts'
 import { derive, type Memo } from '../memo.ts'
 

@@ -2,13 +2,7 @@
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { routingIn } from '../../../model/settings/routing.ts'
 import type { Stop } from '../../../model/records/turns.ts'
-import {
-  alertingKinds,
-  alertRules,
-  severityOf,
-  type AlertingKind,
-  type AlertSubject,
-} from '../faults/alerts.ts'
+import { alertingKinds, alertRules, severityOf, type AlertingKind, type AlertSubject } from '../faults/alerts.ts'
 import { faultsOf, type Fault } from '../faults/faults.ts'
 import { faultKinds } from '../faults/kinds.ts'
 import type { Watched } from '../faults/fault.ts'

@@ -164,7 +164,10 @@ export type BlockedStops = 'any' | 'failover' | 'reliance' | 'reliance_unless_re
 
 /** What a kind of fault means for may-stop. what-if/open-faults.ts applies it. */
 export type ForStop =
-  /** This premise judges the same facts, and objects if they matter for the stop. test/answers/may-stop/covered-faults.slow.test.ts shows it. */
+  /**
+   * This premise judges the same facts, and objects if they matter for the stop.
+   * test/answers/may-stop/covered-faults.slow.test.ts shows it.
+   */
   | { readonly coveredBy: PremiseName }
   /** Why the fault makes no stop unsafe. */
   | { readonly harmless: string }

@@ -2,7 +2,13 @@
 import type { Stop } from '../../../model/records/turns.ts'
 import { combinedVoters } from '../../questions/servers/controllers.ts'
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
-import { electionWindowMs, isSmallQuorum, isUnstable, seemsAvailable, type QuorumKind } from '../../subjects/quorum/quorum.ts'
+import {
+  electionWindowMs,
+  isSmallQuorum,
+  isUnstable,
+  seemsAvailable,
+  type QuorumKind,
+} from '../../subjects/quorum/quorum.ts'
 import type { Situation } from '../../situation.ts'
 import { present, presentIf, type Context, type Detection, type Watched } from './fault.ts'
 import { minLoopFailures, type FailureRun } from '../failovers/failure-runs.ts'

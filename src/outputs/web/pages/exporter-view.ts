@@ -1,7 +1,12 @@
 /** The view of the exporter itself: what its verdicts rest on, what it may not read, and where it writes to. */
 import { markup, type Html, type HtmlValue } from '../../../model/text/html.ts'
 import { capitalize, count, durationText, fullList, truncate } from '../../../model/text/text.ts'
-import { sourceReportOf, type Outputs, type SourceDescription, type SourceReport } from '../../../answers/status/sources.ts'
+import {
+  sourceReportOf,
+  type Outputs,
+  type SourceDescription,
+  type SourceReport,
+} from '../../../answers/status/sources.ts'
 import type { LogsStatus, Status } from '../../../answers/status/status-json.ts'
 import { portRules, type Access } from '../http/access.ts'
 import type { WebDeps } from '../contract.ts'

@@ -2,7 +2,13 @@
 import { markup, type Html, type HtmlValue } from '../../../model/text/html.ts'
 import { count, fullList, truncate } from '../../../model/text/text.ts'
 import { sentence } from '../../report/sentence.ts'
-import { riskReportOf, type BrokerLoss, type FixStep, type RiskReport, type RiskStatus } from '../../../answers/risks/report.ts'
+import {
+  riskReportOf,
+  type BrokerLoss,
+  type FixStep,
+  type RiskReport,
+  type RiskStatus,
+} from '../../../answers/risks/report.ts'
 import type { WebDeps } from '../contract.ts'
 import { symbolOf, type Level, type View } from './layout.ts'
 import { dataTable, numberText, tableCss, unknownCell } from './view-table.ts'

@@ -5,7 +5,12 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { apiKeys, type ApiVersions, type Call } from '../../../../src/collect/kafka/api.ts'
 import { decodeFetchBatchHeaders } from '../../../../src/collect/kafka/fetch-batch-header.ts'
-import { beginsWithIntactBatch, crc32c, recordBatch, type NewRecord } from '../../../../src/collect/kafka/record-batch.ts'
+import {
+  beginsWithIntactBatch,
+  crc32c,
+  recordBatch,
+  type NewRecord,
+} from '../../../../src/collect/kafka/record-batch.ts'
 import type { CanaryAttempt } from '../../../../src/model/facts/canary.ts'
 import { success } from '../../../../src/model/helpers/result.ts'
 import { Writer } from '../../../../src/collect/net/writer.ts'

@@ -1,6 +1,14 @@
 import { expect, it } from 'vitest'
 import { worstFailures } from '../../../../src/engine/questions/what-if/worst-failures.ts'
-import { addressOf, configs, down, liveness, topology, up, type PartitionSpec } from '../../../../testbed/scenes/facts.ts'
+import {
+  addressOf,
+  configs,
+  down,
+  liveness,
+  topology,
+  up,
+  type PartitionSpec,
+} from '../../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
 
 const ids = [1, 2, 3, 4, 5, 6]

@@ -2,7 +2,11 @@ import { describe, expect, it } from 'vitest'
 import type { BrokerAddresses, Liveness, KnownBrokers } from '../../../../src/model/facts/liveness.ts'
 import { failed } from '../../../../src/model/helpers/result.ts'
 import { throttled } from '../../../../src/model/facts/throttling.ts'
-import { findAddressProblems, nextAddressProblems, settledProblems } from '../../../../src/engine/subjects/brokers/addresses.ts'
+import {
+  findAddressProblems,
+  nextAddressProblems,
+  settledProblems,
+} from '../../../../src/engine/subjects/brokers/addresses.ts'
 import { judgeBrokers } from '../../../../src/engine/subjects/brokers/brokers.ts'
 import { addressOf, down, liveness, knownBrokersOf, up } from '../../../../testbed/scenes/facts.ts'
 import { failureOf } from '../../../support/results.ts'

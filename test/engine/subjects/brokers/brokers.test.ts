@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import type { Liveness, KnownBrokers } from '../../../../src/model/facts/liveness.ts'
 import { failureReasons } from '../../../../src/model/helpers/result.ts'
-import { judgeBrokers, type BrokerVerdict, type BrokerVerdicts } from '../../../../src/engine/subjects/brokers/brokers.ts'
+import {
+  judgeBrokers,
+  type BrokerVerdict,
+  type BrokerVerdicts,
+} from '../../../../src/engine/subjects/brokers/brokers.ts'
 import { addressOf, down, liveness, knownBrokersOf, up } from '../../../../testbed/scenes/facts.ts'
 
 const isUp: BrokerVerdict = { state: 'up' }

@@ -6,7 +6,16 @@ import type { FailureReason } from '../../../../src/model/helpers/result.ts'
 import { headlineOf } from '../../../../src/answers/status/findings.ts'
 import { unwritableSecondsOf } from '../../../../src/engine/tracking/ledger/ledger.ts'
 import { described, kraftQuorum, replica, silent } from '../../../../testbed/scenes/coordinators.ts'
-import { configs, down, liveness, offsets, replicaEnds, textOf, topology, up } from '../../../../testbed/scenes/facts.ts'
+import {
+  configs,
+  down,
+  liveness,
+  offsets,
+  replicaEnds,
+  textOf,
+  topology,
+  up,
+} from '../../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
 import { outcome } from '../../../../testbed/scenes/stops.ts'
 

@@ -1,7 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { hiddenLeader, mapRows, type Topology } from '../../../../src/model/facts/topology.ts'
 import { reachOf, type BrokerVerdict, type BrokerVerdicts } from '../../../../src/engine/subjects/brokers/brokers.ts'
-import { health, judgePartitions, writeStates, type PartitionHealth } from '../../../../src/engine/subjects/partitions/health.ts'
+import {
+  health,
+  judgePartitions,
+  writeStates,
+  type PartitionHealth,
+} from '../../../../src/engine/subjects/partitions/health.ts'
 import { nextMinIsr, type MinIsr } from '../../../../src/engine/subjects/partitions/min-isr.ts'
 import { configs, topology, type PartitionSpec } from '../../../../testbed/scenes/facts.ts'
 import { Prng, seeds } from '../../../../testbed/helpers/prng.ts'

@@ -1,8 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { mapRows } from '../../../../src/model/facts/topology.ts'
 import { noneEligible, type Eligible } from '../../../../src/engine/subjects/partitions/elr.ts'
-import { countMovements, noMovements, type Movements } from '../../../../src/engine/subjects/partitions/leader-changes.ts'
-import { nextPartitionMemory, type PartitionMemory } from '../../../../src/engine/subjects/partitions/partition-memory.ts'
+import {
+  countMovements,
+  noMovements,
+  type Movements,
+} from '../../../../src/engine/subjects/partitions/leader-changes.ts'
+import {
+  nextPartitionMemory,
+  type PartitionMemory,
+} from '../../../../src/engine/subjects/partitions/partition-memory.ts'
 import { topology, type PartitionSpec, type TopologySpec } from '../../../../testbed/scenes/facts.ts'
 
 type Topics = NonNullable<TopologySpec['topics']>

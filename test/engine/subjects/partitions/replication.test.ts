@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { nextMinIsr } from '../../../../src/engine/subjects/partitions/min-isr.ts'
 import { nothingAdded, type Adding } from '../../../../src/engine/subjects/partitions/reassignments.ts'
-import { isPreferred, isUnderReplicated, judgeReplication } from '../../../../src/engine/subjects/partitions/replication.ts'
+import {
+  isPreferred,
+  isUnderReplicated,
+  judgeReplication,
+} from '../../../../src/engine/subjects/partitions/replication.ts'
 import { configs, topology, type PartitionSpec, type TopologySpec } from '../../../../testbed/scenes/facts.ts'
 import { Prng, seeds } from '../../../../testbed/helpers/prng.ts'
 

@@ -1,6 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import type { KraftQuorum, QuorumAnswer, QuorumReplica } from '../../../../src/model/facts/kraft.ts'
-import { countMismatches, judgeKraft, nextKraft, type KraftMemory } from '../../../../src/engine/subjects/quorum/kraft.ts'
+import {
+  countMismatches,
+  judgeKraft,
+  nextKraft,
+  type KraftMemory,
+} from '../../../../src/engine/subjects/quorum/kraft.ts'
 import { unknownQuorum, type QuorumVerdict } from '../../../../src/engine/subjects/quorum/quorum.ts'
 import { described, kraftQuorum, notLeader, replica, silent } from '../../../../testbed/scenes/coordinators.ts'
 

@@ -2,7 +2,11 @@ import { describe, expect, it } from 'vitest'
 import type { KraftQuorum, QuorumAnswer } from '../../../../src/model/facts/kraft.ts'
 import type { Ensemble, EnsembleServer } from '../../../../src/model/facts/zookeeper.ts'
 import { judgeKraft, nextKraft, type KraftMemory } from '../../../../src/engine/subjects/quorum/kraft.ts'
-import { judgeZookeeper, nextZookeeper, type ZookeeperMemory } from '../../../../src/engine/subjects/quorum/zookeeper.ts'
+import {
+  judgeZookeeper,
+  nextZookeeper,
+  type ZookeeperMemory,
+} from '../../../../src/engine/subjects/quorum/zookeeper.ts'
 import {
   dead,
   described,

@@ -2,7 +2,11 @@ import { describe, expect, it } from 'vitest'
 import type { Znodes } from '../../../../src/model/facts/znodes.ts'
 import type { Ensemble, EnsembleServer } from '../../../../src/model/facts/zookeeper.ts'
 import { unknownQuorum, type QuorumVerdict } from '../../../../src/engine/subjects/quorum/quorum.ts'
-import { judgeZookeeper, nextZookeeper, type ZookeeperMemory } from '../../../../src/engine/subjects/quorum/zookeeper.ts'
+import {
+  judgeZookeeper,
+  nextZookeeper,
+  type ZookeeperMemory,
+} from '../../../../src/engine/subjects/quorum/zookeeper.ts'
 import {
   dead,
   ensemble,

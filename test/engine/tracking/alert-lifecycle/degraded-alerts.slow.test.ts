@@ -1,6 +1,11 @@
 /** Direct alerts for stalled writes, degraded brokers and the canary, from given conditions and verdicts. */
 import { describe, expect, it } from 'vitest'
-import { isFiring, nextAlerts, withInherited, type Alert } from '../../../../src/engine/tracking/alert-lifecycle/alerts.ts'
+import {
+  isFiring,
+  nextAlerts,
+  withInherited,
+  type Alert,
+} from '../../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import type { State } from '../../../../src/engine/store.ts'
 import type { CanaryVerdict } from '../../../../src/engine/subjects/canary/canary.ts'
 import type { ConditionName, ConditionState } from '../../../../src/engine/tracking/faults/conditions.ts'

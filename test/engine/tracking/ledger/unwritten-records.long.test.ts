@@ -1,5 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { down, liveness, topology, up, type PartitionSpec, type TopologySpec } from '../../../../testbed/scenes/facts.ts'
+import {
+  down,
+  liveness,
+  topology,
+  up,
+  type PartitionSpec,
+  type TopologySpec,
+} from '../../../../testbed/scenes/facts.ts'
 import { Prng } from '../../../../testbed/helpers/prng.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
 

@@ -3,7 +3,13 @@ import { drawNight } from '../../../../testbed/nights/oracle/draw.ts'
 import { readIncidents } from '../../../../testbed/nights/oracle/incidents.ts'
 import type { Finding } from '../../../../testbed/nights/oracle/judges/finding.ts'
 import { judgeIncidents, judgeIncidentsInLogs } from '../../../../testbed/nights/oracle/judges/incidents.ts'
-import type { Attempt, Event, Happening, NightRecord, StatedIncident } from '../../../../testbed/nights/oracle/record.ts'
+import type {
+  Attempt,
+  Event,
+  Happening,
+  NightRecord,
+  StatedIncident,
+} from '../../../../testbed/nights/oracle/record.ts'
 import { outcomes, SETUP } from './night-builder.ts'
 
 // The tables give times in seconds since the start of the night.

@@ -2,7 +2,11 @@ import { createHash } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { drawNight } from '../../../../testbed/nights/oracle/draw.ts'
 import { judgeIncidents } from '../../../../testbed/nights/oracle/judges/incidents.ts'
-import { judgeCanaryTopic, judgeLeftovers, namesLeftover } from '../../../../testbed/nights/oracle/judges/planned-work.ts'
+import {
+  judgeCanaryTopic,
+  judgeLeftovers,
+  namesLeftover,
+} from '../../../../testbed/nights/oracle/judges/planned-work.ts'
 import { NightBuilder, outcomes } from './night-builder.ts'
 
 test('seeds keep their nights, because reports and recordings name them', () => {

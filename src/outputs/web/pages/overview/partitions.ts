@@ -3,7 +3,13 @@ import { groupBy } from '../../../../model/helpers/group-by.ts'
 import { joinHtml, markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
 import { capitalize, count, timeOfDay, truncate } from '../../../../model/text/text.ts'
 import { sentence } from '../../../report/sentence.ts'
-import type { AffectedPartitions, AffectedTopic, Fault, Placement, Replica } from '../../../../answers/status/overview-partitions.ts'
+import type {
+  AffectedPartitions,
+  AffectedTopic,
+  Fault,
+  Placement,
+  Replica,
+} from '../../../../answers/status/overview-partitions.ts'
 import { ageText } from '../../../../answers/status/sections.ts'
 import type { Status } from '../../../../answers/status/status-json.ts'
 import type { Links } from '../layout.ts'

@@ -8,7 +8,13 @@ import { lossDoubtsOf } from '../../../../answers/risks/report.ts'
 import { brokerTally } from '../../../../answers/status/key-figures.ts'
 import { overviewNodes } from '../../../../answers/status/overview-nodes.ts'
 import { affectedPartitions } from '../../../../answers/status/overview-partitions.ts'
-import { migrationSentences, sectionsOf, type Line, type Piece, type Section } from '../../../../answers/status/sections.ts'
+import {
+  migrationSentences,
+  sectionsOf,
+  type Line,
+  type Piece,
+  type Section,
+} from '../../../../answers/status/sections.ts'
 import type { Status } from '../../../../answers/status/status-json.ts'
 import { toleratedFailures } from '../../../../engine/questions/what-if/tolerance.ts'
 import type { WebDeps } from '../../contract.ts'
