@@ -53,7 +53,7 @@ import { derive, type Memo } from './subjects/memo.ts'
 import { judgeCoordinators, type CoordinatorFacts } from './subjects/groups/coordinators.ts'
 import { isRebuilt, lostInRebuild } from './subjects/data-loss/rebuilt-cluster.ts'
 import { withChecked, withUncleanElections } from './subjects/data-loss/data-loss.ts'
-import { nextLeaderEnds, type LeaderEnds } from './subjects/data-loss/election-loss.ts'
+import { nextLeaderEnds, type LeaderEnds } from './questions/data-loss/election-loss.ts'
 import {
   eligibleReplicas,
   nextDepartures,
@@ -106,7 +106,7 @@ import {
   type ServiceSettings,
 } from './subjects/service/recognition.ts'
 import { interpret } from './subjects/service/interpretation.ts'
-import { hasKraftController, nextMigration, noMigration, type MigrationMemory } from './questions/migration/memory.ts'
+import { hasKraftController, nextMigration, noMigration, type MigrationMemory } from './subjects/migration/memory.ts'
 
 /** The state accumulated from all facts so far. It is immutable: each new fact produces a new history. */
 export interface History extends Coordination {

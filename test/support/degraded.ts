@@ -7,8 +7,8 @@ import type { Degradation, DegradedBroker, DegradedReason } from '../../src/engi
 import { judgeStandings } from '../../src/engine/subjects/brokers/standing.ts'
 import type { CanaryCause, CanaryVerdict } from '../../src/engine/subjects/canary/canary.ts'
 import { writeStates } from '../../src/engine/subjects/partitions/health.ts'
-import { judgeMargins } from '../../src/engine/questions/what-if/margins.ts'
-import { judgeReplicas } from '../../src/engine/questions/what-if/replicas.ts'
+import { judgeMargins } from '../../src/engine/subjects/redundancy/margins.ts'
+import { judgeReplicas } from '../../src/engine/subjects/redundancy/replicas.ts'
 import type { TestStore } from '../../testbed/scenes/state.ts'
 
 export interface Symptoms extends Partial<Omit<Degradation, 'brokers'>> {

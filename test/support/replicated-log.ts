@@ -1,6 +1,6 @@
 /** Simulates Kafka's replication of one partition, with leader epochs and truncation, and feeds it to a test store. */
 import type { EpochEnd, EpochQuery } from '../../src/model/facts/epochs.ts'
-import { electionLosses } from '../../src/engine/subjects/data-loss/election-loss.ts'
+import { electionLosses } from '../../src/engine/questions/data-loss/election-loss.ts'
 import { down, liveness, replicaEnds, topology, up } from '../../testbed/scenes/facts.ts'
 import { TestStore } from '../../testbed/scenes/state.ts'
 

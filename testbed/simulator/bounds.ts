@@ -12,7 +12,7 @@ export const bounds = {
   /** The same table: "KRaft quorum lost by a kill". */
   quorumMs: 8_000,
   /**
-   * src/engine/subjects/quorum/proof.ts: without its addresses, ZooKeeper is tested every 15 s. A poll may come just
+   * src/engine/questions/quorum/proof.ts: without its addresses, ZooKeeper is tested every 15 s. A poll may come just
    * too early.
    */
   unwatchedQuorumMs: 30_000,

@@ -4,9 +4,9 @@
  * restart is deferred if waiting would make it safer.
  */
 import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
-import { maxIsrShrinkMs } from '../../engine/subjects/brokers/failover-timing.ts'
-import { stallCauses } from '../../engine/subjects/partitions/stall-causes.ts'
-import { logDirProblems } from '../../engine/subjects/brokers/log-dirs.ts'
+import { maxIsrShrinkMs } from '../../engine/questions/brokers/failover-timing.ts'
+import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
+import { logDirProblems } from '../../engine/questions/brokers/log-dirs.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { canFailOverWithout } from '../../engine/questions/what-if/quorums.ts'
 import { costsOfStopping } from '../../engine/questions/what-if/without.ts'

@@ -2,7 +2,7 @@
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { shellWord } from '../../model/text/shell.ts'
 import { brokers, capitalize, count, list, truncate } from '../../model/text/text.ts'
-import { offlinePartitions, type ForcedElection } from '../../engine/subjects/data-loss/offline-partitions.ts'
+import { offlinePartitions, type ForcedElection } from '../../engine/questions/data-loss/offline-partitions.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { tool } from './commands.ts'
 import { brokerStep, downBrokers, idsOf, recoverBrokers, type Step } from './recovery.ts'

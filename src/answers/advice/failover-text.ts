@@ -1,7 +1,7 @@
 /** The words for steps about brokers that do not answer, and whose partitions have not failed over. */
 import { addressText } from '../../model/helpers/address.ts'
 import { brokers, capitalize, truncate } from '../../model/text/text.ts'
-import { configuredIsrShrinkMs } from '../../engine/subjects/brokers/failover-timing.ts'
+import { configuredIsrShrinkMs } from '../../engine/questions/brokers/failover-timing.ts'
 import { downReasonOf, type Situation } from '../../engine/situation.ts'
 import { idsOf, type Step } from './recovery.ts'
 import { byNumber, clauseOf, targetsText, type Words } from './step-words.ts'

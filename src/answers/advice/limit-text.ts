@@ -1,6 +1,6 @@
 /** Says why an entry of `group.limits` applies to nothing, for the log and for `check`. */
 import { list } from '../../model/text/text.ts'
-import type { UnmatchedLimit } from '../../engine/subjects/groups/unmatched-limits.ts'
+import type { UnmatchedLimit } from '../../engine/questions/groups/unmatched-limits.ts'
 
 export function unmatchedLimitText({ cause, names }: UnmatchedLimit): string {
   const quoted = list(names.map((name) => JSON.stringify(name)))

@@ -1,5 +1,5 @@
 /** The steps and sentences for a quorum without the cluster's metadata, and for a broker that exits because of its ids. */
-import { missingMetadata } from '../../engine/subjects/quorum/missing-metadata.ts'
+import { missingMetadata } from '../../engine/questions/quorum/missing-metadata.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
 import type { Situation } from '../../engine/situation.ts'
 import type { Action, Reason, Step } from './recovery.ts'

@@ -32,7 +32,7 @@ import {
   type Words,
 } from './step-words.ts'
 import { migrationReasons, rollbackLines } from './migration-steps.ts'
-import { lostQuorum } from '../../engine/subjects/quorum/proof.ts'
+import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { sparedBrokers } from './shared-cautions.ts'
 
 interface Row {

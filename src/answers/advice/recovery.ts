@@ -9,7 +9,7 @@ import type { BrokerExit, ExitCause } from '../../engine/subjects/brokers/exit-c
 import { hasLastStartFailed, wasStartedTooEarly } from '../../engine/tracking/failovers/failure-runs.ts'
 import { isUnseen } from '../../engine/tracking/faults/connections.ts'
 import { presenceOf } from '../../engine/subjects/brokers/presence.ts'
-import { lostQuorum } from '../../engine/subjects/quorum/proof.ts'
+import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
 import { unusableAtStart } from '../../engine/questions/servers/certificates.ts'
 import { combinedVoters, controllerIdAt } from '../../engine/questions/servers/controllers.ts'

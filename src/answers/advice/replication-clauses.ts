@@ -15,7 +15,7 @@ import {
 import type { CanaryFailure } from '../../engine/subjects/canary/canary.ts'
 import { replicaLags } from '../../engine/subjects/partitions/replica-lag.ts'
 import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
-import { stallCauses } from '../../engine/subjects/partitions/stall-causes.ts'
+import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
 import type { Situation } from '../../engine/situation.ts'
 
 /** What a degraded broker does, as a predicate. */

@@ -7,18 +7,18 @@
  */
 import { listHas, listLength } from '../../model/helpers/int-lists.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
-import { isOtherStallBeginning, rolesOf, type Roles } from '../../engine/subjects/brokers/degraded-roles.ts'
+import { isOtherStallBeginning, rolesOf, type Roles } from '../../engine/questions/brokers/degraded-roles.ts'
 import { stillWorks, type DegradedBroker, type DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import {
   defaultReplicaLagMs,
   hasJustFailedOver,
   isSessionEnding,
   maxIsrShrinkMs,
-} from '../../engine/subjects/brokers/failover-timing.ts'
+} from '../../engine/questions/brokers/failover-timing.ts'
 import type { CanaryFailure } from '../../engine/subjects/canary/canary.ts'
-import { mayPredateIsrChange } from '../../engine/subjects/canary/recovery.ts'
+import { mayPredateIsrChange } from '../../engine/questions/canary/results.ts'
 import type { LagTrend } from '../../engine/subjects/partitions/replica-lag.ts'
-import { stallCauses } from '../../engine/subjects/partitions/stall-causes.ts'
+import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
 import { downReasonOf, isPortClosed, type Situation } from '../../engine/situation.ts'
 import { rowsLedBy } from '../../engine/subjects/partitions/leader-rows.ts'
 import { canFailOverWithout } from '../../engine/questions/what-if/quorums.ts'

@@ -1,6 +1,6 @@
 /** Says what fills a disk, and how to make room on it. */
 import { brokers, bytesText, list, truncate } from '../../model/text/text.ts'
-import { diskUsage, type Storage } from '../../engine/subjects/brokers/disk-usage.ts'
+import { diskUsage, type Storage } from '../../engine/questions/brokers/disk-usage.ts'
 import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { idsOf, type Step } from './recovery.ts'

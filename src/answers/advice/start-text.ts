@@ -1,7 +1,7 @@
 /** What an operator has to know before starting or resuming a server, whatever the reason for the step. */
 import type { OptionName } from '../../model/text/option-names.ts'
 import { brokers, list, timeOfDay, truncate } from '../../model/text/text.ts'
-import { topicsWithLostCopies } from '../../engine/subjects/data-loss/lost-copies.ts'
+import { topicsWithLostCopies } from '../../engine/questions/data-loss/lost-copies.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { outdatedIsrs, type OutdatedIsrs } from '../../engine/questions/what-if/start-order.ts'

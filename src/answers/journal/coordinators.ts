@@ -19,7 +19,7 @@ import { controllerDispute, stalledElections } from '../../engine/questions/serv
 import { combinedVoters, controllerIdAt } from '../../engine/questions/servers/controllers.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
 import { newSessionEnds } from '../../engine/tracking/transitions.ts'
-import { countFailingWrites } from '../../engine/subjects/partitions/affected.ts'
+import { countFailingWrites } from '../../engine/questions/partitions/affected.ts'
 
 /** A dead host may alternate between these failure reasons for days, so a change between them is not logged. */
 const silentReasons: readonly FailureReason[] = ['timeout', 'no_route', 'hung']

@@ -2,7 +2,7 @@
 import { unmatchedLimitText } from '../advice/limit-text.ts'
 import type { GroupLimits } from '../../model/settings/group-limits.ts'
 import type { State } from '../../engine/store.ts'
-import { configuredLimits, unmatchedLimits } from '../../engine/subjects/groups/unmatched-limits.ts'
+import { configuredLimits, unmatchedLimits } from '../../engine/questions/groups/unmatched-limits.ts'
 import { entry, type Entry } from './kinds.ts'
 
 const polledAt = ({ sources }: State): number | undefined => sources.get('groups')?.lastSuccess?.mono

@@ -4,7 +4,7 @@
  */
 import type { State } from '../../engine/store.ts'
 import { wouldShowOutage } from '../../engine/tracking/fault-ends.ts'
-import { countFailingWrites } from '../../engine/subjects/partitions/affected.ts'
+import { countFailingWrites } from '../../engine/questions/partitions/affected.ts'
 import { entry, type Entry } from './kinds.ts'
 
 export class RecoveryEntries {

@@ -13,7 +13,7 @@ import {
   hasFoundServers,
   serverHosts,
 } from '../../engine/questions/servers/names.ts'
-import { placeServers } from '../../engine/questions/servers/pods.ts'
+import { placeServers } from '../../engine/tracking/pods.ts'
 import { UnusedTurns, type EndEviction } from './unused-turns.ts'
 
 export interface PodQuestions {

@@ -12,9 +12,9 @@ import { runsUnseen } from '../../engine/subjects/brokers/brokers.ts'
 import { presenceOf } from '../../engine/subjects/brokers/presence.ts'
 import { isImpaired } from '../../engine/subjects/brokers/standing.ts'
 import { hasLagJustFallen } from '../../engine/subjects/partitions/replica-lag.ts'
-import { areLogEndsWithheld } from '../../engine/subjects/partitions/stalled-writes.ts'
+import { areLogEndsWithheld } from '../../engine/questions/partitions/stalled-writes.ts'
 import { isCanary } from '../../engine/subjects/partitions/table.ts'
-import { terminatingServers } from '../../engine/questions/servers/pods.ts'
+import { terminatingServers } from '../../engine/tracking/pods.ts'
 import { hasLastedAMinute, type Situation } from '../../engine/situation.ts'
 import {
   arePartitionsJudged,
@@ -58,7 +58,7 @@ import {
   type Question,
 } from '../../engine/questions/what-if/objections.ts'
 import { areOthersReplicating } from './replicating.ts'
-import { hasNoOpenFault } from '../../engine/questions/what-if/open-faults.ts'
+import { hasNoOpenFault } from '../../engine/tracking/faults/open-faults.ts'
 import { lastRunningCopy } from '../../engine/questions/what-if/running-copies.ts'
 import { keepsMigrationSafe } from '../../engine/questions/migration/stops.ts'
 import { problemsOfMigration } from '../../engine/questions/migration/problems.ts'

@@ -6,7 +6,7 @@
 import { sharedLeadership } from '../../engine/questions/what-if/shared-isrs.ts'
 import type { Effects } from '../../engine/questions/what-if/without.ts'
 import { degradedAdvice } from '../advice/replication-faults.ts'
-import { areLogEndsWithheld, isProgressKnown } from '../../engine/subjects/partitions/stalled-writes.ts'
+import { areLogEndsWithheld, isProgressKnown } from '../../engine/questions/partitions/stalled-writes.ts'
 import {
   assumes,
   holds,

@@ -15,7 +15,7 @@ import {
   type GateSituation,
   type StopReason,
 } from '../../engine/questions/what-if/objections.ts'
-import { blocksOtherStops } from '../../engine/questions/what-if/open-faults.ts'
+import { blocksOtherStops } from '../../engine/tracking/faults/open-faults.ts'
 import { arePartitionsJudged } from '../../engine/questions/what-if/freshness.ts'
 
 export interface Round {

@@ -3,7 +3,7 @@
  */
 import type { StopVerdict } from './may-stop.ts'
 import { degradedAdvice, stopsBroker } from '../advice/replication-faults.ts'
-import { minIsrAge } from '../../engine/subjects/partitions/min-isr-age.ts'
+import { minIsrAge } from '../../engine/questions/partitions/min-isr-age.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
 import {
   acceptableReasons,
@@ -30,7 +30,7 @@ import { presenceOf } from '../../engine/subjects/brokers/presence.ts'
 import { degradedClause, replicaLagSuffix } from '../advice/replication-clauses.ts'
 import { isImpaired, type Doubt } from '../../engine/subjects/brokers/standing.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
-import { mayBeHybrid } from '../../engine/subjects/quorum/controller-response.ts'
+import { mayBeHybrid } from '../../engine/questions/quorum/controller-response.ts'
 import { isQuorumNeeded } from '../../engine/questions/migration/phase.ts'
 import { obstacleText, restartCautions } from './migration-text.ts'
 import { migrationOf } from '../../engine/questions/migration/phase.ts'

@@ -9,7 +9,7 @@ import type { Clock } from '../../model/time/instant.ts'
 import type { Pod, PodName, PodReader } from '../../model/facts/pods.ts'
 import { heldTurns, type Turn, type TurnEviction } from '../../model/records/turns.ts'
 import type { State } from '../../engine/store.ts'
-import { forcedDeletionMs } from '../../engine/questions/servers/pods.ts'
+import { forcedDeletionMs } from '../../engine/tracking/pods.ts'
 import { isInMaintenance } from '../../engine/tracking/turn-phases.ts'
 
 /** Ends the turn, unless another admission review has renewed it. */

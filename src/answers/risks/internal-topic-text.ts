@@ -2,7 +2,7 @@
 import { code } from '../advice/sentences.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { capitalize, count, fullList } from '../../model/text/text.ts'
-import type { UnusableTopic } from '../../engine/subjects/groups/internal-topics.ts'
+import type { UnusableTopic } from '../../engine/questions/groups/internal-topics.ts'
 import type { KafkaTools } from '../advice/commands.ts'
 import type { ServiceTraits } from '../../model/facts/service.ts'
 

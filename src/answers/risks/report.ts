@@ -4,7 +4,7 @@
  */
 import { brokers, count, fullList } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
-import type { Loss } from '../../engine/questions/what-if/margins.ts'
+import type { Loss } from '../../engine/subjects/redundancy/margins.ts'
 import type { Affected, RiskName, RiskSeverity } from '../../engine/questions/risks/kinds.ts'
 import { riskGaps, risksOf, type Risk } from '../../engine/questions/risks/risks.ts'
 import { marginDoubts } from '../../engine/questions/what-if/tolerance.ts'

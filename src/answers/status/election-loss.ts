@@ -5,7 +5,7 @@
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { brokers, list, records, capitalize } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
-import { uncleanElections, type ElectionLoss } from '../../engine/subjects/data-loss/election-loss.ts'
+import { uncleanElections, type ElectionLoss } from '../../engine/questions/data-loss/election-loss.ts'
 
 /** Returns a function that describes what an unclean election would lose in the given leaderless partitions. */
 export function electionText(state: State): (rows: readonly number[]) => string | undefined {

@@ -5,7 +5,7 @@ import { groupBy } from '../../model/helpers/group-by.ts'
 import { truncate } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import { severityOf } from '../../engine/tracking/faults/alerts.ts'
-import { verdictOnGroup } from '../../engine/subjects/groups/states.ts'
+import { verdictOnGroup } from '../../engine/questions/groups/states.ts'
 import { diagnosisLabels } from './group-diagnosis.ts'
 import type { GroupAlertsStatus } from './status-json.ts'
 

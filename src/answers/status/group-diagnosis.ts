@@ -13,8 +13,8 @@ import {
   timeOfDay,
   truncate,
 } from '../../model/text/text.ts'
-import type { Blockage } from '../../engine/subjects/groups/blockages.ts'
-import type { Breach } from '../../engine/subjects/groups/breaches.ts'
+import type { Blockage } from '../../engine/questions/groups/blockages.ts'
+import type { Breach } from '../../engine/questions/groups/breaches.ts'
 import {
   activityOf,
   type Diagnosis,

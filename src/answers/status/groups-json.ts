@@ -1,6 +1,6 @@
 /** The JSON of `/api/v1/groups`. This is a public contract, like that of status-json.ts. docs/api.md describes each key. */
 import type { State } from '../../engine/store.ts'
-import { exceeds } from '../../engine/subjects/groups/breaches.ts'
+import { exceeds } from '../../engine/questions/groups/breaches.ts'
 import { diagnosisTraits, type DiagnosisKind, type GroupLevel } from '../../engine/subjects/groups/diagnosis.ts'
 import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
 import { memberOf, memberText } from './group-diagnosis.ts'

@@ -1,23 +1,23 @@
 /** Describes the consumer groups for people, worst first: whether each keeps up, its lag, and the trend of that lag. */
 import { count, list, truncate } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
-import { groupGaps, judgeGroups } from '../../engine/subjects/groups/states.ts'
+import { groupGaps, judgeGroups } from '../../engine/questions/groups/states.ts'
 import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
 import { diagnosisLabels, diagnosisText } from './group-diagnosis.ts'
 import { sampleOf, trendOf, type LagSamples, type LagUnit, type Trend } from './lag-history.ts'
 
 // The web views must not import from the engine.
-export { exceeds } from '../../engine/subjects/groups/breaches.ts'
+export { exceeds } from '../../engine/questions/groups/breaches.ts'
 export {
   groupDetailOf,
   type GroupDetail,
   type PartitionLag,
   type TopicLag,
-} from '../../engine/subjects/groups/detail.ts'
+} from '../../engine/questions/groups/detail.ts'
 export { diagnosisTraits, groupLevels, type GroupLevel } from '../../engine/subjects/groups/diagnosis.ts'
 export type { Lag } from '../../engine/subjects/groups/lag-totals.ts'
 export { labelsOf } from '../../engine/subjects/groups/limits.ts'
-export { entriesInUse } from '../../engine/subjects/groups/states.ts'
+export { entriesInUse } from '../../engine/questions/groups/states.ts'
 export type { GroupVerdict }
 
 export interface GroupList {

@@ -1,7 +1,7 @@
 /** Keeps the last half hour of each consumer group's lag in memory, and decides whether a lag grows or shrinks. */
 import type { State } from '../../engine/store.ts'
 import type { Lag } from '../../engine/subjects/groups/lag-totals.ts'
-import { judgeGroups, pollFactsOf } from '../../engine/subjects/groups/states.ts'
+import { judgeGroups, pollFactsOf } from '../../engine/questions/groups/states.ts'
 
 /** Twice the calm poll interval of the source `groups`, so that each interval gets a sample. */
 export const sampleIntervalMs = 30_000

@@ -5,10 +5,10 @@
  *   be stopped.
  */
 import { count } from '../../model/text/text.ts'
-import { minIsrAge } from '../../engine/subjects/partitions/min-isr-age.ts'
-import { hidesQuorum, quorumProofs } from '../../engine/subjects/quorum/proof.ts'
+import { minIsrAge } from '../../engine/questions/partitions/min-isr-age.ts'
+import { hidesQuorum, quorumProofs } from '../../engine/questions/quorum/proof.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { fragilityAt } from '../../engine/questions/what-if/margins.ts'
+import { fragilityAt } from '../../engine/subjects/redundancy/margins.ts'
 import { subjectOf } from './partitions.ts'
 
 /** The margin sentence with a leading space, to append to other text. Empty if the margin is not known. */

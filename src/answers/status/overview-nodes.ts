@@ -17,7 +17,7 @@ import {
   type MemberCondition,
   type QuorumMember,
   type ServerLevel,
-} from '../../engine/questions/servers/conditions.ts'
+} from '../../engine/tracking/server-conditions.ts'
 import { crashLoopOf } from '../../engine/tracking/faults/redundancy.ts'
 import { controllerIdAt, kraftVoters } from '../../engine/questions/servers/controllers.ts'
 import { brokerText, quorumStatuses, type ServerStatus } from './servers.ts'

@@ -18,7 +18,7 @@ import {
   type TopicFault,
   type UnwritableCause,
   type UnwritableShare,
-} from '../../engine/subjects/partitions/affected.ts'
+} from '../../engine/questions/partitions/affected.ts'
 import type { PartitionHealth } from '../../engine/subjects/partitions/health.ts'
 import { electionText } from './election-loss.ts'
 import { clientEffectOf } from './partitions.ts'

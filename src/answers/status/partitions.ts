@@ -7,7 +7,7 @@ import { memoize } from '../../model/helpers/memoize.ts'
 import { count, ranges } from '../../model/text/text.ts'
 import { topicsByName } from '../../model/facts/topology.ts'
 import type { State } from '../../engine/store.ts'
-import { isFromFirstReading } from '../../engine/subjects/partitions/affected.ts'
+import { isFromFirstReading } from '../../engine/questions/partitions/affected.ts'
 import { electionText } from './election-loss.ts'
 
 export interface PartitionSubject {

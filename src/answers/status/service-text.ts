@@ -1,7 +1,7 @@
 /** The line that says which service was recognized, and what the exporter therefore does not judge. */
 import { hasRealIsr, type ServiceName } from '../../model/facts/service.ts'
 import { count, fullList } from '../../model/text/text.ts'
-import { hidesQuorum } from '../../engine/subjects/quorum/proof.ts'
+import { hidesQuorum } from '../../engine/questions/quorum/proof.ts'
 import { diskFigures } from '../../engine/questions/servers/broker-figures.ts'
 import type { Situation } from '../../engine/situation.ts'
 import type { ServiceStatus } from './status-json.ts'

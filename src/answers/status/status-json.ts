@@ -5,7 +5,7 @@
 import type { Action, Reason } from '../advice/recovery.ts'
 import type { StepSentences } from '../advice/step-text.ts'
 import type { DiagnosisKind } from '../../engine/subjects/groups/diagnosis.ts'
-import type { PartitionCounts } from '../../engine/subjects/partitions/counts.ts'
+import type { PartitionCounts } from '../../engine/questions/partitions/counts.ts'
 import type { Change } from './changes.ts'
 import type { FailoverStatus } from './failovers.ts'
 import type { Finding } from './finding.ts'

@@ -13,7 +13,7 @@ import { deadline, unblockedNow } from '../../collect/net/deadline.ts'
 import { Store, type State } from '../../engine/store.ts'
 import { headlineOf } from '../../answers/status/findings.ts'
 import { quorumSuspect } from '../../engine/tracking/faults/unknowns.ts'
-import { unmatchedLimits } from '../../engine/subjects/groups/unmatched-limits.ts'
+import { unmatchedLimits } from '../../engine/questions/groups/unmatched-limits.ts'
 import {
   areBrokersProbed,
   hasAllFacts,

@@ -8,8 +8,8 @@ import { unseenFailureOf } from '../subjects/brokers/brokers.ts'
 import { metadataFetchOf } from '../subjects/brokers/fetches.ts'
 import type { Severity, Watched } from '../tracking/faults/fault.ts'
 import { isClusterSeen } from '../tracking/faults/unknowns.ts'
-import { areLogEndsWithheld } from '../subjects/partitions/stalled-writes.ts'
-import { quorumProofs } from '../subjects/quorum/proof.ts'
+import { areLogEndsWithheld } from './partitions/stalled-writes.ts'
+import { quorumProofs } from './quorum/proof.ts'
 import { migrationOf } from './migration/phase.ts'
 
 /** A slow link or a busy host causes these failures too, so a later attempt may succeed. */

@@ -1,5 +1,5 @@
 /**
- * What the exporter knows of Kubernetes pods. kubernetes/pods.ts reads them, and engine/questions/servers/pods.ts
+ * What the exporter knows of Kubernetes pods. kubernetes/pods.ts reads them, and engine/tracking/pods.ts
  * matches them.
  */
 import type { ServerName, TurnServer } from '../records/turns.ts'
@@ -65,7 +65,7 @@ export interface Placement {
   readonly deleted: { readonly pod: Pod; readonly at: number } | undefined
 }
 
-/** The deletion of a pod whose servers have no turn. engine/questions/servers/pod-restarts.ts follows it. */
+/** The deletion of a pod whose servers have no turn. engine/tracking/pod-restarts.ts follows it. */
 export interface PodRestart {
   readonly pod: Pod
   /** Empty if the deletion can no longer be maintenance. */

@@ -4,7 +4,7 @@ import { breachText } from '../../answers/status/group-diagnosis.ts'
 import type { AlertName, AlertSubject } from '../../engine/tracking/faults/alerts.ts'
 import { breachOf } from '../../engine/tracking/faults/group-breaches.ts'
 import { hazardOf } from '../../engine/tracking/faults/group-hazards.ts'
-import type { Hazard, HazardKind } from '../../engine/subjects/groups/hazards.ts'
+import type { Hazard, HazardKind } from '../../engine/questions/groups/hazards.ts'
 import type { Situation } from '../../engine/situation.ts'
 
 const kinds: Readonly<Partial<Record<AlertName, HazardKind | 'lag' | 'loss'>>> = {

@@ -7,7 +7,7 @@ import { routingIdOf, routingIn } from '../../model/settings/routing.ts'
 import type { State } from '../../engine/store.ts'
 import { verdictOf, verdicts } from '../../answers/status/verdict.ts'
 import { alertNames, isAboutGroup, subjectLabels, type AlertSubject } from '../../engine/tracking/faults/alerts.ts'
-import { judgeGroups } from '../../engine/subjects/groups/states.ts'
+import { judgeGroups } from '../../engine/questions/groups/states.ts'
 import type { ExporterState } from './exporter.ts'
 import { aggregation, gauge, labelText, maxLabelBytes, scalarGauge, series, type Family, type Row } from './family.ts'
 

@@ -1,6 +1,6 @@
 /** Families for the brokers' log directories: online or offline, size, free space, and each topic's share. */
 import type { LogDir } from '../../model/facts/disks.ts'
-import { topicSizes } from '../../engine/subjects/partitions/sizes.ts'
+import { topicSizes } from '../../engine/questions/partitions/sizes.ts'
 import { aggregation, columnGauge, gauge, series, type Family } from './family.ts'
 import type { TopicLabels } from './labels.ts'
 

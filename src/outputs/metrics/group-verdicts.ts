@@ -2,9 +2,9 @@
 import { clockStepMs, wallOf, type Instant } from '../../model/time/instant.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { labelsOf } from '../../engine/subjects/groups/limits.ts'
-import { exceeds, isKnownInUse } from '../../engine/subjects/groups/breaches.ts'
+import { exceeds, isKnownInUse } from '../../engine/questions/groups/breaches.ts'
 import { diagnosisTraits, groupLevels } from '../../engine/subjects/groups/diagnosis.ts'
-import { judgeGroups } from '../../engine/subjects/groups/states.ts'
+import { judgeGroups } from '../../engine/questions/groups/states.ts'
 import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
 import { aggregation, counter, gauge, series, type Family, type Row } from './family.ts'
 

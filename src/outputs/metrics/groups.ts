@@ -9,7 +9,7 @@ import {
   currentGroups,
   lagSeconds,
   retentionUsed,
-} from '../../engine/subjects/groups/commits.ts'
+} from '../../engine/questions/groups/commits.ts'
 import {
   aggregation,
   bounded,

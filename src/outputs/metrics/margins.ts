@@ -1,6 +1,6 @@
 /** Families for margins: how many more brokers may fail, and the impact of losing each broker. */
 import type { State } from '../../engine/store.ts'
-import type { Loss } from '../../engine/questions/what-if/margins.ts'
+import type { Loss } from '../../engine/subjects/redundancy/margins.ts'
 import { stoppableBrokers } from '../../answers/may-stop/may-stop.ts'
 import { aggregation, gauge, perKey, type Family, type Row } from './family.ts'
 

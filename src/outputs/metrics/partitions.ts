@@ -5,7 +5,7 @@
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { State } from '../../engine/store.ts'
-import { electionLosses } from '../../engine/subjects/data-loss/election-loss.ts'
+import { electionLosses } from '../../engine/questions/data-loss/election-loss.ts'
 import { leaderChangeReasons } from '../../engine/subjects/partitions/leader-changes.ts'
 import { ifKnown, health, type PartitionHealth } from '../../engine/subjects/partitions/health.ts'
 import {

@@ -6,7 +6,7 @@ import { addressText } from '../../model/helpers/address.ts'
 import { listLength } from '../../model/helpers/int-lists.ts'
 import { hiddenLeader, noLeader, type Partitions } from '../../model/facts/topology.ts'
 import { isPreferred, isUnderReplicated } from '../../engine/subjects/partitions/replication.ts'
-import { currentOffsets } from '../../engine/subjects/partitions/current-offsets.ts'
+import { currentOffsets } from '../../engine/questions/partitions/current-offsets.ts'
 import { aggregation, columnGauge, gauge, series, scalarGauge, type Family } from './family.ts'
 import type { TopicLabels } from './labels.ts'
 

@@ -1,6 +1,6 @@
 /** Families for open transactions that block read_committed consumers. */
 import type { BlockedPartition } from '../../model/facts/transactions.ts'
-import { hangingTransactions } from '../../engine/subjects/groups/transactions.ts'
+import { hangingTransactions } from '../../engine/questions/groups/transactions.ts'
 import { aggregation, bounded, gauge, maxSeries, series, type Bounded, type Family, type Row } from './family.ts'
 
 const labels = ['topic', 'partition', 'producer_id', 'transactional_id'] as const

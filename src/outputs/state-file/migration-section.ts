@@ -1,6 +1,6 @@
 /** The state file's section for a migration to KRaft: what no server shows any more after a rollback or the finalization. */
 import * as z from 'zod'
-import { noMigration, stages } from '../../engine/questions/migration/memory.ts'
+import { noMigration, stages } from '../../engine/subjects/migration/memory.ts'
 import type { Section } from './file.ts'
 import type { Store } from '../../engine/store.ts'
 

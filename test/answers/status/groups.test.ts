@@ -7,7 +7,7 @@ import {
   sampleIntervalMs,
   trendOf,
 } from '../../../src/answers/status/lag-history.ts'
-import { groupsBehind } from '../../../src/engine/subjects/groups/consumer-lag.ts'
+import { groupsBehind } from '../../../src/engine/questions/groups/consumer-lag.ts'
 import { find } from '../../outputs/alerts/watched.ts'
 import { withGroups, type GroupSpec } from '../../../testbed/scenes/consumer-groups.ts'
 import { healthy, rightAfterTheKill } from '../../../testbed/scenes/scenes.ts'

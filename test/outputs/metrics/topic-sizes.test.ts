@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { SizeSums } from '../../../src/collect/sources/size-sums.ts'
-import { partitionSizes } from '../../../src/engine/subjects/partitions/sizes.ts'
+import { partitionSizes } from '../../../src/engine/questions/partitions/sizes.ts'
 import { exposition, series } from '../../../testbed/scenes/exposition.ts'
 import { topology } from '../../../testbed/scenes/facts.ts'
 import { answering, running } from '../../support/outages.ts'

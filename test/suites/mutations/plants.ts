@@ -17,7 +17,7 @@ export const plants: readonly Plant[] = [
   },
   {
     name: 'a broker that has just restarted is trusted',
-    file: 'src/engine/questions/what-if/replicas.ts',
+    file: 'src/engine/subjects/redundancy/replicas.ts',
     find: 'levels.set(id, levelOfBroker(broker))',
     replace: "levels.set(id, broker.doubt === 'restarted' ? reliability.ready : levelOfBroker(broker))",
   },

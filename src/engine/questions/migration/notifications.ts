@@ -5,7 +5,7 @@
 import { freshSince } from '../../../model/refresh.ts'
 import { descriptions, newestDescription } from '../../subjects/quorum/kraft.ts'
 import type { Situation } from '../../situation.ts'
-import { frozenAfterMs } from './memory.ts'
+import { frozenAfterMs } from '../../subjects/migration/memory.ts'
 import { isWriterLeading, migrationOf, type Migration } from './phase.ts'
 
 /** Several missed updates of `/migration`: too few for an alert, but too many for a yes. */

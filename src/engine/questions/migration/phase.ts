@@ -13,8 +13,8 @@ import {
   probedControllers,
   type BrokerMode,
   type MigrationMemory,
-} from './memory.ts'
-import { isZookeeperWorking } from '../../subjects/quorum/proof.ts'
+} from '../../subjects/migration/memory.ts'
+import { isZookeeperWorking } from '../quorum/proof.ts'
 
 /** With the value of the active controller's metric ZkMigrationState in each. */
 export const phases = {

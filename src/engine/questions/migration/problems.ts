@@ -1,9 +1,9 @@
 /** The table of what can go wrong in a migration: how each problem shows, and which stops it forbids. */
 import { memoize } from '../../../model/helpers/memoize.ts'
-import { controllerResponse, hasTimedOut } from '../../subjects/quorum/controller-response.ts'
+import { controllerResponse, hasTimedOut } from '../quorum/controller-response.ts'
 import { descriptions, newestDescription } from '../../subjects/quorum/kraft.ts'
 import type { Situation } from '../../situation.ts'
-import { isKraftActive, isOfOtherCluster, noMigration } from './memory.ts'
+import { isKraftActive, isOfOtherCluster, noMigration } from '../../subjects/migration/memory.ts'
 import { migrationOf, type Migration, type MigrationController } from './phase.ts'
 import { compareSettings } from './settings.ts'
 import { probeResponsesOf, respondingAddresses } from '../../../model/facts/liveness.ts'

@@ -7,7 +7,7 @@ import {
 } from '../../../model/facts/controller-settings.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
-import { isOfOtherCluster } from './memory.ts'
+import { isOfOtherCluster } from '../../subjects/migration/memory.ts'
 import { migrationOf, type MigrationController } from './phase.ts'
 
 type IsHarmful = (ofBroker: string, ofController: string) => boolean

@@ -1,7 +1,7 @@
 /** The premise of may-stop that a stop does no harm to a migration. A broker's new config is unknown, so each phase assumes the manual's next step. */
-import { quorumProofs } from '../../subjects/quorum/proof.ts'
+import { quorumProofs } from '../quorum/proof.ts'
 import type { Evidence, Objection, Question } from '../what-if/objections.ts'
-import { frozenAfterMs } from './memory.ts'
+import { frozenAfterMs } from '../../subjects/migration/memory.ts'
 import { notifiesBrokers } from './notifications.ts'
 import { migrationOf, type Migration } from './phase.ts'
 import {

@@ -5,7 +5,7 @@
 import { isHeld } from '../../../model/records/turns.ts'
 import type { DiskProblem } from '../../subjects/brokers/disks.ts'
 import type { Broker } from '../../subjects/brokers/standing.ts'
-import { lostQuorum, quorumProofs } from '../../subjects/quorum/proof.ts'
+import { lostQuorum, quorumProofs } from '../quorum/proof.ts'
 import type { Situation } from '../../situation.ts'
 
 type BrokersKind = 'brokers_down' | 'brokers_unknown' | 'brokers_unregistered' | 'brokers_degraded'

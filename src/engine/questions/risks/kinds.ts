@@ -2,7 +2,7 @@
  * The table of risks: everything that would make the next failure worse. A row says how a risk is detected and how
  * severe it is. The compiler then asks for its wording (risks/risk-text.ts) and its remedy (risks/fix-steps.ts).
  */
-import { misconfiguredTopics } from '../../subjects/groups/internal-topics.ts'
+import { misconfiguredTopics } from '../groups/internal-topics.ts'
 import { certificateRisk } from '../../tracking/faults/certificates.ts'
 import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
 import type { Situation } from '../../situation.ts'

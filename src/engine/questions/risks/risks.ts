@@ -2,7 +2,7 @@
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
-import type { ConfigRisk } from './config-risks.ts'
+import type { ConfigRisk } from '../../subjects/risks/config-risks.ts'
 import {
   riskKinds,
   riskNames,

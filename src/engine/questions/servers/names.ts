@@ -4,7 +4,7 @@ import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import type { Situation } from '../../situation.ts'
 import { kraftVoters } from './controllers.ts'
 import { quorumServers } from './quorum-servers.ts'
-import { probedControllers } from '../migration/memory.ts'
+import { probedControllers } from '../../subjects/migration/memory.ts'
 import { parseAddressText } from '../../../model/helpers/address.ts'
 
 type Known = Situation & { readonly sources: ReadonlyMap<string, SourceStatus> }

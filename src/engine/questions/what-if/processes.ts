@@ -4,7 +4,7 @@
  */
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { heldServers, mergeStops, stopOf, type Stop } from '../../../model/records/turns.ts'
-import { terminatingServers } from '../servers/pods.ts'
+import { terminatingServers } from '../../tracking/pods.ts'
 import type { Situation } from '../../situation.ts'
 
 export const noServers: Stop = { brokers: new Set(), controllers: new Set(), zookeepers: new Set() }

@@ -9,7 +9,7 @@ import { leadingServer, type ServerState } from '../../../model/facts/zookeeper.
 import { presenceOf } from '../../subjects/brokers/presence.ts'
 import { cutOffBrokers } from '../../subjects/quorum/broker-servers.ts'
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
-import { hidesQuorum, quorumProofs, type QuorumProof } from '../../subjects/quorum/proof.ts'
+import { hidesQuorum, quorumProofs, type QuorumProof } from '../quorum/proof.ts'
 import {
   majorityOf,
   seemsAvailable,
@@ -21,7 +21,7 @@ import { weightedMargin } from '../../subjects/quorum/weighted-quorum.ts'
 import type { Situation } from '../../situation.ts'
 import { exceptServers, mayVote, noServers, leavingServers, withAllNames } from './processes.ts'
 import { assumes, fails, holds, type Cause, type Evidence, type Objection, type Question } from './objections.ts'
-import { controllerResponse, identifiedController } from '../../subjects/quorum/controller-response.ts'
+import { controllerResponse, identifiedController } from '../quorum/controller-response.ts'
 import { isQuorumNeeded } from '../migration/phase.ts'
 
 /** Checks that a quorum exists. Without a quorum, a controlled shutdown hangs and no other broker takes over. */

@@ -7,7 +7,7 @@ import { memoize } from '../../../model/helpers/memoize.ts'
 import { noLeader, type ReplicaEnds } from '../../../model/facts/topology.ts'
 import { needsReplicas } from '../../subjects/partitions/table.ts'
 import type { GateSituation, Objection } from './objections.ts'
-import { reliability, type Replicas } from './replicas.ts'
+import { reliability, type Replicas } from '../../subjects/redundancy/replicas.ts'
 
 /** Partitions of which these brokers may have the only running complete copies. */
 interface Holders {

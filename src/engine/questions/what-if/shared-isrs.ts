@@ -5,11 +5,11 @@
 import { listLength, listOf } from '../../../model/helpers/int-lists.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { rowsLedBy } from '../../subjects/partitions/leader-rows.ts'
-import { canaryFailures, unexplainedStalls } from '../../subjects/partitions/stalled-writes.ts'
+import { canaryFailures, unexplainedStalls } from '../partitions/stalled-writes.ts'
 import { isCanary, type PartitionTable } from '../../subjects/partitions/table.ts'
 import type { Situation } from '../../situation.ts'
 import type { Objection } from './objections.ts'
-import { failsAfterElection, isFaultyMember, type Replicas } from './replicas.ts'
+import { failsAfterElection, isFaultyMember, type Replicas } from '../../subjects/redundancy/replicas.ts'
 
 /** The first partition and the number of partitions that a broker has in common with something else. */
 type Share = NonNullable<Objection['partitions']>

@@ -1,7 +1,7 @@
 /** Reduces the margins to one number for the whole cluster, and says why a failure may cost more than they show. */
 import { isImpaired } from '../../subjects/brokers/standing.ts'
-import { countUnwritable } from '../../subjects/partitions/affected.ts'
-import { hidesQuorum, quorumProofs } from '../../subjects/quorum/proof.ts'
+import { countUnwritable } from '../partitions/affected.ts'
+import { hidesQuorum, quorumProofs } from '../quorum/proof.ts'
 import type { Situation } from '../../situation.ts'
 
 /** The margins assume that Kafka elects a replica that works, and that it fails over unless it is known not to. */

@@ -8,7 +8,7 @@ import { neededAfterFailover } from '../../subjects/partitions/min-isr.ts'
 import { needsReplicas } from '../../subjects/partitions/table.ts'
 import type { Situation } from '../../situation.ts'
 import { countedReplicas } from '../../subjects/partitions/reassignments.ts'
-import { eachAtLevel, reliability, type Replicas } from './replicas.ts'
+import { eachAtLevel, reliability, type Replicas } from '../../subjects/redundancy/replicas.ts'
 
 /** Larger sets of brokers are unlikely to fail together. */
 const maxSetSize = 3

@@ -3,7 +3,7 @@
  * belongs to delivery: Alertmanager inhibits, and a timed fault resolves as soon as its condition is false.
  */
 import type { Instant } from '../../../model/time/instant.ts'
-import { reportedLogDirs } from '../../subjects/brokers/log-dirs.ts'
+import { reportedLogDirs } from '../../questions/brokers/log-dirs.ts'
 import { serversInMaintenance } from '../turn-phases.ts'
 import {
   alertingKinds,

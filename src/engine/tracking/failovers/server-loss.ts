@@ -17,7 +17,7 @@ import { rowsLedBy } from '../../subjects/partitions/leader-rows.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { isPortClosed, type Situation } from '../../situation.ts'
 import { hasFailedAgain, relistedAtOf } from './failed-restart.ts'
-import { lostQuorum } from '../../subjects/quorum/proof.ts'
+import { lostQuorum } from '../../questions/quorum/proof.ts'
 import { sessionStateOf } from '../../subjects/brokers/session-state.ts'
 
 export const lossCauses = ['clean_stop', 'crash', 'unreachable', 'hung', 'unknown'] as const

@@ -3,7 +3,7 @@
  * because they will come. For `check` they will not, so good news that lacks them is in doubt.
  */
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
-import { quorumProofs } from '../../subjects/quorum/proof.ts'
+import { quorumProofs } from '../../questions/quorum/proof.ts'
 import type { Watched } from './fault.ts'
 import { isClusterSeen, type UnprovenQuorum } from './unknowns.ts'
 

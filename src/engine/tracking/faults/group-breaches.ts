@@ -3,11 +3,11 @@ import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { isSameRouting, routingIn, routingOf } from '../../../model/settings/routing.ts'
-import { isLossOver, isWithinLimits, lagBreaches, lossBreaches, type Breach } from '../../subjects/groups/breaches.ts'
+import { isLossOver, isWithinLimits, lagBreaches, lossBreaches, type Breach } from '../../questions/groups/breaches.ts'
 import type { Situation } from '../../situation.ts'
 import type { Detection, Subject } from './fault.ts'
 import { areAllPartitionsAvailable } from './outages.ts'
-import { verdictOnGroup } from '../../subjects/groups/states.ts'
+import { verdictOnGroup } from '../../questions/groups/states.ts'
 
 function detectionOf({ id, limit, begins }: Breach): Detection {
   return {

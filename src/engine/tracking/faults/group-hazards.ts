@@ -1,8 +1,8 @@
 /** The hazards of consumer groups as faults. A subject has the labels of its entry, but neither its severity nor its wait. */
 import { isSameRouting, routingIn } from '../../../model/settings/routing.ts'
-import { holdsFor } from '../../subjects/groups/breaches.ts'
-import { hazardsOf, isRuledOut, type Hazard, type HazardKind } from '../../subjects/groups/hazards.ts'
-import { verdictOnGroup } from '../../subjects/groups/states.ts'
+import { holdsFor } from '../../questions/groups/breaches.ts'
+import { hazardsOf, isRuledOut, type Hazard, type HazardKind } from '../../questions/groups/hazards.ts'
+import { verdictOnGroup } from '../../questions/groups/states.ts'
 import type { TopicVerdict } from '../../subjects/groups/verdict.ts'
 import type { Situation } from '../../situation.ts'
 import type { Detection, Subject } from './fault.ts'

@@ -25,7 +25,7 @@ import * as redundancy from './redundancy.ts'
 import * as replicas from './replicas.ts'
 import * as setup from './setup.ts'
 import * as unknowns from './unknowns.ts'
-import * as migration from '../../questions/migration/faults.ts'
+import * as migration from './migration.ts'
 
 type Options = Partial<Omit<Firing, 'name' | 'severity' | 'summary'>> & Pick<Firing, 'agreement'> & Ending
 

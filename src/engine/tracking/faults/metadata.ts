@@ -9,8 +9,8 @@ import {
   identifiedController,
   mayBeHybrid,
   settledAfterMs,
-} from '../../subjects/quorum/controller-response.ts'
-import { quorumProofs } from '../../subjects/quorum/proof.ts'
+} from '../../questions/quorum/controller-response.ts'
+import { quorumProofs } from '../../questions/quorum/proof.ts'
 import type { Situation } from '../../situation.ts'
 import { present, presentWith, type Detection } from './fault.ts'
 

@@ -1,7 +1,7 @@
 /** The faults that cost replicas without an outage: broken replication, throttles, catch-up and log directories. */
-import { rolesOf } from '../../subjects/brokers/degraded-roles.ts'
+import { rolesOf } from '../../questions/brokers/degraded-roles.ts'
 import { hasCurrentReport, type DiskProblem } from '../../subjects/brokers/disks.ts'
-import { unnamedOfflineDirs } from '../../subjects/brokers/log-dirs.ts'
+import { unnamedOfflineDirs } from '../../questions/brokers/log-dirs.ts'
 import { health as states } from '../../subjects/partitions/health.ts'
 import { downReasonOf, isPortClosed, type Situation } from '../../situation.ts'
 import { present, presentIf, type Context, type Detection, type Severity, type Subject } from './fault.ts'

@@ -4,7 +4,7 @@ import { chrootIn, type WrongChroot } from '../../../model/facts/znodes.ts'
 import type { AddressProblem } from '../../subjects/brokers/addresses.ts'
 import { canaryPartitions } from '../../subjects/canary/causes.ts'
 import type { CanaryVerdict } from '../../subjects/canary/canary.ts'
-import { missingMetadata, type MissingMetadata } from '../../subjects/quorum/missing-metadata.ts'
+import { missingMetadata, type MissingMetadata } from '../../questions/quorum/missing-metadata.ts'
 import type { Situation } from '../../situation.ts'
 import { presentWith, type Detection, type Subject } from './fault.ts'
 

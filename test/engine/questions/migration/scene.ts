@@ -1,6 +1,6 @@
 /** Three brokers, three controllers and three ZooKeeper servers in a migration. A test changes their settings between polls. */
 import { controllerDefaults, settingKeys, type SettingKey } from '../../../../src/model/facts/controller-settings.ts'
-import type { BrokerMode } from '../../../../src/engine/questions/migration/memory.ts'
+import type { BrokerMode } from '../../../../src/engine/subjects/migration/memory.ts'
 import { migrationSection } from '../../../../src/outputs/state-file/migration-section.ts'
 import {
   dead,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { judgeGroups } from '../../../../src/engine/subjects/groups/states.ts'
+import { judgeGroups } from '../../../../src/engine/questions/groups/states.ts'
 import { Story } from './story.ts'
 
 it('judges the groups once for a scrape, although a newer state is judged meanwhile', () => {

@@ -2,8 +2,8 @@
 import { defaultLimits, type GroupLimit } from '../../../../src/model/settings/group-limits.ts'
 import type { Group } from '../../../../src/model/facts/groups.ts'
 import { groupSection } from '../../../../src/outputs/state-file/groups-section.ts'
-import { isWithinLimits, lagBreaches, lossBreaches } from '../../../../src/engine/subjects/groups/breaches.ts'
-import { verdictOnGroup } from '../../../../src/engine/subjects/groups/states.ts'
+import { isWithinLimits, lagBreaches, lossBreaches } from '../../../../src/engine/questions/groups/breaches.ts'
+import { verdictOnGroup } from '../../../../src/engine/questions/groups/states.ts'
 import { layoutOf } from '../../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
 

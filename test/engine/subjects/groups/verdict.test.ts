@@ -5,11 +5,11 @@ import { breachText, commandsFor } from '../../../../src/answers/status/group-di
 import { groupsJsonOf } from '../../../../src/answers/status/groups-json.ts'
 import { wordingOf as groupWording } from '../../../../src/answers/status/groups.ts'
 import { LagHistory } from '../../../../src/answers/status/lag-history.ts'
-import { lagBreaches } from '../../../../src/engine/subjects/groups/breaches.ts'
+import { lagBreaches } from '../../../../src/engine/questions/groups/breaches.ts'
 import { groupsView } from '../../../../src/outputs/web/pages/groups/view.ts'
 import { wordingOf } from '../../../support/wording.ts'
 import { partition, Story } from './story.ts'
-import { groupDetailOf } from '../../../../src/engine/subjects/groups/detail.ts'
+import { groupDetailOf } from '../../../../src/engine/questions/groups/detail.ts'
 
 const [hour, day] = [3_600, 86_400]
 const minute = { maxLagMs: 60_000 }

@@ -1,0 +1,72 @@
+/** Decides what a degraded broker does to clients: whether writes succeed where it leads, and whether it blocks others. */
+import { listHas } from '../../../model/helpers/int-lists.ts'
+import { health as states } from '../../subjects/partitions/health.ts'
+import { rowsLedBy } from '../../subjects/partitions/leader-rows.ts'
+import { suspectedRows } from '../../subjects/partitions/stalls.ts'
+import { canaryRows } from '../../subjects/partitions/table.ts'
+import { downReasonOf, type Situation } from '../../situation.ts'
+import { stillWorks, type DegradedBroker } from '../../subjects/brokers/degraded.ts'
+
+export interface Roles {
+  /** The broker accepts requests, but does not finish them. */
+  hangs: boolean
+  /** Whether writes to the partitions that the broker leads succeed. */
+  leaderWrites: 'succeed' | 'fail' | 'unknown'
+  /** The number of partitions that the broker leads. */
+  leads: number
+  leadsStalled: boolean
+  leadsUnderMinIsr: boolean
+  /** The broker is an in-sync follower of a stalled partition. */
+  blocksOthers: boolean
+}
+
+export function rolesOf(situation: Situation, id: number, degraded: DegradedBroker): Roles {
+  const roles = partitionRoles(situation, id)
+  const hangs = degraded.reason === 'not_writing' || downReasonOf(situation.judgement, id) === 'hung'
+  const fails = hangs || roles.leadsStalled || roles.leadsUnderMinIsr
+  return { hangs, leaderWrites: fails ? 'fail' : leaderWritesOf(situation, id, degraded), ...roles }
+}
+
+/**
+ * Whether a stall is beginning that the fault of this broker does not explain. Another replica may then be broken too,
+ * and be unable to take over.
+ */
+export function isOtherStallBeginning({ judgement, history }: Situation, id: number, roles: Roles): boolean {
+  const { partitions } = judgement
+  if (partitions === undefined || history.stalls.stalls?.layout !== partitions.layout) return false
+  const isExplained = (row: number): boolean =>
+    partitions.leader[row] === id ? roles.leaderWrites === 'fail' : listHas(partitions.isr, row, id)
+  return !suspectedRows(history.stalls).every(isExplained)
+}
+
+function partitionRoles(situation: Situation, id: number): Omit<Roles, 'hangs' | 'leaderWrites'> {
+  const roles = { leads: 0, leadsStalled: false, leadsUnderMinIsr: false, blocksOthers: false }
+  const { health, stalls } = situation.judgement
+  const partitions = situation.judgement.partitions
+  if (partitions === undefined) return roles
+  const { leader, isr, layout } = partitions
+  const isCanary = canaryRows(situation)
+  for (const row of rowsLedBy(partitions, id)) {
+    if (isCanary(row)) continue
+    roles.leads++
+    roles.leadsUnderMinIsr ||= health?.state[row] === states.underMinIsr
+  }
+  for (const row of stalls?.layout === layout ? stalls.rows : []) {
+    if (leader[row] === id) roles.leadsStalled ||= !isCanary(row)
+    else roles.blocksOthers ||= listHas(isr, row, id)
+  }
+  return roles
+}
+
+/**
+ * A broker that fetches from no leader has lost either its outgoing network or its disk. In the second case its log end
+ * offsets do not move, so the partitions that it leads look idle although every write fails.
+ */
+function leaderWritesOf(
+  { judgement: { canary } }: Situation,
+  id: number,
+  { reason, isCommitting = false }: DegradedBroker,
+): Roles['leaderWrites'] {
+  if (canary?.failing.has(id) === true) return 'fail'
+  return stillWorks(reason) || isCommitting || canary?.verified.includes(id) === true ? 'succeed' : 'unknown'
+}

@@ -1,0 +1,31 @@
+/** Lists the log directories that need an operator: those that brokers report, and those that only the metadata shows. */
+import { hasLastedAMinute, type Situation } from '../../situation.ts'
+import type { DiskProblem } from '../../subjects/brokers/disks.ts'
+
+/** The paths in the broker's current report, whether online or not. */
+export function reportedLogDirs({ view }: Situation, broker: number): readonly string[] {
+  return (view.disks?.value.brokers.get(broker) ?? []).map(({ path }) => path)
+}
+
+/** An offline directory on a broker that is down is left out, because the steps that start the broker repair it. */
+export function logDirProblems(situation: Situation): readonly DiskProblem[] {
+  const { brokers, disks } = situation.judgement
+  const relevant = disks.filter(({ broker, state }) => state === 'filling' || brokers.get(broker)?.state !== 'down')
+  return [...relevant, ...unnamedOfflineDirs(situation)]
+}
+
+/**
+ * Infers that a running broker has an offline log directory from the fact that it has offline replicas. Used for
+ * brokers without a DescribeLogDirs response, so the directory's path is unknown.
+ */
+export function unnamedOfflineDirs(situation: Situation): readonly DiskProblem[] {
+  const { view, judgement } = situation
+  const isLasting = hasLastedAMinute(situation, 'leaderless') || hasLastedAMinute(situation, 'under_min_isr')
+  if (view.topology === undefined || !isLasting) return []
+  const { brokers, partitions } = view.topology.value
+  const isUndescribed = (id: number): boolean =>
+    judgement.brokers.get(id)?.state === 'up' && view.disks?.value.brokers.has(id) !== true
+  return brokers
+    .filter(({ id }) => isUndescribed(id) && partitions.offline.values.includes(id))
+    .map(({ id }) => ({ broker: id, path: '', state: 'failed', usableBytes: undefined, totalBytes: undefined }))
+}

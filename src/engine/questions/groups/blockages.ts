@@ -1,0 +1,82 @@
+/**
+ * Finds the groups that Kafka keeps from working while their lag cannot show it: the lag is unknown, or does not grow
+ * because the producers are blocked too. The time of the blockage then counts against the group's limit.
+ */
+import { defaultLimits, type GroupLimit } from '../../../model/settings/group-limits.ts'
+import { memoize } from '../../../model/helpers/memoize.ts'
+import { findRow, topicsByName } from '../../../model/facts/topology.ts'
+import { isUnusable, isUnwritable, type PartitionHealth } from '../../subjects/partitions/health.ts'
+import type { Situation } from '../../situation.ts'
+import { candidatesFor, limitsOfGroup, strictestOf } from '../../subjects/groups/limits.ts'
+import { isBlockedTooLong } from '../../subjects/groups/over-limit.ts'
+import { partitionAt } from '../../subjects/groups/pasts.ts'
+import type { StalledGroup } from '../../subjects/groups/stalled-groups.ts'
+import { isLaterThan } from '../../subjects/groups/times.ts'
+import type { TopicUse } from '../../subjects/groups/topic-use.ts'
+import type { GroupVerdict } from '../../subjects/groups/verdict.ts'
+
+export type Blockage = { readonly limit: GroupLimit; readonly durationMs: number } & (
+  | { readonly kind: 'stalled'; readonly stall: StalledGroup }
+  | { readonly kind: 'offline'; readonly topic: string; readonly partitions: readonly number[] }
+)
+
+/** The groups with a limit that the cluster's outage has outlasted. It spares judging all groups at each failover. */
+export function mayBeBlockedTooLong({ at, view, history, judgement }: Situation): readonly string[] {
+  const { health, stalledGroups = [] } = judgement
+  if (health === undefined) return []
+  const limits = view.groupLimits ?? defaultLimits
+  const outageMs = at.wall - Math.min(offlineSince(health), stalledGroups[0]?.since ?? Infinity)
+  if (!isBlockedTooLong(outageMs, strictestOf(limits))) return []
+  const ids = new Set([...history.groupUses.byId.keys(), ...stalledGroups.map(({ id }) => id)])
+  return [...ids].filter((id) => candidatesFor(limits, id).some((limit) => isBlockedTooLong(outageMs, limit)))
+}
+
+const offlineSince = memoize(({ leaderless, unreachableLeader, state, unusableSince }: PartitionHealth): number => {
+  if (leaderless + unreachableLeader === 0) return Infinity
+  return unusableSince.reduce(
+    (first, since, row) => (isUnusable(state[row]) ? Math.min(first, since) : first),
+    Infinity,
+  )
+})
+
+/** Longest first. Empty if no broker answers, because the fault may then be in the exporter's network. */
+export function blockagesOf({ at, view, judgement }: Situation, verdict: GroupVerdict): readonly Blockage[] {
+  const { health, reachable } = judgement
+  if (health === undefined || reachable !== true || verdict.isRetired) return []
+  const { id, use, diagnosis, expectedBy } = verdict
+  const limitOf = limitsOfGroup(view.groupLimits ?? defaultLimits, id)
+  const found: Blockage[] = []
+  const addStall = (limit: GroupLimit): void => {
+    if (diagnosis.kind === 'stalled') found.push({ ...diagnosis, limit, durationMs: at.wall - diagnosis.stall.since })
+  }
+  if (use.topics.length === 0 && expectedBy !== undefined) addStall(expectedBy)
+  for (const topicUse of use.topics.filter(({ isDropped, expiredAt }) => !isDropped && expiredAt === undefined)) {
+    const { topic } = topicUse
+    const limit = limitOf(topic)
+    const rows = healthRowsOf(topicUse, health)
+    const isLagKnown = verdict.topics.some((each) => each.topic === topic && each.totals.unknown === 0)
+    if (!isLagKnown || rows.some((row) => isUnwritable(health, row))) addStall(limit)
+    const offline = rows.filter((row) => isUnusable(health.state[row]))
+    if (offline.length === 0) continue
+    const since = offline.reduce((first, row) => Math.min(first, health.unusableSince[row] ?? first), at.wall)
+    const partitions = offline.map((row) => health.layout.partition[row] ?? -1)
+    found.push({ kind: 'offline', topic, partitions, limit, durationMs: at.wall - since })
+  }
+  return found
+    .filter(({ limit, durationMs }) => !limit.isIgnored && wasRunning(verdict, at.mono - durationMs))
+    .sort((a, b) => b.durationMs - a.durationMs)
+}
+
+/** The partitions that the group read when it was last seen, as rows of `health`. */
+function healthRowsOf({ topic, pasts, firstRow, endRow }: TopicUse, { layout }: PartitionHealth): readonly number[] {
+  const current = topicsByName(layout).get(topic)
+  if (current === undefined) return []
+  return Array.from({ length: endRow - firstRow }, (_, i) => findRow(layout, current, partitionAt(pasts, firstRow + i)))
+}
+
+/** A blockage ends commits and can evict members, so a group is idle only if it was so before. */
+function wasRunning({ use, expectedBy }: GroupVerdict, blockedAt: number): boolean {
+  const { usedAt, isIdle, hadMembers, intervalMs = 0 } = use
+  if (usedAt === undefined) return !isIdle && expectedBy !== undefined
+  return !isIdle || !isLaterThan(hadMembers ? 0 : intervalMs, blockedAt - usedAt)
+}

@@ -1,0 +1,100 @@
+/**
+ * Decides which of the reported consumer groups and committed offsets are still valid, and what one committed offset
+ * means: the age of its lag, and how close that lag is to deletion.
+ */
+import type { Configs } from '../../../model/facts/configs.ts'
+import { topicNameAt, type Commits, type Group, type Groups } from '../../../model/facts/groups.ts'
+import { memoize } from '../../../model/helpers/memoize.ts'
+import type { Layout } from '../../../model/facts/topology.ts'
+import type { BrokerVerdicts } from '../../subjects/brokers/brokers.ts'
+import type { Situation } from '../../situation.ts'
+
+export interface ValidCommits {
+  readonly commits: Commits
+  /** False if the group's coordinator is down, or the leader that reported the partition's log end offset. */
+  readonly isValid: (row: number) => boolean
+}
+
+export function downBrokers(brokers: BrokerVerdicts): ReadonlySet<number> {
+  return new Set([...brokers].flatMap(([id, { state }]) => (state === 'down' ? [id] : [])))
+}
+
+export function validCommits({ commits, groups }: Groups, down: ReadonlySet<number>): ValidCommits {
+  if (down.size === 0) return { commits, isValid: () => true }
+  const silent = groups.map(({ coordinator }) => down.has(coordinator))
+  const { answeredBy, layout } = commits
+  const isValid = (row: number): boolean =>
+    silent[layout.groupOf[row] ?? -1] !== true && !down.has(answeredBy[row] ?? -1)
+  return { commits, isValid }
+}
+
+/** undefined without current data on groups. */
+export function currentCommits({ view, judgement }: Situation): ValidCommits | undefined {
+  return view.groups && validCommits(view.groups.value, downBrokers(judgement.brokers))
+}
+
+/** What a coordinator has reported is outdated once that coordinator is down. */
+function hasLiveCoordinator({ judgement }: Situation, { coordinator }: Group): boolean {
+  return judgement.brokers.get(coordinator)?.state !== 'down'
+}
+
+export function currentGroups(situation: Situation): readonly Group[] {
+  return (situation.view.groups?.value.groups ?? []).filter((group) => hasLiveCoordinator(situation, group))
+}
+
+/**
+ * How many partitions of the row's topic are assigned to the members of the row's group. 0: the group has abandoned the
+ * topic. NaN: not known.
+ */
+export function assignedPartitions(commits: Commits, row: number, situation: Situation): number {
+  const group = situation.view.groups?.value.groups[commits.layout.groupOf[row] ?? -1]
+  // A group in which no member has an assignment has a fault. A 0 would wrongly mark all its topics as abandoned.
+  if (!group?.assignment?.size || !hasLiveCoordinator(situation, group)) return Number.NaN
+  return group.assignment.get(topicNameAt(commits, row))?.length ?? 0
+}
+
+/** Whether every coordinator has listed its groups, and none has this one. */
+export function isAbsent({ knownIds, unlistedPartitions = [], isListPartial = false }: Groups, id: string): boolean {
+  return unlistedPartitions.length === 0 && !isListPartial && !setOf(knownIds).has(id)
+}
+
+/** The list of ids keeps its identity from poll to poll while the groups stay the same. */
+export const setOf = memoize((ids: readonly string[]) => new Set(ids))
+
+/** The age of the oldest unread record, or 0 without lag. NaN: not known. */
+export function lagSeconds({ lag, writtenAt }: Commits, row: number, { at }: Situation): number {
+  return lag[row] === 0 ? 0 : Math.max(0, (at.mono - valueAt(writtenAt, row)) / 1_000)
+}
+
+/** The lag as a share of the retained records. NaN if it is not known, or if retention is unlimited. */
+export function retentionUsed(
+  { layout, lag, end, start, writtenAt }: Commits,
+  row: number,
+  { view, at }: Situation,
+): number {
+  const topic = layout.partitions.topicOf[layout.partitionOf[row] ?? -1] ?? -1
+  const retentionMs = view.configs && retentions(view.configs.value, layout.partitions)[topic]
+  const isRetentionUnlimited = retentionMs === Infinity
+  if (isRetentionUnlimited) return Number.NaN
+  const hasNothingToRead = writtenAt[row] === Infinity
+  if (hasNothingToRead) return 0
+  const unread = valueAt(lag, row)
+  if (Number.isNaN(unread) || unread < 0) return Number.NaN
+  const retained = valueAt(end, row) - valueAt(start, row)
+  if (retained === 0) return 0
+  const shareOfRecords = Math.min(1, unread / retained)
+  // Use the smaller of two ratios: by record count, and by time (the age of the oldest unread record divided by the
+  // retention time). The count alone can mislead: one new batch may be the whole log, and yet be far from deletion.
+  const shareOfTime = (at.mono - valueAt(writtenAt, row)) / (retentionMs ?? Number.NaN)
+  return Number.isNaN(shareOfTime) ? shareOfRecords : Math.min(shareOfRecords, shareOfTime)
+}
+
+/** NaN means unknown, as it does inside the columns. */
+function valueAt(column: Float64Array, row: number): number {
+  return column[row] ?? Number.NaN
+}
+
+/** Each topic's retention time, by topic index. Undefined if the topic's configs are unknown. */
+const retentions = memoize(({ topics: configs }: Configs, { topics }: Layout) =>
+  topics.map(({ name }) => configs.get(name)?.retentionMs),
+)

@@ -1,0 +1,107 @@
+/** Lists the partitions of one consumer group, worst first, each with its diagnosis and its member. */
+import type { Member } from '../../../model/facts/groups.ts'
+import type { Situation } from '../../situation.ts'
+import { activityOf, rankOf, type DiagnosisKind } from '../../subjects/groups/diagnosis.ts'
+import { lagOf, totalsOf, type Lag } from '../../subjects/groups/lag-totals.ts'
+import { Partition, PartitionJudge } from '../../subjects/groups/partition-rules.ts'
+import { readPast, type Pasts } from '../../subjects/groups/pasts.ts'
+import { pollFactsOf, verdictOnGroup } from './states.ts'
+import { withoutAbandoned, worstTopicFirst, type TopicVerdict } from '../../subjects/groups/verdict.ts'
+
+export interface TopicLag extends Pick<TopicVerdict, 'topic' | 'isAbandoned' | 'limit' | 'isOverLimit'> {
+  readonly partitions: number
+  readonly lag: Lag
+}
+
+export interface PartitionLag {
+  readonly topic: string
+  readonly partition: number
+  readonly diagnosis: DiagnosisKind
+  readonly member: Member | undefined
+  readonly committed: number | undefined
+  readonly end: number | undefined
+  readonly lag: Lag
+}
+
+export interface GroupDetail {
+  readonly topics: readonly TopicLag[]
+  /** At most `maxPartitions`. */
+  readonly partitions: readonly PartitionLag[]
+  readonly morePartitions: number
+}
+
+const maxPartitions = 50
+
+/** `row` is -1 for a partition that the group has neither committed in nor been assigned. */
+interface Judged extends Pick<PartitionLag, 'topic' | 'partition' | 'diagnosis'> {
+  readonly row: number
+  readonly pasts: Pasts
+}
+
+/** undefined if no coordinator that is up has reported the group. */
+export function groupDetailOf(situation: Situation, id: string): GroupDetail | undefined {
+  const poll = pollFactsOf(situation)
+  const verdict = verdictOnGroup(situation, id)
+  if (poll === undefined || verdict?.group === undefined) return undefined
+  const { commits, isValid, nowMs } = poll
+  const judge = new PartitionJudge(
+    poll,
+    verdict.group,
+    verdict.use,
+    activityOf(verdict.use),
+    withoutAbandoned(verdict.topics),
+  )
+  const shown = verdict.topics.filter(({ isAbandoned, diagnosis }) => !isAbandoned || diagnosis !== undefined)
+  const hasLoss = ({ row, pasts, topic, partition, diagnosis }: Judged): boolean =>
+    rankOf[diagnosis] > rankOf.records_skipped &&
+    verdict.losses.some((loss) => loss.topic === topic) &&
+    (readPast(pasts, row).isLost ||
+      verdict.use.skipped.some((run) => run.topic === topic && run.partition === partition))
+  const all = shown
+    .flatMap((topic) => partitionsOf(topic, judge))
+    .map((each): Judged => (hasLoss(each) ? { ...each, diagnosis: 'records_skipped' } : each))
+  const lagAt = (row: number): number => (commits.lag[row] ?? 0) || 0
+  all.sort((a, b) => rankOf[a.diagnosis] - rankOf[b.diagnosis] || lagAt(b.row) - lagAt(a.row))
+  const ifKnown = (value = Number.NaN): number | undefined => (Number.isNaN(value) ? undefined : value)
+  const isIdle = verdict.diagnosis.kind === 'no_consumers'
+  return {
+    topics: verdict.topics.toSorted(worstTopicFirst).map(({ topic, totals, isAbandoned, limit, isOverLimit }) => {
+      return {
+        topic,
+        isAbandoned,
+        limit,
+        isOverLimit,
+        partitions: totals.endRow - totals.firstRow,
+        lag: lagOf(totals, nowMs),
+      }
+    }),
+    partitions: all.slice(0, maxPartitions).map(({ row, pasts, topic, partition, diagnosis }) => {
+      const totals = totalsOf(poll, { pasts, firstRow: row, endRow: row + 1 })
+      return {
+        topic,
+        partition,
+        diagnosis: isIdle ? 'no_consumers' : diagnosis,
+        member: judge.memberAt(row),
+        committed: ifKnown(commits.committed[row]),
+        end: isValid(row) ? ifKnown(commits.end[row]) : undefined,
+        lag: lagOf(totals, nowMs),
+      }
+    }),
+    morePartitions: Math.max(0, all.length - maxPartitions),
+  }
+}
+
+function partitionsOf(verdict: TopicVerdict, judge: PartitionJudge): readonly Judged[] {
+  const { topic, totals, diagnosis, use } = verdict
+  const unread = new Set(diagnosis?.kind === 'unread_partitions' ? diagnosis.numbers : [])
+  const { pasts } = use
+  const cursor = new Partition(judge, verdict)
+  const judged: Judged[] = []
+  for (let row = totals.firstRow; row < totals.endRow; row++) {
+    const { partition } = cursor.at(row).past
+    const isUnread = unread.delete(partition) || use.isDropped
+    judged.push({ row, pasts, topic, partition, diagnosis: isUnread ? 'unread_partitions' : cursor.kind })
+  }
+  for (const partition of unread) judged.push({ row: -1, pasts, topic, partition, diagnosis: 'unread_partitions' })
+  return judged
+}

@@ -1,0 +1,105 @@
+/**
+ * Selects the stalled partitions and the canary failures that need a problem of their own. An offline partition, a
+ * broker that is down or too few in-sync replicas stall writes too, but other problems already report those.
+ */
+import { memoize } from '../../../model/helpers/memoize.ts'
+import { hasRealIsr } from '../../../model/facts/service.ts'
+import type { CanaryCause, CanaryFailure } from '../../subjects/canary/canary.ts'
+import { writeStates, type PartitionHealth } from '../../subjects/partitions/health.ts'
+import type { Stalls } from '../../subjects/partitions/stalls.ts'
+import { connectionFailureOf } from '../../tracking/faults/connections.ts'
+import type { Situation } from '../../situation.ts'
+import type { GateSituation } from '../what-if/objections.ts'
+import { isCanary, type PartitionTable } from '../../subjects/partitions/table.ts'
+import { unseenFailureOf } from '../../subjects/brokers/brokers.ts'
+
+/**
+ * The rows of the stalled partitions whose leader and in-sync followers all respond, and that meet their min ISR. A
+ * stall of the canary's topic is reported as a failure of the canary instead.
+ */
+export function unexplainedStalls({
+  judgement,
+}: {
+  readonly judgement: Pick<Situation['judgement'], 'stalls' | 'health' | 'canary' | 'partitions'>
+}): ReadonlySet<number> {
+  const { stalls, health, canary, partitions } = judgement
+  if (stalls === undefined || health === undefined || partitions?.layout !== stalls.layout) return noRows
+  return findUnexplainedStalls(stalls, health, partitions, (canary?.failing.size ?? 0) > 0)
+}
+
+const noRows: ReadonlySet<number> = new Set()
+
+/** `Stalls` keeps its identity while the same partitions are stalled, and there may be tens of thousands of them. */
+const findUnexplainedStalls = memoize(
+  (stalls: Stalls, { writes }: PartitionHealth, table: PartitionTable, isCanaryFailing: boolean): ReadonlySet<number> =>
+    new Set(
+      stalls.rows.filter((row) => writes[row] === writeStates.stalled && !(isCanaryFailing && isCanary(table, row))),
+    ),
+)
+
+/**
+ * Whether log end offsets are missing for a reason that waiting does not remove, and that is no sign of a faulty broker:
+ * - The exporter's authentication is refused.
+ * - The service has no ISRs, or refuses the request.
+ * - The only leaders that report none lack the exporter's listener.
+ */
+export function areLogEndsWithheld({ view, history, judgement, sources }: GateSituation): boolean {
+  if (sources.get('offsets')?.refusal !== undefined) return true
+  if (!hasRealIsr(view.service)) return true
+  if (view.offsets !== undefined && view.offsets.value.commits === undefined) return true
+  return judgement.unreadLeaders.length === 0 && history.stalls.unreadLeaders.length > 0
+}
+
+/** The leaders of these partitions, sorted by id. */
+export function leadersOf({ history }: Situation, rows: Iterable<number>): readonly number[] {
+  const leader = history.partitions?.partitions.leader
+  const ids = new Set<number>()
+  for (const row of rows) ids.add(leader?.[row] ?? -1)
+  return [...ids].filter((id) => id >= 0).sort((a, b) => a - b)
+}
+
+/** The causes that the metadata shows as well, for every topic and not only for the canary's. */
+const shownByMetadata: ReadonlySet<CanaryCause> = new Set(['no_leader', 'leader_unreachable', 'under_min_isr'])
+
+/**
+ * The canary's failures by leader, sorted by id. If `isOutageReported`, leaves out those that are merely the effect of
+ * such an outage. A leader to which new connections fail has a fault of its own.
+ */
+export function canaryFailures(
+  { judgement: { canary, brokers } }: Situation,
+  isOutageReported: boolean,
+): readonly (readonly [leader: number, failure: CanaryFailure])[] {
+  const isDown = (id: number): boolean => brokers.get(id)?.state === 'down'
+  const isEffect = (leader: number, { cause, followers }: CanaryFailure): boolean =>
+    shownByMetadata.has(cause) || isDown(leader) || followers.some(isDown)
+  return [...(canary?.failing ?? [])]
+    .filter(([, { isOwn }]) => isOwn !== true)
+    .filter(([leader, { cause }]) => cause !== 'leader_unreachable' || !connectionFailureOf(brokers.get(leader)))
+    .filter(([leader, failure]) => !isOutageReported || !isEffect(leader, failure))
+    .sort(([a], [b]) => a - b)
+}
+
+/**
+ * A stall of one partition says nothing about the partitions of a leader that reports no offsets. A broker without
+ * metadata does not know that it leads, and may need a restart to learn it, so it does not block its own stop.
+ * A leader to which the exporter cannot connect is not counted on anyway.
+ */
+export function isProgressKnown(situation: Situation, stopping: ReadonlySet<number>): boolean {
+  const { view, history, judgement } = situation
+  const { stalls, unreadLeaders, degradation } = judgement
+  if (isStallSuspected(situation)) return false
+  if (unreadLeaders.length === 0) return stalls !== undefined
+  const cannotReport = (id: number): boolean =>
+    unseenFailureOf(judgement.brokers.get(id)) !== undefined ||
+    (stopping.has(id) && degradation?.brokers.get(id)?.hasNoMetadata === true)
+  return view.offsets !== undefined && history.stalls.stalls !== undefined && unreadLeaders.every(cannotReport)
+}
+
+/** A suspicion lasts until a later poll, and at least this long, because one poll may fail to read the partition. */
+const suspicionMs = 2_500
+
+/** Whether a high watermark has just been seen standing still, but not yet for long enough to count as a stall. */
+function isStallSuspected({ history, view, at }: Situation): boolean {
+  const { suspectedAt } = history.stalls
+  return suspectedAt >= (view.offsets?.at.mono ?? Infinity) || at.mono - suspectedAt < suspicionMs
+}

@@ -1,0 +1,205 @@
+/** What has to be remembered of a migration, because the servers and znodes that showed it go away. */
+import { probeResponsesOf, respondingAddresses, type BrokerView } from '../../../model/facts/liveness.ts'
+import type { ControllerMigration } from '../../../model/facts/migration.ts'
+import type { FactName, View } from '../../../model/view.ts'
+import { descriptions, newestDescription } from '../quorum/kraft.ts'
+
+/** `migration` is ZooKeeper mode with the migration enabled. */
+export type BrokerMode = 'zookeeper' | 'migration' | 'kraft'
+
+export const stages = ['taken_over', 'finalized', 'rolled_back'] as const
+
+/** Times are in `mono` ms. */
+export interface MigrationMemory {
+  /** The mode in which each broker last responded. */
+  readonly brokers: ReadonlyMap<number, BrokerMode>
+  /** Address -> whether the controller had the migration enabled when it last responded. */
+  readonly controllers: ReadonlyMap<string, boolean>
+  /** When a server's mode or the kind of controller last changed, or a server came or went. */
+  readonly changedAt: number
+  readonly signature: string
+  /** The last sign of a migration in progress. */
+  readonly seenAt?: number | undefined
+  /** The highest epoch in which a KRaft controller was active. -1 if it is not known, and absent if none was. */
+  readonly kraftEpoch?: number | undefined
+  /**
+   * - `taken_over`: a KRaft controller is active.
+   * - `finalized`: one without the flag has led. One with the flag may lead again, which changes nothing.
+   * - `rolled_back`: a broker is the controller again, and some brokers still have the flag.
+   */
+  readonly stage?: (typeof stages)[number] | undefined
+  /** When a broker was last seen as the controller, ZooKeeper had topics and the `/migration` of an earlier attempt. */
+  readonly hadLeftover?: boolean | undefined
+  /** The number of these topics. It is kept until the KRaft controller has first written its own over them. */
+  readonly topicsAtRisk?: number | undefined
+  /** That write has deleted topics. Clients may create others, so only a return to ZooKeeper's controller ends this. */
+  readonly hasLostTopics?: boolean | undefined
+  /** The last change of a broker's mode has enabled the migration, so this is no rollback. */
+  readonly isEnabling?: boolean | undefined
+  /** The last offset in `/migration`, and for how long it was seen unchanged. */
+  readonly written?:
+    | {
+        readonly offset: number
+        readonly kraftEpoch: number
+        readonly readAt: number
+        readonly unchangedMs: number
+        /** The last read that had a lower offset. The controller has written since. */
+        readonly advancedAfter?: number
+      }
+    | undefined
+}
+
+export const noMigration: MigrationMemory = {
+  brokers: new Map(),
+  controllers: new Map(),
+  changedAt: -Infinity,
+  signature: '',
+}
+
+/** The controller appends a record twice a second even if idle, and then updates `/migration`. */
+export const frozenAfterMs = 30_000
+/** Time in which ZooKeeper was not read does not count. */
+const maxReadGapMs = 6_000
+
+/**
+ * Whether a KRaft controller has taken over from ZooKeeper's. `/controller` decides. Without it, the brokers in ZooKeeper
+ * mode show that. The previous value stays while neither does.
+ */
+export function hasKraftController({ hasKraftTakenOver: before, znodes, liveness }: View): boolean {
+  const registered = znodes?.value.controller
+  if (registered?.id !== undefined) return registered.kraft === true
+  const brokers = [...probeResponsesOf(liveness?.value).values()]
+  if (brokers.some(({ migration }) => migration?.hasKraftController)) return true
+  if (brokers.some(({ kraft }) => kraft)) return before || brokers.some(({ migration }) => migration?.isReady)
+  return before && !brokers.some(({ migration }) => migration?.hasKraftController === false)
+}
+
+export const probedControllers = ({ quorum }: View): readonly ControllerMigration[] => quorum?.value.migration ?? []
+
+const modeIn = ({ kraft, migration }: BrokerView): BrokerMode =>
+  kraft ? 'kraft' : migration?.isReady === true ? 'migration' : 'zookeeper'
+
+export function nextMigration(before: MigrationMemory, view: View, arrived: FactName, nowMs: number): MigrationMemory {
+  if (!['liveness', 'topology', 'quorum', 'znodes'].includes(arrived)) return before
+  const responses = probeResponsesOf(view.liveness?.value)
+  const probed = probedControllers(view)
+  const znode = view.znodes?.value.migration
+  const isAnyReady =
+    probed.some(({ isReady }) => isReady) || [...responses.values()].some(({ migration }) => migration?.isReady)
+  if (before === noMigration && !isAnyReady && !view.hasKraftTakenOver && (znode?.state ?? 'absent') === 'absent')
+    return before
+
+  const responding = respondingAddresses(view.knownBrokers, view.liveness?.value)
+  const brokers = new Map(
+    [...before.brokers].filter(([id]) => view.knownBrokers.size === 0 || view.knownBrokers.has(id)),
+  )
+  for (const [id, address] of responding) {
+    const response = responses.get(address)
+    if (response !== undefined) brokers.set(id, modeIn(response))
+  }
+  const controllers = new Map(
+    [...before.controllers].filter(([known]) => probed.length === 0 || probed.some(({ address }) => address === known)),
+  )
+  for (const { address, isReady } of probed) if (isReady !== undefined) controllers.set(address, isReady)
+  const written = arrived === 'znodes' ? nextWritten(before.written, view, nowMs) : before.written
+  const hasAdvanced = written?.advancedAfter !== undefined && written.offset !== before.written?.offset
+  const signature = JSON.stringify([
+    view.hasKraftTakenOver,
+    znode?.state,
+    [...brokers],
+    [...responding.keys()],
+    probed.map(({ isReady }) => isReady),
+  ])
+  return {
+    brokers,
+    controllers,
+    signature,
+    changedAt: signature === before.signature ? before.changedAt : nowMs,
+    seenAt: isAnyReady || hasAdvanced ? nowMs : before.seenAt,
+    written,
+    hadLeftover: view.hasKraftTakenOver
+      ? before.hadLeftover
+      : (written?.offset ?? -1) >= 0 && (view.znodes?.value.topics?.size ?? 0) > 0,
+    isEnabling: !view.hasKraftTakenOver && nextEnabling(before, brokers),
+    ...nextTopicLoss(before, view, hasAdvanced),
+    ...nextOutcome(before, view, brokers),
+  }
+}
+
+function nextEnabling(before: MigrationMemory, brokers: MigrationMemory['brokers']): boolean {
+  const changed = [...brokers].filter(([id, mode]) => (before.brokers.get(id) ?? mode) !== mode)
+  if (changed.length === 0) return before.isEnabling === true
+  return changed.some(([id, mode]) => mode === 'migration' && before.brokers.get(id) === 'zookeeper')
+}
+
+function nextTopicLoss(
+  { topicsAtRisk, hasLostTopics }: MigrationMemory,
+  { znodes }: View,
+  hasAdvanced: boolean,
+): Pick<MigrationMemory, 'topicsAtRisk' | 'hasLostTopics'> {
+  const { controller, migration, topics } = znodes?.value ?? {}
+  if (controller?.id === undefined || topics === undefined) return { topicsAtRisk, hasLostTopics }
+  if (controller.kraft !== true)
+    return migration?.state === 'present' && migration.offset >= 0 ? { topicsAtRisk: topics.size } : {}
+  if (hasLostTopics === true || topics.size < (topicsAtRisk ?? 0)) return { hasLostTopics: true }
+  return hasAdvanced ? {} : { topicsAtRisk }
+}
+
+export function isKraftActive({ hasKraftTakenOver }: View, brokers: MigrationMemory['brokers']): boolean {
+  return hasKraftTakenOver || [...brokers.values()].includes('kraft')
+}
+
+type Outcome = Pick<MigrationMemory, 'kraftEpoch' | 'stage'>
+
+function nextOutcome(before: MigrationMemory, view: View, brokers: MigrationMemory['brokers']): Outcome {
+  const { migration: znode, controller: registered, controllerEpoch } = view.znodes?.value ?? {}
+  const inZnode = znode?.state === 'present' && znode.offset >= 0 ? znode.kraftEpoch : undefined
+  const controllers = probedControllers(view).filter(({ clusterId }) => !isOfOtherCluster(view, clusterId))
+  if (isKraftActive(view, brokers)) {
+    const described = view.quorum && newestDescription(descriptions(view.quorum.value))
+    // Only epochs that reached ZooKeeper matter, so the quorum's own stands in only if ZooKeeper is not read.
+    const kraftEpoch = Math.max(before.kraftEpoch ?? -1, inZnode ?? described?.leaderEpoch ?? -1)
+    const leadsWithoutFlag = controllers.some(({ isLeader, isReady }) => isLeader === true && isReady === false)
+    // Where ACLs hide the leader, the flags are still visible. --kafka.controller may name only some voters.
+    const hasNoFlag =
+      controllers.length >= Math.max(1, described?.voters.length ?? 0) &&
+      controllers.every(({ isReady }) => isReady === false)
+    return {
+      kraftEpoch,
+      stage: before.stage === 'finalized' || leadsWithoutFlag || hasNoFlag ? 'finalized' : 'taken_over',
+    }
+  }
+  const { kraftEpoch: remembered, stage } = before
+  const responses = [...probeResponsesOf(view.liveness?.value).values()]
+  const hasBrokerAsController =
+    registered?.id !== undefined || responses.some(({ migration }) => migration?.hasKraftController === false)
+  if (!hasBrokerAsController || brokers.size === 0) return { kraftEpoch: remembered, stage }
+  const kraftEpoch = inZnode === undefined ? remembered : Math.max(inZnode, remembered ?? -1)
+  const isAnyLeft = [...view.knownBrokers.keys()].some((id) => brokers.get(id) !== 'zookeeper')
+  const isEpochSafe = controllerEpoch?.isUnclaimed === false && controllerEpoch.epoch >= (kraftEpoch ?? -1)
+  const isStartingOver = before.hadLeftover === true && znode?.state === 'absent'
+  const isNewAttempt = [...brokers].some(([id, mode]) => mode === 'migration' && before.brokers.get(id) === 'zookeeper')
+  return {
+    kraftEpoch: isAnyLeft || !isEpochSafe ? kraftEpoch : undefined,
+    stage: (stage !== undefined || isStartingOver) && isAnyLeft && !isNewAttempt ? 'rolled_back' : undefined,
+  }
+}
+
+export function isOfOtherCluster({ lastTopology }: View, clusterId: string | undefined): boolean {
+  return clusterId !== undefined && lastTopology?.clusterId !== undefined && clusterId !== lastTopology.clusterId
+}
+
+function nextWritten(before: MigrationMemory['written'], { znodes }: View, nowMs: number): MigrationMemory['written'] {
+  const znode = znodes?.value.migration
+  if (znode?.state !== 'present') return undefined
+  const { offset, kraftEpoch } = znode
+  const changed = { offset, kraftEpoch, readAt: nowMs, unchangedMs: 0 }
+  if (before === undefined || offset < before.offset) return changed
+  if (offset > before.offset) return { ...changed, advancedAfter: before.readAt }
+  return {
+    ...before,
+    kraftEpoch,
+    readAt: nowMs,
+    unchangedMs: before.unchangedMs + Math.min(maxReadGapMs, nowMs - before.readAt),
+  }
+}

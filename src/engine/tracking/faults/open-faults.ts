@@ -1,0 +1,84 @@
+/**
+ * The premise of may-stop that no open fault puts the stop in doubt. It reads the column `forStop` of the table of
+ * faults, so a new kind of fault blocks a stop unless its row says why it need not.
+ */
+import { memoize } from '../../../model/helpers/memoize.ts'
+import { exitEvidenceByBroker } from '../../subjects/brokers/exit-causes.ts'
+import type { BlockedStops, Row } from './fault.ts'
+import { faultsOf } from './faults.ts'
+import { allKinds, faultKinds } from './kinds.ts'
+import type { Evidence, GateSituation, Objection, Question } from '../../questions/what-if/objections.ts'
+import { leavingServers, mayVote } from '../../questions/what-if/processes.ts'
+import { isrPeers } from '../../questions/what-if/shared-isrs.ts'
+
+/** The open faults of one kind. */
+interface Blocker {
+  readonly blocks: BlockedStops
+  readonly clause: string
+  readonly brokers: readonly number[]
+}
+
+/** A fault that is unknown now, but held when last seen, still blocks: only a fact ends it. */
+const blockersOf = memoize((situation: GateSituation): readonly Blocker[] =>
+  allKinds.flatMap((kind) => {
+    const row: Row = faultKinds[kind]
+    if (!('blocks' in row.forStop)) return []
+    const open = faultsOf(situation, [kind]).filter(
+      ({ holds, since, allowsStops }) => allowsStops !== true && (holds ?? ('detect' in row || since !== undefined)),
+    )
+    const { onlyOn } = row.forStop
+    const brokers = [...new Set(open.flatMap((fault) => fault.brokers ?? []))].filter(
+      (id) => onlyOn?.(situation, id) ?? true,
+    )
+    return open.length === 0 ? [] : [{ ...row.forStop, brokers }]
+  }),
+)
+
+/** Whether a fault of this broker blocks the stops that rely on it, but not its own. */
+export function blocksOtherStops(situation: GateSituation, id: number): boolean {
+  return blockersOf(situation).some(({ blocks, brokers }) => blocks !== 'any' && brokers.includes(id))
+}
+
+/** undefined if the stop ends no process, because the brokers are already down. */
+export function hasNoOpenFault(question: Question): Evidence | undefined {
+  const { situation, stop, running } = question
+  const stopsVoter = stop.zookeepers.size > 0 || [...stop.controllers].some((id) => !stop.brokers.has(Number(id)))
+  if (running.size === 0 && !stopsVoter) return undefined
+  const blockers = [...blockersOf(situation), loggedShutdowns(situation)]
+  return { objections: blockers.flatMap((blocker) => objectionOf(question, blocker) ?? []) }
+}
+
+/** An older signal may be from a log that the broker's current process does not write. */
+const maxShutdownMs = 120_000
+
+/** Until a controller responds to a shutdown, only the broker's log shows it. The premise `turn` covers announced ones. */
+const loggedShutdowns = memoize((situation: GateSituation): Blocker => {
+  const { history, at } = situation
+  const evidence = history.logs === undefined ? [] : [...exitEvidenceByBroker(history.logs.newest)]
+  const brokers = evidence.flatMap(([id, { shutdown }]) => {
+    if (shutdown === undefined || shutdown.until !== undefined) return []
+    return Math.abs(at.wall - shutdown.from) < maxShutdownMs && !leavingServers(situation).brokers.has(id) ? [id] : []
+  })
+  return { blocks: 'reliance', clause: 'shutting down', brokers }
+})
+
+function objectionOf(question: Question, { blocks, clause, brokers }: Blocker): Objection | undefined {
+  const { running } = question
+  const objection = { cause: 'open_fault', clause } as const
+  const isRepair = running.size === 1 && brokers.some((id) => running.has(id))
+  if (blocks === 'any') return objection
+  if (blocks === 'failover') return running.size === 0 || isRepair ? undefined : objection
+  if (blocks === 'reliance_unless_repair' && isRepair) return undefined
+  const needed = brokers.filter((id) => reliesOn(question, id))
+  return needed.length === 0 ? undefined : { ...objection, brokers: needed }
+}
+
+/** Whether a remaining broker may have to take over a partition from the stopping servers, or to vote in their place. */
+function reliesOn({ situation, stop, running }: Question, id: number): boolean {
+  const { partitions, brokers } = situation.judgement
+  // The premise `replicas` does not count on a broker that does not respond.
+  if (stop.brokers.has(id) || brokers.get(id)?.state !== 'up') return false
+  if (stop.controllers.size > 0 && mayVote(situation, id)) return true
+  if (partitions === undefined || partitions.service.replication === 'shared') return running.size > 0
+  return [...running].some((stopping) => isrPeers(partitions).get(stopping)?.has(id) === true)
+}

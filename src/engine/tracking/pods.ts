@@ -1,0 +1,91 @@
+/** Finds the Kubernetes pod of each server, by name or by address, and the servers that Kubernetes is stopping. */
+import { parseAddressText, type Address } from '../../model/helpers/address.ts'
+import { ipAddressIn, namespaceIn } from '../../model/facts/pod-hosts.ts'
+import type { Placement, Pod, PodIndex } from '../../model/facts/pods.ts'
+import { serverText, type ServerName } from '../../model/records/turns.ts'
+import { presenceOf } from '../subjects/brokers/presence.ts'
+import type { Situation } from '../situation.ts'
+import { isDown } from './turn-phases.ts'
+import { controllerIdAt } from '../questions/servers/controllers.ts'
+import { serverNames } from '../questions/servers/names.ts'
+import { quorumServers } from '../questions/servers/quorum-servers.ts'
+
+/** A forced deletion removes the pod first. The kubelet kills the process, and the probes notice, within this time. */
+export const forcedDeletionMs = 15_000
+/** From this port on, a node's address belongs to a Service, and says nothing about the pod behind it. */
+const firstNodePort = 30_000
+
+/** The placements that follow from `situation.pods` and the current pods. Omits servers without a known address. */
+export function placeServers(situation: Situation, index: PodIndex): readonly Placement[] {
+  const earlier = new Map(situation.pods?.placements.map((placement) => [serverText(placement.server), placement]))
+  return listenersOf(situation).map(({ server, addresses }) => {
+    const before = earlier.get(serverText(server))
+    const isRunning = !isDown(server, situation)
+    const named = addresses.flatMap(({ host }) => podsNamed(host, index))
+    // The address of a stopped server may have gone to any other pod, and its own pod returns with a new one.
+    const usesAddress = named.length === 0 && (isRunning || before?.home === undefined)
+    const found = [...new Set(usesAddress ? addresses.flatMap((address) => podsAt(address, index)) : named)]
+    const home = (isRunning || !usesAddress ? found[0] : undefined) ?? before?.home
+    const pods = found.length > 0 ? found : [home && index.get(home)].filter((pod) => pod !== undefined)
+    const deleted = isRunning && before !== undefined ? deletedPod(before, index, situation.at.mono) : undefined
+    return { server, pods, home, deleted }
+  })
+}
+
+function deletedPod({ pods, deleted }: Placement, index: PodIndex, now: number): Placement['deleted'] {
+  const pod = pods.find((known) => index.get(known)?.uid !== known.uid)
+  if (pod !== undefined) return { pod, at: now }
+  return deleted !== undefined && now - deleted.at < forcedDeletionMs ? deleted : undefined
+}
+
+function listenersOf(situation: Situation): readonly { server: ServerName; addresses: readonly Address[] }[] {
+  const servers = serverNames(situation)
+  const aliases = quorumServers(situation, 'kraft').filter(({ id }) => !servers.some((server) => server.id === id))
+  return servers.flatMap(({ kind, id, address }) => {
+    const queried = aliases.filter(
+      (alias) => kind === 'controller' && controllerIdAt(situation, alias.id) === Number(id),
+    )
+    const texts = [id.includes(':') ? id : address, ...queried.map((alias) => alias.id)]
+    const addresses = [
+      // A controller with the id of a broker runs in that broker's process.
+      situation.judgement.brokers.get(Number(id))?.address,
+      ...texts.map((text) => (text === undefined ? undefined : parseAddressText(text))),
+    ].filter((known) => known !== undefined)
+    return addresses.length === 0 ? [] : [{ server: { kind, id }, addresses }]
+  })
+}
+
+/** A host name without a namespace matches in every namespace. */
+function podsNamed(host: string, index: PodIndex): readonly Pod[] {
+  if (ipAddressIn(host) !== undefined) return []
+  const [label = ''] = host.toLowerCase().split('.')
+  return index
+    .find(label)
+    .filter(({ name, hostname }) => name === label || hostname === label)
+    .filter(({ namespace }) => (namespaceIn(host) ?? namespace) === namespace)
+}
+
+function podsAt({ host, port }: Address, index: PodIndex): readonly Pod[] {
+  const key = ipAddressIn(host) ?? host.toLowerCase()
+  const pods = index.find(key)
+  const owners = pods.filter(({ addresses }) => addresses.includes(key))
+  // A pod on a lost node stays terminating, and keeps showing an address that has been reused.
+  const live = owners.filter(({ isTerminating }) => !isTerminating)
+  if (owners.length > 0) return live.length > 0 ? live : owners
+  const sharing = pods.filter(({ onNode }) => onNode?.hosts.includes(key) === true)
+  const declaring = sharing.filter(({ onNode }) => onNode?.ports.includes(port) === true)
+  if (declaring.length > 0 || port >= firstNodePort) return declaring
+  return sharing.filter(({ onNode, workload }) => onNode?.isHostNetwork === true && workload !== 'other')
+}
+
+/**
+ * The servers that may still respond, although their pod is being deleted. They count as down for every stop. They are
+ * no fault, because they serve their clients until they exit.
+ */
+export function terminatingServers(situation: Situation): readonly { server: ServerName; pod: Pod }[] {
+  return (situation.pods?.placements ?? []).flatMap(({ server, pods, deleted }) => {
+    const pod = pods.find(({ isTerminating }) => isTerminating) ?? deleted?.pod
+    const hasExited = server.kind === 'broker' && presenceOf(situation, Number(server.id)) === 'down'
+    return pod === undefined || hasExited ? [] : [{ server, pod }]
+  })
+}
