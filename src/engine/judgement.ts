@@ -17,10 +17,10 @@ import { judgeExitCauses, type BrokerExit } from './subjects/brokers/exit-causes
 import { liveSessions, type LiveSessions } from './subjects/brokers/live-sessions.ts'
 import { judgeRegistrations, type Registrations } from './subjects/brokers/registrations.ts'
 import { judgeStandings, type Brokers } from './subjects/brokers/standing.ts'
-import { judgeCanary, type CanaryHistory, type CanaryVerdict } from './subjects/canary/canary.ts'
+import { judgeCanary, type CanaryVerdict } from './subjects/canary/canary.ts'
+import type { CanaryHistory } from './subjects/canary/history.ts'
 import { settledDisagreements, type DisagreementKind } from './subjects/disagreements.ts'
-import { isMetadataCurrent } from './tracking/failovers/recovery-proofs.ts'
-import type { History } from './history.ts'
+import { isMetadataCurrent, type History } from './history.ts'
 import type { StalledGroup } from './subjects/groups/stalled-groups.ts'
 import { countUnreadable, isUnwritable, type PartitionHealth } from './subjects/partitions/health.ts'
 import type { Movements } from './subjects/partitions/leader-changes.ts'
@@ -30,9 +30,9 @@ import type { OutOfSync } from './subjects/partitions/out-of-sync.ts'
 import type { PartitionVerdicts } from './subjects/partitions/partitions.ts'
 import { judgeMoves, type Moves } from './subjects/partitions/reassignments.ts'
 import type { Replication } from './subjects/partitions/replication.ts'
-import { unexplainedStalls } from './questions/partitions/stalled-writes.ts'
 import { judgeStalls, type Stalls } from './subjects/partitions/stalls.ts'
 import { tableOf, type PartitionTable } from './subjects/partitions/table.ts'
+import { unexplainedStalls } from './subjects/partitions/unexplained-stalls.ts'
 import type { Controller } from './subjects/quorum/controller.ts'
 import { judgeQuorums } from './subjects/quorum/metadata-mode.ts'
 import type { QuorumVerdicts } from './subjects/quorum/quorum.ts'
@@ -141,33 +141,31 @@ const firstReassignmentsMs = 11_000
 export function judge(view: View, history: History, now: Instant): Judgement {
   const { liveness, brokers, topology } = history
   const reachable = liveness && (probeResponsesOf(liveness).size > 0 || lacksCredentials(liveness))
-  const known = trustedPartitions(history, reachable)
+  const hasMetadata = view.topology !== undefined
   const hasIsr = hasRealIsr(view.service)
+
+  // The partitions, and the writes to them.
+  const known = trustedPartitions(history, reachable)
   const { replication, outOfSync, awaited } = replicaVerdicts(view.topology && known, hasIsr)
   const health = known?.health.value
-  const leaderless = health?.leaderless
-  const disks = judgeDisks(history.disks, brokers, now)
+  const partitions = history.partitions && tableOf(history.partitions, view)
   const stalls = known && judgeStalls(history.stalls, view)
-  const canary = judgeCanary(view, history, now)
+  const canary = judgeCanary(history.canary, view, history, now)
+
+  // The servers.
   const quorums = judgeQuorums(history.quorums, view, liveness, now.mono)
   const sessions = liveSessions(history.sessions, view, brokers, now)
-  const degradation = judgeDegradation(view, history, { stalls, canary }, now)
-  const ranOnMs = (id: number): number =>
-    (lastResponseAt(history.sessions.responseTimes, id) ?? -Infinity) -
-    (history.failedStarts.get(id)?.readAt ?? Infinity)
-  const exitCauses = new Map([...history.exitCauses, ...judgeExitCauses(brokers, disks, history.logs, ranOnMs)])
-  const evidence = { at: now, view, history, judgement: { brokers, quorums, sessions, degradation, exitCauses } }
-  const partitions = history.partitions && tableOf(history.partitions, view)
-  const standings = judgeStandings(evidence)
+  const disks = judgeDisks(history.disks, brokers, now)
+  const exitCauses = exitCausesOf(history, disks)
+  const degradation = degradationOf(view, history, canary, now)
+  const standings = standingsOf(view, history, { quorums, sessions, degradation, exitCauses }, now)
+
+  // What the next failure would cost.
   const replicas = partitions && judgeReplicas(partitions, { brokers: standings, degradation })
-  const { totals, lostRecords, lostAt } = history.canary
-  const hasMetadata = view.topology !== undefined
+  const stalled = unexplainedStalls({ stalls, health, canary, partitions })
   const hasCurrentIsrs = hasMetadata && hasIsr && known !== undefined
-  const stalled = unexplainedStalls({ judgement: { stalls, health, canary, partitions } })
-  // Older metadata still lists a cleanly stopped broker as a leader.
-  const currentHealth = isMetadataCurrent({ history }) ? health : undefined
-  const margins =
-    hasCurrentIsrs && replicas ? judgeMargins(replicas, history.failsOver, stalled, currentHealth) : undefined
+  const margins = hasCurrentIsrs ? marginsOf(view, history, { replicas, health, quorums }, stalled) : undefined
+
   return {
     reachable,
     startedAt: history.startedAt,
@@ -188,25 +186,15 @@ export function judge(view: View, history: History, now: Instant): Judgement {
     quorums,
     controller: history.controller,
     health,
-    leaderless: leaderless === 0 && mayHideOfflinePartitions(view) ? undefined : leaderless,
+    leaderless: health?.leaderless === 0 && mayHideOfflinePartitions(view) ? undefined : health?.leaderless,
     replication,
     underReplicated: wereReassignmentsRequested(view, history, now) ? replication?.underReplicated : undefined,
     outOfSync,
     minIsrRaised: known?.minIsr.raised ?? new Map(),
     moves: judgeMoves(view.reassignments?.value),
-    margins: margins && limitedByVoters(margins, quorums.get('kraft'), { view, history }),
+    margins,
     awaited,
-    risks:
-      view.topology &&
-      topology &&
-      judgeConfigRisks(
-        topology.partitions,
-        history.racks,
-        view.configs?.value,
-        history.quorums.brokerServers,
-        view.canaryTopic,
-        view.service,
-      ),
+    risks: configRisksOf(view, history),
     stalledGroups: history.stalledGroups?.value,
     unreadable: countUnreadable(health, view),
     stalls,
@@ -226,12 +214,7 @@ export function judge(view: View, history: History, now: Instant): Judgement {
     disks,
     exitCauses,
     dataLoss: history.dataLoss,
-    counters: {
-      movements: history.movements,
-      controllerChanges: history.controllerChanges.count,
-      logs: history.logs,
-      canary: { totals, lostRecords, lostAt },
-    },
+    counters: countersOf(history),
   }
 }
 
@@ -274,4 +257,86 @@ function replicaVerdicts(
 function wereReassignmentsRequested(view: View, { topologyAt }: History, now: Instant): boolean {
   if (view.reassignments !== undefined) return true
   return topologyAt !== undefined && now.mono - topologyAt.first >= firstReassignmentsMs
+}
+
+/** A cause that the disks or the logs show now replaces one from the state file. */
+function exitCausesOf(
+  { exitCauses: restored, brokers, logs, sessions, failedStarts }: History,
+  disks: readonly DiskProblem[],
+): Judgement['exitCauses'] {
+  const ranOnMs = (id: number): number =>
+    (lastResponseAt(sessions.responseTimes, id) ?? -Infinity) - (failedStarts.get(id)?.readAt ?? Infinity)
+  return new Map([...restored, ...judgeExitCauses(brokers, disks, logs, ranOnMs)])
+}
+
+export function degradationOf(
+  view: View,
+  { degradation, brokers, partitions, lags }: History,
+  canary: CanaryVerdict | undefined,
+  now: Instant,
+): Degradation | undefined {
+  return judgeDegradation(degradation, { view, brokers, replication: partitions?.replication.value, lags, canary }, now)
+}
+
+export function standingsOf(
+  view: View,
+  history: History,
+  {
+    quorums,
+    sessions,
+    degradation,
+    exitCauses,
+  }: Pick<Judgement, 'quorums' | 'sessions' | 'degradation' | 'exitCauses'>,
+  now: Instant,
+): Brokers {
+  return judgeStandings({
+    at: now,
+    view,
+    mode: history.mode,
+    coordinator: history.coordinator,
+    liveness: history.liveness,
+    brokers: history.brokers,
+    racks: history.racks,
+    unseen: history.unseen,
+    departures: history.departures,
+    handovers: history.handovers,
+    registrations: history.registrations,
+    degradation,
+    exitCauses,
+    liveSessions: sessions,
+    sessionHistory: history.sessions,
+    quorums,
+    kraft: history.quorums.kraft,
+    quorumChangedAt: history.changedAt.quorum,
+    topology: history.topology,
+    topologyAt: history.topologyAt?.last,
+    topologyChangedAt: history.changedAt.topology,
+    watchedSince: history.topologyAt?.first,
+  })
+}
+
+function marginsOf(
+  view: View,
+  history: History,
+  { replicas, health, quorums }: Pick<Judgement, 'replicas' | 'health' | 'quorums'>,
+  stalled: ReadonlySet<number>,
+): Margins | undefined {
+  // Older metadata still lists a cleanly stopped broker as a leader.
+  const currentHealth = isMetadataCurrent({ history }) ? health : undefined
+  const margins = replicas && judgeMargins(replicas, history.failsOver, stalled, currentHealth)
+  // Node ids are unique, so a voter and a broker with the same id are one process.
+  const hasCombinedNode =
+    history.mode === 'kraft' && history.quorums.kraft?.voters?.some((id) => view.knownBrokers.has(id)) === true
+  return margins && limitedByVoters(margins, quorums.get('kraft'), hasCombinedNode)
+}
+
+function configRisksOf(view: View, { topology, racks, quorums }: History): Judgement['risks'] {
+  if (view.topology === undefined || topology === undefined) return undefined
+  const { configs, canaryTopic, service } = view
+  return judgeConfigRisks(topology.partitions, racks, configs?.value, quorums.brokerServers, canaryTopic, service)
+}
+
+function countersOf({ movements, controllerChanges, logs, canary }: History): Counters {
+  const { totals, lostRecords, lostAt } = canary
+  return { movements, controllerChanges: controllerChanges.count, logs, canary: { totals, lostRecords, lostAt } }
 }

@@ -6,14 +6,13 @@ import { addressText } from '../model/helpers/address.ts'
 import type { ClientFiles } from '../model/settings/client-files.ts'
 import type { Instant } from '../model/time/instant.ts'
 import type { PodRestart, ServerPods } from '../model/facts/pods.ts'
-import type { Failure, FailureReason } from '../model/helpers/result.ts'
+import type { Failure } from '../model/helpers/result.ts'
 import type { Turn } from '../model/records/turns.ts'
 import type { View } from '../model/view.ts'
-import type { ConditionState, ConditionName } from './tracking/faults/conditions.ts'
-import type { FailoverHistory } from './tracking/failovers/failovers.ts'
 import type { History } from './history.ts'
 import type { Judgement } from './judgement.ts'
-import type { BrokerVerdicts } from './subjects/brokers/brokers.ts'
+import type { ConditionName, ConditionState } from './records/faults.ts'
+import type { FailoverRecords } from './records/failovers.ts'
 import type { SourceStatus } from '../model/source-status.ts'
 
 export interface Situation {
@@ -30,8 +29,15 @@ export interface Situation {
   /** The enabled sources by name. Undefined while the store is still judging. */
   readonly sources?: ReadonlyMap<string, SourceStatus>
   /** Undefined while the store is still judging. */
-  readonly failovers?: Pick<FailoverHistory, 'runs' | 'records'>
+  readonly failovers?: FailoverRecords
   readonly clientFiles?: ClientFiles | undefined
+}
+
+/** The situation, with what is known about the exporter itself and about past failures. */
+export interface Watched extends Situation {
+  readonly sources: ReadonlyMap<string, SourceStatus>
+  readonly bootstrapServers: readonly string[]
+  readonly failovers: FailoverRecords
 }
 
 /**
@@ -46,20 +52,6 @@ export function hasLastedAMinute({ conditions, at }: Situation, name: ConditionN
       entry.holds === true &&
       at.mono - (entry.since ?? at.mono) >= 60_000,
   )
-}
-
-/** Why the probe of a broker fails. undefined: the broker is not down, or its address is unknown. */
-export function downReasonOf({ brokers }: { readonly brokers: BrokerVerdicts }, id: number): FailureReason | undefined {
-  const verdict = brokers.get(id)
-  return verdict?.state === 'down' ? verdict.reason : undefined
-}
-
-/**
- * Whether a probe's connection was refused or closed, as happens after a process exits. This does not prove an exit:
- * see `presenceOf`.
- */
-export function isPortClosed(reason: FailureReason | undefined): boolean {
-  return reason === 'refused' || reason === 'closed'
 }
 
 /** The failed probe of a broker's advertised address, if that failure is the reason why the broker is not up. */

@@ -19,7 +19,7 @@ import type { ServiceName } from '../model/facts/service.ts'
 import type { Report } from '../collect/sources/runner.ts'
 import { SourceCounters } from '../collect/sources/source-status.ts'
 import { judge, type Judgement } from './judgement.ts'
-import { applyNewFact, firstHistory, forgetSource, type History } from './history.ts'
+import { firstHistory, forgetSource, type History } from './history.ts'
 import { withMaintenance } from './tracking/faults/maintenance.ts'
 import { nextTurns, serversInMaintenance } from './tracking/turn-phases.ts'
 import { paceMode } from './pace.ts'
@@ -27,7 +27,7 @@ import { repeatsTopology } from './subjects/partitions/topology.ts'
 import { nextPodRestarts } from './tracking/pod-restarts.ts'
 import { steadyUntil } from './steady.ts'
 import { maxJudgementGapMs, nextLedger, emptyLedger, type Ledger } from './tracking/ledger/ledger.ts'
-import { isSameCondition, nextConditions, type ConditionState } from './tracking/faults/conditions.ts'
+import { isSameCondition, nextConditions } from './tracking/faults/conditions.ts'
 import { decidesFailover } from './subjects/quorum/metadata-mode.ts'
 import {
   nextFailovers,
@@ -40,6 +40,8 @@ import { sourceOfKind } from './tracking/failovers/server-loss.ts'
 import { shiftLedger, shiftSituation } from './time-shift.ts'
 import { ClockSteps } from './clock-steps.ts'
 import { stableAfterMs } from './tracking/failovers/failure-runs.ts'
+import type { ConditionState } from './records/faults.ts'
+import { applyNewFact } from './update/apply-fact.ts'
 
 export interface State extends WithClockSteps {
   readonly at: Instant

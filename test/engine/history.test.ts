@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { emptyView, type FactName, type Facts, type View } from '../../src/model/view.ts'
-import { firstHistory, applyNewFact, type History } from '../../src/engine/history.ts'
+import { firstHistory, type History } from '../../src/engine/history.ts'
 import { triggered } from '../../src/engine/pace.ts'
+import { applyNewFact } from '../../src/engine/update/apply-fact.ts'
 import { addressOf, brokerView, down, liveness, topology, up } from '../../testbed/scenes/facts.ts'
 import { Prng } from '../../testbed/helpers/prng.ts'
 

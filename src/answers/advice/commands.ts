@@ -2,9 +2,8 @@
 import { addressText } from '../../model/helpers/address.ts'
 import { shellWord } from '../../model/text/shell.ts'
 import { withoutControlCharacters } from '../../model/text/text.ts'
-import type { Watched } from '../../engine/tracking/faults/fault.ts'
 import { zookeeperForTools } from '../../engine/questions/risks/fix-facts.ts'
-import type { Situation } from '../../engine/situation.ts'
+import type { Situation, Watched } from '../../engine/situation.ts'
 
 /** A client needs only one bootstrap server that responds. */
 const maxBootstrapServers = 3

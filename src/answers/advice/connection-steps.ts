@@ -1,9 +1,9 @@
 /** The steps for a broker that runs, but to which the exporter cannot open a connection. */
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { isRejection, type Failure } from '../../model/helpers/result.ts'
-import { connectionFailureOf } from '../../engine/tracking/faults/connections.ts'
 import { accessCauseOf, type AccessCause } from '../../engine/tracking/faults/no-access.ts'
 import type { Situation } from '../../engine/situation.ts'
+import { connectionFailureOf } from '../../engine/subjects/brokers/standing.ts'
 import { brokerStep, idsOf, type Step } from './recovery.ts'
 import { caution } from './sentences.ts'
 import { plainAction, targetsText, type Words } from './step-words.ts'

@@ -2,10 +2,11 @@
 import { addressText } from '../../model/helpers/address.ts'
 import { brokers, capitalize, truncate } from '../../model/text/text.ts'
 import { configuredIsrShrinkMs } from '../../engine/questions/brokers/failover-timing.ts'
-import { downReasonOf, type Situation } from '../../engine/situation.ts'
+import type { Situation } from '../../engine/situation.ts'
 import { idsOf, type Step } from './recovery.ts'
 import { byNumber, clauseOf, targetsText, type Words } from './step-words.ts'
 import { shownFaults } from '../../engine/tracking/faults/faults.ts'
+import { downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
 
 type Judged = Pick<Situation, 'judgement'>
 

@@ -3,9 +3,8 @@
  * A shorter form leaves out whole steps from the end. It never cuts a sentence or a command, and keeps the cautions.
  */
 import { brokers } from '../../model/text/text.ts'
-import type { Watched } from '../../engine/tracking/faults/fault.ts'
 import { shownFaults } from '../../engine/tracking/faults/faults.ts'
-import type { Situation } from '../../engine/situation.ts'
+import type { Situation, Watched } from '../../engine/situation.ts'
 import { obstaclesOf } from './cautions.ts'
 import { cautionsOfProblem, nextSteps, problemsOf } from './next-steps.ts'
 import { wordsOf } from './reasons.ts'

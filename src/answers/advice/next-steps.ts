@@ -9,7 +9,7 @@ import { groupBy } from '../../model/helpers/group-by.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
 import { isSessionEnding } from '../../engine/questions/brokers/failover-timing.ts'
-import { presenceOf } from '../../engine/subjects/brokers/presence.ts'
+import { presenceOf, sessionStateOf } from '../../engine/questions/brokers/presence.ts'
 import { isOutageInMetadata, shownFaults, type ShownFault } from '../../engine/tracking/faults/faults.ts'
 import type { KindWith } from '../../engine/tracking/faults/kinds.ts'
 import { awaitingCatchUp } from '../../engine/tracking/faults/min-isr-recovery.ts'
@@ -22,14 +22,8 @@ import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
 import { combinedVoters, controllerIdAt } from '../../engine/questions/servers/controllers.ts'
-import {
-  brokerFailure,
-  hasLastedAMinute,
-  isClosedInHandshake,
-  downReasonOf,
-  type Situation,
-} from '../../engine/situation.ts'
-import { sessionStateOf } from '../../engine/subjects/brokers/session-state.ts'
+import { brokerFailure, hasLastedAMinute, isClosedInHandshake, type Situation } from '../../engine/situation.ts'
+import { downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
 import {
   runningLeaders,
   soonUnderMinIsr,

@@ -13,9 +13,9 @@ import {
   type SuspectLink,
 } from '../../engine/subjects/brokers/degraded.ts'
 import type { CanaryFailure } from '../../engine/subjects/canary/canary.ts'
-import { replicaLags } from '../../engine/subjects/partitions/replica-lag.ts'
 import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
 import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
+import { replicaLags } from '../../engine/questions/partitions/followers.ts'
 import type { Situation } from '../../engine/situation.ts'
 
 /** What a degraded broker does, as a predicate. */

@@ -9,6 +9,7 @@ import { listHas, listLength } from '../../model/helpers/int-lists.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { isOtherStallBeginning, rolesOf, type Roles } from '../../engine/questions/brokers/degraded-roles.ts'
 import { stillWorks, type DegradedBroker, type DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
+import { downReasonOf, isPortClosed } from '../../engine/subjects/brokers/brokers.ts'
 import {
   defaultReplicaLagMs,
   hasJustFailedOver,
@@ -19,7 +20,7 @@ import type { CanaryFailure } from '../../engine/subjects/canary/canary.ts'
 import { mayPredateIsrChange } from '../../engine/questions/canary/results.ts'
 import type { LagTrend } from '../../engine/subjects/partitions/replica-lag.ts'
 import { stallCauses } from '../../engine/questions/partitions/stall-causes.ts'
-import { downReasonOf, isPortClosed, type Situation } from '../../engine/situation.ts'
+import type { Situation } from '../../engine/situation.ts'
 import { rowsLedBy } from '../../engine/subjects/partitions/leader-rows.ts'
 import { canFailOverWithout } from '../../engine/questions/what-if/quorums.ts'
 import { costsOfStopping } from '../../engine/questions/what-if/without.ts'

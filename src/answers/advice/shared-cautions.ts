@@ -1,6 +1,7 @@
 /** The cautions that several steps and alerts give, and the rule by which a text has each of them only once. */
 import { brokers } from '../../model/text/text.ts'
-import { downReasonOf, isPortClosed, type Situation } from '../../engine/situation.ts'
+import type { Situation } from '../../engine/situation.ts'
+import { downReasonOf, isPortClosed } from '../../engine/subjects/brokers/brokers.ts'
 import type { Step } from './recovery.ts'
 import { cautionWithReason, isCaution, type Caution, type Scope, type Sentence } from './sentences.ts'
 

@@ -1,7 +1,7 @@
 /** All kinds of causes: lost servers, degraded brokers, and the faults in origins.ts. Their names are in the JSON. */
 import type { Cause as AnyCause } from '../../model/records/incident.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
-import type { LossCause } from '../../engine/tracking/failovers/server-loss.ts'
+import type { LossCause } from '../../engine/records/failovers.ts'
 import { workedAgain, type Traits } from './cause-traits.ts'
 import { originKinds, type OriginKind } from './origins.ts'
 

@@ -3,13 +3,13 @@
  * same at first. So the impact is counted with reservation, and taken back if Kafka never confirms a failure.
  */
 import { listLength, listOf } from '../../model/helpers/int-lists.ts'
-import { isMetadataCurrent } from '../../engine/tracking/failovers/recovery-proofs.ts'
 import { writeStates } from '../../engine/subjects/partitions/health.ts'
 import { isDown } from './episodes.ts'
 import type { Loss } from './record.ts'
 import type { Observed, Sample } from './sample.ts'
 import { togetherMs } from './story.ts'
 import { wasStillNeeded } from '../../engine/tracking/failovers/server-loss.ts'
+import { isMetadataCurrent } from '../../engine/history.ts'
 
 /** Brokers have been unreachable since `from`, and nothing has confirmed a failure yet. */
 export interface Doubt {

@@ -1,6 +1,6 @@
 /** Finds the records that belong to one crash loop, although the cluster recovered between the failures. */
 import { isFailedBroker, minLoopFailures, stableAfterMs } from '../../engine/tracking/failovers/failure-runs.ts'
-import type { LostMember } from '../../engine/tracking/failovers/server-loss.ts'
+import type { LostMember } from '../../engine/records/failovers.ts'
 import type { IncidentRecord, RecordFacts } from './record.ts'
 import type { Observed } from './sample.ts'
 

@@ -13,7 +13,8 @@ import { causeKinds } from './cause-kinds.ts'
 import { originKinds, originsOf, type Origin } from './origins.ts'
 import { briefMs, keepEnds, maxItems, type DegradedPeriod, type FaultPeriod, type Loss } from './record.ts'
 import { isPartOfBroker, type Observed } from './sample.ts'
-import { serverKey, type LostMember } from '../../engine/tracking/failovers/server-loss.ts'
+import { serverKey } from '../../engine/tracking/failovers/server-loss.ts'
+import type { LostMember } from '../../engine/records/failovers.ts'
 
 /** Two times of the same loss can differ by rounding after the system clock was set back. */
 const sameLossMs = 1

@@ -2,10 +2,10 @@
 import { newEvents } from '../../model/records/data-loss.ts'
 import type { Event } from '../../model/records/incident.ts'
 import { count, list, records, truncate } from '../../model/text/text.ts'
-import { canaryRecordsLostBetween } from '../../engine/subjects/canary/canary.ts'
 import type { QuorumEvent } from '../../engine/tracking/failovers/quorum-events.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
 import type { Situation } from '../../engine/situation.ts'
+import { canaryRecordsLostBetween } from '../../engine/questions/canary/results.ts'
 import type { DataLossRecord } from './record.ts'
 
 export const quorumNames: Readonly<Record<QuorumKind, string>> = {

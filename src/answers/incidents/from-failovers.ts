@@ -1,9 +1,9 @@
 /** Builds incident records from the failover records in the state file of a release that recorded no incidents. */
 import { count, durationText } from '../../model/text/text.ts'
 import { isPlanned } from './episodes.ts'
-import type { Failover } from '../../engine/tracking/failovers/failovers.ts'
 import { minImpactMs, newId, noDataLossRecord, noImpactRecord, sumOfDataLoss, type IncidentRecord } from './record.ts'
 import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
+import type { Failover } from '../../engine/records/failovers.ts'
 
 /** Overlapping failovers become one incident. An open failover is left to the recorder, which takes it up. */
 export function recordsOfFailovers(failovers: readonly Failover[]): readonly IncidentRecord[] {

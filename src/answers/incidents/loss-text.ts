@@ -2,7 +2,7 @@
 import { count } from '../../model/text/text.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import { isFailedStart } from '../../engine/subjects/brokers/exit-causes.ts'
-import type { LossCause, LostMember } from '../../engine/tracking/failovers/server-loss.ts'
+import type { LossCause, LostMember } from '../../engine/records/failovers.ts'
 import { exitCauseText } from './exit-cause-text.ts'
 import type { Loss } from './record.ts'
 

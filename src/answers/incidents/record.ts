@@ -4,7 +4,7 @@
  */
 import type { AlertEvent, Event, GroupImpact, Lane, TopicImpact } from '../../model/records/incident.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
-import type { LostMember } from '../../engine/tracking/failovers/server-loss.ts'
+import type { LostMember } from '../../engine/records/failovers.ts'
 import type { Origin } from './origins.ts'
 
 export interface Period {

@@ -6,7 +6,6 @@ import { memoize } from '../../model/helpers/memoize.ts'
 import type { SourceStatus } from '../../model/source-status.ts'
 import { decidesFailover, type Server } from '../../engine/subjects/quorum/metadata-mode.ts'
 import type { QuorumKind, QuorumVerdict } from '../../engine/subjects/quorum/quorum.ts'
-import { canaryTopicOf } from '../../engine/subjects/partitions/table.ts'
 import type { Situation } from '../../engine/situation.ts'
 import type { FailoverHistory } from '../../engine/tracking/failovers/failovers.ts'
 import {
@@ -15,6 +14,7 @@ import {
   isQuorumStillLost,
 } from '../../engine/tracking/failovers/recovery-proofs.ts'
 import { isCombinedController } from '../../engine/questions/servers/controllers.ts'
+import { canaryTopicOf } from '../../engine/questions/canary/results.ts'
 import { allServers } from '../../engine/tracking/failovers/servers.ts'
 import { nothingAffected, type Account, type AffectedByName } from '../../engine/tracking/ledger/account.ts'
 import type { Ledger } from '../../engine/tracking/ledger/ledger.ts'

@@ -5,7 +5,7 @@ import type { State } from '../../engine/store.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import { wouldShowDegradation, wouldShowOutage, wouldShowStuckReplicas } from '../../engine/tracking/fault-ends.ts'
 import type { Stalls } from '../../engine/subjects/partitions/stalls.ts'
-import { canaryTopicOf } from '../../engine/subjects/partitions/table.ts'
+import { canaryTopicOf } from '../../engine/questions/canary/results.ts'
 import { entry, type Entry } from './kinds.ts'
 import { faultOrEnd, LoggedState } from './logged-state.ts'
 

@@ -7,8 +7,8 @@ import { addressAdvice } from '../advice/setup-text.ts'
 import type { AddressProblemName } from '../../engine/subjects/brokers/addresses.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import type { CanaryCause } from '../../engine/subjects/canary/canary.ts'
-import type { LossCause, MemberKind } from '../../engine/tracking/failovers/server-loss.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
+import type { LossCause, MemberKind } from '../../engine/records/failovers.ts'
 import type { TruncationFields } from './data-loss.ts'
 
 type Fields = Readonly<Record<string, string | number>>

@@ -4,8 +4,8 @@
  */
 import type { State } from '../../engine/store.ts'
 import { changedLosses } from '../../engine/tracking/failovers/failovers.ts'
-import type { LostMember } from '../../engine/tracking/failovers/server-loss.ts'
 import { newListing, type Listing } from '../../engine/tracking/transitions.ts'
+import type { LostMember } from '../../engine/records/failovers.ts'
 import { entry, type Entry } from './kinds.ts'
 
 const maxListedTopics = 5

@@ -4,11 +4,11 @@
  */
 import { wallOf } from '../../model/time/instant.ts'
 import type { State } from '../../engine/store.ts'
-import type { ConditionName } from '../../engine/tracking/faults/conditions.ts'
 import { ifKnown } from '../../engine/subjects/partitions/health.ts'
 import { seemsAvailable } from '../../engine/subjects/quorum/quorum.ts'
 import { hasFreshData } from '../../engine/questions/freshness.ts'
 import { wasProbed } from '../../engine/tracking/transitions.ts'
+import type { ConditionName } from '../../engine/records/faults.ts'
 import type { Entry, KindName } from './kinds.ts'
 
 /** By then every source has reported, and stalls and degraded brokers that already existed have been detected. */

@@ -9,12 +9,10 @@ import { memoize } from '../../model/helpers/memoize.ts'
 import { podText } from '../../model/facts/pods.ts'
 import { isSameServer, serversIn, stopOf, type Stop } from '../../model/records/turns.ts'
 import { runsUnseen } from '../../engine/subjects/brokers/brokers.ts'
-import { presenceOf } from '../../engine/subjects/brokers/presence.ts'
 import { isImpaired } from '../../engine/subjects/brokers/standing.ts'
-import { hasLagJustFallen } from '../../engine/subjects/partitions/replica-lag.ts'
 import { areLogEndsWithheld } from '../../engine/questions/partitions/stalled-writes.ts'
+import { hasLagJustFallen } from '../../engine/questions/partitions/followers.ts'
 import { isCanary } from '../../engine/subjects/partitions/table.ts'
-import { terminatingServers } from '../../engine/tracking/pods.ts'
 import { hasLastedAMinute, type Situation } from '../../engine/situation.ts'
 import {
   arePartitionsJudged,
@@ -36,6 +34,7 @@ import {
   noServers,
   leavingServers,
   withAllNames,
+  terminatingServers,
 } from '../../engine/questions/what-if/processes.ts'
 import {
   areBrokerConfigsKnown,
@@ -62,6 +61,7 @@ import { hasNoOpenFault } from '../../engine/tracking/faults/open-faults.ts'
 import { lastRunningCopy } from '../../engine/questions/what-if/running-copies.ts'
 import { keepsMigrationSafe } from '../../engine/questions/migration/stops.ts'
 import { problemsOfMigration } from '../../engine/questions/migration/problems.ts'
+import { presenceOf } from '../../engine/questions/brokers/presence.ts'
 
 export interface Premise extends Evidence {
   readonly name: PremiseName

@@ -26,7 +26,6 @@ import {
   withoutControlCharacters,
 } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
-import { presenceOf } from '../../engine/subjects/brokers/presence.ts'
 import { degradedClause, replicaLagSuffix } from '../advice/replication-clauses.ts'
 import { isImpaired, type Doubt } from '../../engine/subjects/brokers/standing.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
@@ -35,6 +34,7 @@ import { isQuorumNeeded } from '../../engine/questions/migration/phase.ts'
 import { obstacleText, restartCautions } from './migration-text.ts'
 import { migrationOf } from '../../engine/questions/migration/phase.ts'
 import { isSingleNode } from '../../engine/questions/servers/controllers.ts'
+import { presenceOf } from '../../engine/questions/brokers/presence.ts'
 
 export const premiseTexts: Readonly<Record<PremiseName, string>> = {
   servers: 'each broker answers, is known to be down, or may stop either way',

@@ -5,7 +5,8 @@
 import { brokers, count, fullList } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import type { Loss } from '../../engine/subjects/redundancy/margins.ts'
-import type { Affected, RiskName, RiskSeverity } from '../../engine/questions/risks/kinds.ts'
+import type { RiskSeverity } from '../../engine/subjects/risks/config-kinds.ts'
+import type { Affected, RiskName } from '../../engine/questions/risks/kinds.ts'
 import { riskGaps, risksOf, type Risk } from '../../engine/questions/risks/risks.ts'
 import { marginDoubts } from '../../engine/questions/what-if/tolerance.ts'
 import {

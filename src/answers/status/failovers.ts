@@ -4,13 +4,12 @@
  */
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { count, list, records, capitalize, truncate, durationText } from '../../model/text/text.ts'
-import type { Failover } from '../../engine/tracking/failovers/failovers.ts'
 import { exitClauseOf, lossVerbOf, memberEvents, serverName, type TimelineEvent } from '../incidents/loss-text.ts'
-import type { LossCause, LostMember } from '../../engine/tracking/failovers/server-loss.ts'
 import type { ExitCause } from '../../engine/subjects/brokers/exit-causes.ts'
 import { controllerIdAt } from '../../engine/questions/servers/controllers.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { stableAfterMs, type FailureRun } from '../../engine/tracking/failovers/failure-runs.ts'
+import { stableAfterMs } from '../../engine/tracking/failovers/failure-runs.ts'
+import type { LossCause, LostMember, Failover, FailureRun } from '../../engine/records/failovers.ts'
 import type { Wording } from './finding.ts'
 
 /**

@@ -5,8 +5,8 @@
 import type { Problem } from '../advice/next-steps.ts'
 import type { Step } from '../advice/recovery.ts'
 import type { Sentence } from '../advice/sentences.ts'
-import { severities, type Severity } from '../../engine/tracking/faults/fault.ts'
 import type { FaultKind } from '../../engine/tracking/faults/kinds.ts'
+import { severities, type Severity } from '../../engine/records/faults.ts'
 
 export const advisesStart = Symbol('advisesStart')
 export const adviceSentences = Symbol('adviceSentences')

@@ -8,7 +8,7 @@ import { bytesText, capitalize, count, durationText, records } from '../../model
 import { stopOf, type ServerName } from '../../model/records/turns.ts'
 import type { State } from '../../engine/store.ts'
 import type { Broker } from '../../engine/subjects/brokers/standing.ts'
-import { replicaLags, type ReplicaLag } from '../../engine/subjects/partitions/replica-lag.ts'
+import type { ReplicaLag } from '../../engine/subjects/partitions/replica-lag.ts'
 import { canaryWriteMs, diskFigures } from '../../engine/questions/servers/broker-figures.ts'
 import {
   brokerCondition,
@@ -20,6 +20,7 @@ import {
 } from '../../engine/tracking/server-conditions.ts'
 import { crashLoopOf } from '../../engine/tracking/faults/redundancy.ts'
 import { controllerIdAt, kraftVoters } from '../../engine/questions/servers/controllers.ts'
+import { replicaLags } from '../../engine/questions/partitions/followers.ts'
 import { brokerText, quorumStatuses, type ServerStatus } from './servers.ts'
 import { answerText } from '../may-stop/stop-text.ts'
 

@@ -9,7 +9,8 @@ import { cautionsOfProblem, type Problem, type ProblemKind } from '../advice/nex
 import { downBrokers, idsOf, type Step } from '../advice/recovery.ts'
 import { awaitingCatchUp } from '../../engine/tracking/faults/min-isr-recovery.ts'
 import { degradedAdvice, maxNamedFaults } from '../advice/replication-faults.ts'
-import { canaryFailures, unexplainedStalls } from '../../engine/questions/partitions/stalled-writes.ts'
+import { canaryFailures } from '../../engine/questions/partitions/stalled-writes.ts'
+import { sessionStateOf } from '../../engine/questions/brokers/presence.ts'
 import { sessionAliveClause } from '../advice/failover-text.ts'
 import { textOf } from '../advice/sentences.ts'
 import { adviceOf, runningText } from '../advice/step-text.ts'
@@ -23,8 +24,8 @@ import { runbookOf } from '../../engine/tracking/faults/kinds.ts'
 import { restartingPodsOf } from './restarting-pods.ts'
 import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
 import { health as states } from '../../engine/subjects/partitions/health.ts'
+import { unexplainedStalls } from '../../engine/subjects/partitions/unexplained-stalls.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { sessionStateOf } from '../../engine/subjects/brokers/session-state.ts'
 import { adviceSentences, type Finding, type TypedFinding } from './finding.ts'
 import { marginSuffix } from './margin-text.ts'
 import { subjectIn, subjectOf } from './partitions.ts'
@@ -180,7 +181,7 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     return { text: [text, ...unreadable(situation)] }
   },
   writes_stalled: (situation) => {
-    const rows = unexplainedStalls(situation)
+    const rows = unexplainedStalls(situation.judgement)
     const { stalls } = situation.judgement
     const partitions = stalls === undefined ? 'partitions' : subjectOf(stalls, (row) => rows.has(row)).text
     const text = `Writes with acks=all to ${partitions} are stalled.`

@@ -6,11 +6,12 @@ import { advertisersOf, probeResponsesOf } from '../../model/facts/liveness.ts'
 import { factNames, sources as sourceTable, type FactName } from '../../model/sources.ts'
 import { unseenFailureOf } from '../subjects/brokers/brokers.ts'
 import { metadataFetchOf } from '../subjects/brokers/fetches.ts'
-import type { Severity, Watched } from '../tracking/faults/fault.ts'
-import { isClusterSeen } from '../tracking/faults/unknowns.ts'
 import { areLogEndsWithheld } from './partitions/stalled-writes.ts'
 import { quorumProofs } from './quorum/proof.ts'
 import { migrationOf } from './migration/phase.ts'
+import { isClusterSeen } from './freshness.ts'
+import type { Severity } from '../records/faults.ts'
+import type { Watched } from '../situation.ts'
 
 /** A slow link or a busy host causes these failures too, so a later attempt may succeed. */
 const slowFailures: ReadonlySet<string | undefined> = new Set(['timeout', 'hung', 'deadline'])

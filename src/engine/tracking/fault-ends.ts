@@ -3,11 +3,12 @@
  * the fact that showed it goes stale, so whatever reports an end asks here first.
  */
 import type { DegradedReason } from '../subjects/brokers/degraded.ts'
-import { isMetadataCurrent, isOutageOutOfSight } from './failovers/recovery-proofs.ts'
+import { isOutageOutOfSight } from './failovers/recovery-proofs.ts'
 import { recentMs } from '../subjects/quorum/kraft-serving.ts'
 import { decidesFailover, serversOf } from '../subjects/quorum/metadata-mode.ts'
 import { seemsAvailable, type QuorumKind } from '../subjects/quorum/quorum.ts'
 import type { Situation } from '../situation.ts'
+import { isMetadataCurrent } from '../history.ts'
 
 /** A broker that responds again may no longer lead what the metadata from before its return says. */
 export function wouldShowOutage(situation: Parameters<typeof isOutageOutOfSight>[0]): boolean {

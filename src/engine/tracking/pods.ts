@@ -1,9 +1,8 @@
-/** Finds the Kubernetes pod of each server, by name or by address, and the servers that Kubernetes is stopping. */
+/** Finds the Kubernetes pod of each server, by name or by address. */
 import { parseAddressText, type Address } from '../../model/helpers/address.ts'
 import { ipAddressIn, namespaceIn } from '../../model/facts/pod-hosts.ts'
 import type { Placement, Pod, PodIndex } from '../../model/facts/pods.ts'
 import { serverText, type ServerName } from '../../model/records/turns.ts'
-import { presenceOf } from '../subjects/brokers/presence.ts'
 import type { Situation } from '../situation.ts'
 import { isDown } from './turn-phases.ts'
 import { controllerIdAt } from '../questions/servers/controllers.ts'
@@ -76,16 +75,4 @@ function podsAt({ host, port }: Address, index: PodIndex): readonly Pod[] {
   const declaring = sharing.filter(({ onNode }) => onNode?.ports.includes(port) === true)
   if (declaring.length > 0 || port >= firstNodePort) return declaring
   return sharing.filter(({ onNode, workload }) => onNode?.isHostNetwork === true && workload !== 'other')
-}
-
-/**
- * The servers that may still respond, although their pod is being deleted. They count as down for every stop. They are
- * no fault, because they serve their clients until they exit.
- */
-export function terminatingServers(situation: Situation): readonly { server: ServerName; pod: Pod }[] {
-  return (situation.pods?.placements ?? []).flatMap(({ server, pods, deleted }) => {
-    const pod = pods.find(({ isTerminating }) => isTerminating) ?? deleted?.pod
-    const hasExited = server.kind === 'broker' && presenceOf(situation, Number(server.id)) === 'down'
-    return pod === undefined || hasExited ? [] : [{ server, pod }]
-  })
 }

@@ -3,13 +3,17 @@
  * as a broker.
  */
 import { isImpaired, type Broker } from '../subjects/brokers/standing.ts'
-import type { Watched } from './faults/fault.ts'
 import { crashLoopOf } from './faults/redundancy.ts'
 import { serversInMaintenance } from './turn-phases.ts'
-import type { Situation } from '../situation.ts'
+import type { Situation, Watched } from '../situation.ts'
 import { isCombinedController, kraftVoters } from '../questions/servers/controllers.ts'
 import { serverNames } from '../questions/servers/names.ts'
-import { isOutsideQuorum, quorumServers, type QuorumRole, type QuorumServer } from '../questions/servers/quorum-servers.ts'
+import {
+  isOutsideQuorum,
+  quorumServers,
+  type QuorumRole,
+  type QuorumServer,
+} from '../questions/servers/quorum-servers.ts'
 
 export type ServerLevel = 'critical' | 'warning' | 'unknown' | 'maintenance' | 'ok'
 

@@ -3,7 +3,7 @@
  *
  * A server is in maintenance if it stopped cleanly during a turn. The turn must be neither forced nor expired.
  * Maintenance lasts while the server is down, starts and catches up. A crash is never maintenance.
- * servers/pod-restarts.ts applies the same phases to a pod that is deleted without a turn.
+ * pod-restarts.ts applies the same phases to a pod that is deleted without a turn.
  */
 import { addressText } from '../../model/helpers/address.ts'
 import { listOf } from '../../model/helpers/int-lists.ts'
@@ -27,11 +27,12 @@ import { exitEvidenceByBroker, isFatalEvent } from '../subjects/brokers/exit-cau
 import { sharingAnIsr } from '../subjects/brokers/handovers.ts'
 import { lastResponseAt } from '../subjects/brokers/responses.ts'
 import { kraftTimeoutMs, zookeeperTimeoutMs } from '../subjects/brokers/session-timeout.ts'
+import { isPortClosed, downReasonOf } from '../subjects/brokers/brokers.ts'
 import { hasFailedAgain, relistedAtOf } from './failovers/failed-restart.ts'
 import { isPreferred } from '../subjects/partitions/replication.ts'
 import { serversOf, type Server } from '../subjects/quorum/metadata-mode.ts'
 import { seemsAvailable } from '../subjects/quorum/quorum.ts'
-import { isPortClosed, downReasonOf, type Situation } from '../situation.ts'
+import type { Situation } from '../situation.ts'
 import { isQuorumNeeded } from '../questions/migration/phase.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>

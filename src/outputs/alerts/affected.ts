@@ -6,7 +6,7 @@ import type { TypedFinding } from '../../answers/status/finding.ts'
 import { marginSuffix } from '../../answers/status/margin-text.ts'
 import { affectedRows, faultsOf, shownFaults } from '../../engine/tracking/faults/faults.ts'
 import type { FaultKind } from '../../engine/tracking/faults/kinds.ts'
-import { canaryRows } from '../../engine/subjects/partitions/table.ts'
+import { canaryRows } from '../../engine/questions/canary/results.ts'
 
 const maxNamed = 3
 const notKnown = 'not known whether all clients are served'

@@ -7,8 +7,9 @@ import { brokers, count } from '../../model/text/text.ts'
 import { partitionsIn } from '../../answers/status/problem-text.ts'
 import type { AlertName, AlertSubject } from '../../engine/tracking/faults/alerts.ts'
 import { health } from '../../engine/subjects/partitions/health.ts'
+import { downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
-import { downReasonOf, type Situation } from '../../engine/situation.ts'
+import type { Situation } from '../../engine/situation.ts'
 
 /** undefined if it is not known. */
 type Extent = (situation: Situation, labels: Labels) => string | undefined

@@ -1,8 +1,8 @@
 /** Per-broker families: liveness, registration, replica counts and address problems. */
 import { asProbed } from '../../engine/subjects/brokers/brokers.ts'
 import type { State } from '../../engine/store.ts'
-import { replicaLags } from '../../engine/subjects/partitions/replica-lag.ts'
 import type { BrokerShare } from '../../engine/subjects/partitions/replication.ts'
+import { replicaLags } from '../../engine/questions/partitions/followers.ts'
 import { aggregation, bounded, firstOf, gauge, series, maxSeries, perKey, type Family } from './family.ts'
 
 /** One series for each wrong address, and none if all addresses are correct. */

@@ -1,8 +1,8 @@
 /** Families for the canary: whether writes through each broker succeed, how long they take, and why they fail. */
 import type { State } from '../../engine/store.ts'
 import { canaryCauses } from '../../engine/subjects/canary/causes.ts'
-import { lastOutcomes, uncoveredBrokers } from '../../engine/subjects/canary/canary.ts'
 import type { BrokerTotals } from '../../engine/subjects/canary/history.ts'
+import { canaryOutcomes, brokersWithoutCanary } from '../../engine/questions/canary/results.ts'
 import { aggregation, counter, gauge, histogram, labelText, perKey, scalarGauge, series } from './family.ts'
 import type { Family } from './family.ts'
 
@@ -13,7 +13,7 @@ export const canaryFamilies: readonly Family[] = [
     'kafka_ha_canary_up',
     `1 if the canary's last write through this leader was acknowledged and read back, otherwise 0. Absent during a setup problem. ${aggregation.max}`,
     ['broker'],
-    (state) => perKey('broker', sorted(lastOutcomes(state)), Number),
+    (state) => perKey('broker', sorted(canaryOutcomes(state)), Number),
   ),
   histogram(
     'kafka_ha_canary_duration_seconds',
@@ -63,7 +63,7 @@ export const canaryFamilies: readonly Family[] = [
   scalarGauge(
     'kafka_ha_canary_uncovered_brokers',
     `Brokers that are up and lead no partition of the canary's topic, so that their writes are not verified. ${aggregation.max}`,
-    (state) => uncoveredBrokers(state)?.length,
+    (state) => brokersWithoutCanary(state)?.length,
   ),
   gauge(
     'kafka_ha_canary_setup_problem',

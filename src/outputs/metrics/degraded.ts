@@ -1,5 +1,5 @@
 /** The families for brokers that respond but do not work, and for replicas that are stuck or throttled. */
-import { stuckLinks } from '../../engine/subjects/partitions/stuck-links.ts'
+import { stuckLinks } from '../../engine/questions/partitions/followers.ts'
 import { aggregation, gauge, maxSeries, perKey, series, type Family } from './family.ts'
 
 export const degradedFamilies: readonly Family[] = [

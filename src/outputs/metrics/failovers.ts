@@ -1,9 +1,9 @@
 /** Families for failovers: which servers failed, why, and how long each phase took. */
 import type { State } from '../../engine/store.ts'
-import { phasesOf, type Failover } from '../../engine/tracking/failovers/failovers.ts'
-import { type LostMember } from '../../engine/tracking/failovers/server-loss.ts'
+import { phasesOf } from '../../engine/tracking/failovers/failovers.ts'
 import { aggregation, counter, gauge, histogram, labelText, series, type Family, type Row } from './family.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
+import type { LostMember, Failover } from '../../engine/records/failovers.ts'
 
 const labels = ['kind', 'member', 'cause']
 

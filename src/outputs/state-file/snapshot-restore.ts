@@ -22,9 +22,9 @@ import { nextKraft } from '../../engine/subjects/quorum/kraft.ts'
 import { nextPartitionVerdicts } from '../../engine/subjects/partitions/partitions.ts'
 import { health as states } from '../../engine/subjects/partitions/health.ts'
 import { uncleanTopicsOf } from '../../engine/subjects/data-loss/unclean-topics.ts'
-import type { ConditionState, ConditionName } from '../../engine/tracking/faults/conditions.ts'
 import { nextZookeeper } from '../../engine/subjects/quorum/zookeeper.ts'
 import { restoredRecognition } from '../../engine/subjects/service/recognition.ts'
+import type { ConditionName, ConditionState } from '../../engine/records/faults.ts'
 
 /**
  * The snapshot is discarded if the exporter was down for longer than this. Running brokers may have changed the ISRs

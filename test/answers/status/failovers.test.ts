@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest'
 import { failoverLine, failoversOf } from '../../../src/answers/status/failovers.ts'
-import type { Failover, FailoverCost } from '../../../src/engine/tracking/failovers/failovers.ts'
-import type { LostMember } from '../../../src/engine/tracking/failovers/server-loss.ts'
+import type { LostMember, Failover, FailoverCost } from '../../../src/engine/records/failovers.ts'
 import { wordingOf } from '../../support/wording.ts'
 
 const lostAt = Date.UTC(2026, 1, 3, 3)

@@ -3,13 +3,9 @@ import { expect, it } from 'vitest'
 import { parseDuration } from '../../../src/model/time/instant.ts'
 import { lostAfterMs } from '../../../src/engine/subjects/brokers/registrations.ts'
 import { alertingKinds } from '../../../src/engine/tracking/faults/alerts.ts'
-import {
-  conditionNames,
-  faultKinds,
-  type ConditionName,
-  type KindWith,
-} from '../../../src/engine/tracking/faults/kinds.ts'
+import { conditionNames, faultKinds, type KindWith } from '../../../src/engine/tracking/faults/kinds.ts'
 import { catchUpUnknownSeconds, smallQuorumWaitSeconds } from '../../../src/engine/tracking/faults/readings.ts'
+import type { ConditionName } from '../../../src/engine/records/faults.ts'
 import { optionalRules, rules, type Rule } from '../../outputs/rules/rules.ts'
 import { expectParts, table } from './generated.ts'
 

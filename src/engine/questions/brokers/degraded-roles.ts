@@ -3,9 +3,10 @@ import { listHas } from '../../../model/helpers/int-lists.ts'
 import { health as states } from '../../subjects/partitions/health.ts'
 import { rowsLedBy } from '../../subjects/partitions/leader-rows.ts'
 import { suspectedRows } from '../../subjects/partitions/stalls.ts'
-import { canaryRows } from '../../subjects/partitions/table.ts'
-import { downReasonOf, type Situation } from '../../situation.ts'
+import type { Situation } from '../../situation.ts'
 import { stillWorks, type DegradedBroker } from '../../subjects/brokers/degraded.ts'
+import { downReasonOf } from '../../subjects/brokers/brokers.ts'
+import { canaryRows } from '../canary/results.ts'
 
 export interface Roles {
   /** The broker accepts requests, but does not finish them. */

@@ -1,6 +1,8 @@
-/** Recognizes a canary failure that the metadata may have overtaken. */
+/** Looks up the canary's partitions and results, and whether newer metadata may have overtaken a result. */
 import type { Situation } from '../../situation.ts'
-import type { CanaryFailure } from '../../subjects/canary/canary.ts'
+import { lastOutcomes, uncoveredBrokers, type CanaryFailure } from '../../subjects/canary/canary.ts'
+import { isCanary } from '../../subjects/partitions/table.ts'
+import type { Judgement } from '../../judgement.ts'
 
 /** A canary's last result can be this much older than the metadata. */
 const canaryRetryMs = 4_000
@@ -8,4 +10,30 @@ const canaryRetryMs = 4_000
 /** A leader that rejects writes for lack of followers works, and the metadata can show their return before the canary does. */
 export function mayPredateIsrChange({ at, history }: Situation, { cause }: CanaryFailure): boolean {
   return cause === 'under_min_isr' && at.mono - history.changedAt.topology < canaryRetryMs
+}
+
+export function canaryTopicOf({ partitions }: Judgement): string | undefined {
+  if (partitions === undefined || partitions.canary.count === 0) return undefined
+  const { layout, canary } = partitions
+  return layout.topics[layout.topicOf[canary.first] ?? -1]?.name
+}
+
+/** `isCanary` for the current partitions. */
+export function canaryRows({ judgement: { partitions } }: Pick<Situation, 'judgement'>): (row: number) => boolean {
+  return (row) => partitions !== undefined && isCanary(partitions, row)
+}
+
+/** How many of the canary's acknowledged records were found to be lost between two moments. */
+export function canaryRecordsLostBetween(before: Situation, after: Situation): number {
+  return Math.max(0, (after.history.canary.lostRecords ?? 0) - (before.history.canary.lostRecords ?? 0))
+}
+
+/** Broker id -> whether the canary's last write through it was acknowledged and read back. */
+export function canaryOutcomes({ view, history, at }: Situation): ReadonlyMap<number, boolean> {
+  return lastOutcomes(history.canary, view, history, at)
+}
+
+/** undefined: unknown. */
+export function brokersWithoutCanary({ view, history }: Situation): readonly number[] | undefined {
+  return uncoveredBrokers(view, history.brokers)
 }

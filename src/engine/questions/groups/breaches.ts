@@ -4,12 +4,17 @@ import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
 import { blockagesOf, mayBeBlockedTooLong, type Blockage } from './blockages.ts'
-import { isAbsent } from './commits.ts'
 import type { Diagnosis } from '../../subjects/groups/diagnosis.ts'
 import { isBlockedTooLong } from '../../subjects/groups/over-limit.ts'
 import { suspectGroups, verdictOnGroup } from './states.ts'
 import { isInUse } from '../../subjects/groups/use.ts'
-import { withoutAbandoned, worstTopicFirst, type GroupVerdict, type TopicVerdict } from '../../subjects/groups/verdict.ts'
+import {
+  withoutAbandoned,
+  worstTopicFirst,
+  type GroupVerdict,
+  type TopicVerdict,
+} from '../../subjects/groups/verdict.ts'
+import { isAbsent } from '../../subjects/groups/history.ts'
 import { isUnsettled } from '../../../model/facts/groups.ts'
 
 export interface Breach {

@@ -53,14 +53,6 @@ export function assignedPartitions(commits: Commits, row: number, situation: Sit
   return group.assignment.get(topicNameAt(commits, row))?.length ?? 0
 }
 
-/** Whether every coordinator has listed its groups, and none has this one. */
-export function isAbsent({ knownIds, unlistedPartitions = [], isListPartial = false }: Groups, id: string): boolean {
-  return unlistedPartitions.length === 0 && !isListPartial && !setOf(knownIds).has(id)
-}
-
-/** The list of ids keeps its identity from poll to poll while the groups stay the same. */
-export const setOf = memoize((ids: readonly string[]) => new Set(ids))
-
 /** The age of the oldest unread record, or 0 without lag. NaN: not known. */
 export function lagSeconds({ lag, writtenAt }: Commits, row: number, { at }: Situation): number {
   return lag[row] === 0 ? 0 : Math.max(0, (at.mono - valueAt(writtenAt, row)) / 1_000)

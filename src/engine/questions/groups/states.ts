@@ -7,12 +7,13 @@ import { mapRows } from '../../../model/facts/topology.ts'
 import type { Observed } from '../../../model/view.ts'
 import { isUnwritable, type PartitionHealth } from '../../subjects/partitions/health.ts'
 import type { Situation } from '../../situation.ts'
-import { downBrokers, isAbsent, setOf, validCommits } from './commits.ts'
+import { downBrokers, validCommits } from './commits.ts'
 import { groupLevels, type PollFacts } from '../../subjects/groups/diagnosis.ts'
 import { expectedGroups, limitsOfAll, limitsOfGroup, strictestOf, type LimitOf } from '../../subjects/groups/limits.ts'
 import type { StalledGroup } from '../../subjects/groups/stalled-groups.ts'
 import { neverUsed, type GroupUses } from '../../subjects/groups/use.ts'
 import { isSuspect, judgeGroup, type GroupVerdict } from '../../subjects/groups/verdict.ts'
+import { isAbsent, setOf } from '../../subjects/groups/history.ts'
 
 interface Poll extends PollFacts {
   readonly groups: Groups

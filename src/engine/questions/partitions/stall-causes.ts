@@ -5,10 +5,11 @@
 import { listHas } from '../../../model/helpers/int-lists.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { DiskProblem } from '../../subjects/brokers/disks.ts'
+import { unexplainedStalls } from '../../subjects/partitions/unexplained-stalls.ts'
 import { logDirProblems } from '../brokers/log-dirs.ts'
 import type { Situation } from '../../situation.ts'
 import { replicaEndOf } from './followers.ts'
-import { canaryFailures, unexplainedStalls } from './stalled-writes.ts'
+import { canaryFailures } from './stalled-writes.ts'
 
 export interface StallCauses {
   readonly logDirs: readonly DiskProblem[]
@@ -24,7 +25,10 @@ export const stallCauses = memoize((situation: Situation): StallCauses => {
   if (table === undefined) return { logDirs: [], isThrottled: false, isComplete: false, lastedMs: 0 }
   const failures = new Map(canaryFailures(situation, true))
   const ofCanary = Array.from({ length: table.canary.count }, (_, i) => table.canary.first + i)
-  const rows = [...unexplainedStalls(situation), ...ofCanary.filter((row) => failures.has(table.leader[row] ?? -1))]
+  const rows = [
+    ...unexplainedStalls(situation.judgement),
+    ...ofCanary.filter((row) => failures.has(table.leader[row] ?? -1)),
+  ]
   // With KRaft, a replica in a failed directory stalls writes even after the metadata shows it outside the ISR.
   // A replica that reports its log end offset is in another directory.
   const mayHold = ({ broker, state }: DiskProblem, row: number): boolean =>

@@ -1,41 +1,12 @@
 /**
- * Selects the stalled partitions and the canary failures that need a problem of their own. An offline partition, a
- * broker that is down or too few in-sync replicas stall writes too, but other problems already report those.
+ * Answers questions about stalled writes: which leaders are involved, which canary failures need a problem of their own,
+ * and whether a stall could go unnoticed.
  */
-import { memoize } from '../../../model/helpers/memoize.ts'
 import { hasRealIsr } from '../../../model/facts/service.ts'
 import type { CanaryCause, CanaryFailure } from '../../subjects/canary/canary.ts'
-import { writeStates, type PartitionHealth } from '../../subjects/partitions/health.ts'
-import type { Stalls } from '../../subjects/partitions/stalls.ts'
-import { connectionFailureOf } from '../../tracking/faults/connections.ts'
-import type { Situation } from '../../situation.ts'
-import type { GateSituation } from '../what-if/objections.ts'
-import { isCanary, type PartitionTable } from '../../subjects/partitions/table.ts'
+import type { Situation, Watched } from '../../situation.ts'
 import { unseenFailureOf } from '../../subjects/brokers/brokers.ts'
-
-/**
- * The rows of the stalled partitions whose leader and in-sync followers all respond, and that meet their min ISR. A
- * stall of the canary's topic is reported as a failure of the canary instead.
- */
-export function unexplainedStalls({
-  judgement,
-}: {
-  readonly judgement: Pick<Situation['judgement'], 'stalls' | 'health' | 'canary' | 'partitions'>
-}): ReadonlySet<number> {
-  const { stalls, health, canary, partitions } = judgement
-  if (stalls === undefined || health === undefined || partitions?.layout !== stalls.layout) return noRows
-  return findUnexplainedStalls(stalls, health, partitions, (canary?.failing.size ?? 0) > 0)
-}
-
-const noRows: ReadonlySet<number> = new Set()
-
-/** `Stalls` keeps its identity while the same partitions are stalled, and there may be tens of thousands of them. */
-const findUnexplainedStalls = memoize(
-  (stalls: Stalls, { writes }: PartitionHealth, table: PartitionTable, isCanaryFailing: boolean): ReadonlySet<number> =>
-    new Set(
-      stalls.rows.filter((row) => writes[row] === writeStates.stalled && !(isCanaryFailing && isCanary(table, row))),
-    ),
-)
+import { connectionFailureOf } from '../../subjects/brokers/standing.ts'
 
 /**
  * Whether log end offsets are missing for a reason that waiting does not remove, and that is no sign of a faulty broker:
@@ -43,7 +14,7 @@ const findUnexplainedStalls = memoize(
  * - The service has no ISRs, or refuses the request.
  * - The only leaders that report none lack the exporter's listener.
  */
-export function areLogEndsWithheld({ view, history, judgement, sources }: GateSituation): boolean {
+export function areLogEndsWithheld({ view, history, judgement, sources }: Watched): boolean {
   if (sources.get('offsets')?.refusal !== undefined) return true
   if (!hasRealIsr(view.service)) return true
   if (view.offsets !== undefined && view.offsets.value.commits === undefined) return true

@@ -3,15 +3,8 @@ import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
 import type { ConfigRisk } from '../../subjects/risks/config-risks.ts'
-import {
-  riskKinds,
-  riskNames,
-  type Affected,
-  type RiskDetail,
-  type RiskKind,
-  type RiskName,
-  type RiskSeverity,
-} from './kinds.ts'
+import type { RiskSeverity } from '../../subjects/risks/config-kinds.ts'
+import { riskKinds, riskNames, type Affected, type RiskDetail, type RiskKind, type RiskName } from './kinds.ts'
 
 export type Risk<Kinds extends RiskKind = RiskKind> = {
   [Kind in Kinds]: RiskName & {

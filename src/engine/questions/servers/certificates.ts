@@ -11,8 +11,9 @@ import {
   type ChainReading,
 } from '../../../model/facts/certificates.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
-import { downReasonOf, type Situation } from '../../situation.ts'
+import type { Situation } from '../../situation.ts'
 import { quorumServers, type QuorumServer } from './quorum-servers.ts'
+import { downReasonOf } from '../../subjects/brokers/brokers.ts'
 
 export interface CertificateVerdict extends CertificateHolder, Pick<ChainReading, 'readAt' | 'isCurrent'> {
   /** Undefined for a bootstrap server and for the other kinds. */
@@ -109,4 +110,11 @@ export function unusableAtStart(situation: Situation, id: number): CertificateVe
     // A certificate that was invalid without being rejected did no known harm, so it must not delay the start.
     return (isRejected || state === 'overdue') && invalidIn([certificate], situation.at.wall) !== undefined
   })
+}
+
+export function certificateRisk(situation: Situation) {
+  const certificates = overdueCertificates(situation)
+  return certificates.length === 0
+    ? undefined
+    : { names: [], certificates, isManaged: situation.judgement.service.isManaged }
 }

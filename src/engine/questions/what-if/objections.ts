@@ -6,9 +6,9 @@
  * - under which name the caller can accept it
  */
 import type { Stop } from '../../../model/records/turns.ts'
-import type { Watched } from '../../tracking/faults/fault.ts'
 import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
 import type { MigrationObstacle } from '../migration/stops.ts'
+import type { Watched } from '../../situation.ts'
 
 /** A yes needs every premise that applies to the servers. These names are part of the public JSON. */
 export type PremiseName =

@@ -10,7 +10,13 @@ import { provenAlive } from '../../subjects/brokers/unseen.ts'
 import { neededInSync } from '../../subjects/partitions/min-isr.ts'
 import type { Situation } from '../../situation.ts'
 import { health as states, type PartitionHealth } from '../../subjects/partitions/health.ts'
-import { countAtLevel, levelOfMember, reliability, someMember, type Replicas } from '../../subjects/redundancy/replicas.ts'
+import {
+  countAtLevel,
+  levelOfMember,
+  reliability,
+  someMember,
+  type Replicas,
+} from '../../subjects/redundancy/replicas.ts'
 import { majorityOf } from '../../subjects/quorum/quorum.ts'
 
 export interface UnreachableLeader {

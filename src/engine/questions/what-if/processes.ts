@@ -1,11 +1,12 @@
 /**
  * Maps server names to processes. A combined KRaft node is one process with two names, a broker id and a controller id,
- * and stopping it under either name stops both.
+ * and stopping it under either name stops both. Also finds the processes that may stop at any moment.
  */
 import { memoize } from '../../../model/helpers/memoize.ts'
-import { heldServers, mergeStops, stopOf, type Stop } from '../../../model/records/turns.ts'
-import { terminatingServers } from '../../tracking/pods.ts'
+import { heldServers, mergeStops, stopOf, type Stop, type ServerName } from '../../../model/records/turns.ts'
+import type { Pod } from '../../../model/facts/pods.ts'
 import type { Situation } from '../../situation.ts'
+import { presenceOf } from '../brokers/presence.ts'
 
 export const noServers: Stop = { brokers: new Set(), controllers: new Set(), zookeepers: new Set() }
 
@@ -66,4 +67,16 @@ export function joiningNodes({ history, view, at }: Situation): readonly number[
   if (!voters.some(([id]) => view.knownBrokers.has(id))) return []
   const isRegistered = (id: number): boolean => view.knownBrokers.get(id)?.address !== undefined
   return voters.flatMap(([id, joinedAt]) => (!isRegistered(id) && at.mono - joinedAt < registersWithinMs ? [id] : []))
+}
+
+/**
+ * The servers that may still respond, although their pod is being deleted. They count as down for every stop. They are
+ * no fault, because they serve their clients until they exit.
+ */
+export function terminatingServers(situation: Situation): readonly { server: ServerName; pod: Pod }[] {
+  return (situation.pods?.placements ?? []).flatMap(({ server, pods, deleted }) => {
+    const pod = pods.find(({ isTerminating }) => isTerminating) ?? deleted?.pod
+    const hasExited = server.kind === 'broker' && presenceOf(situation, Number(server.id)) === 'down'
+    return pod === undefined || hasExited ? [] : [{ server, pod }]
+  })
 }

@@ -6,8 +6,6 @@ import { addressText } from '../../../model/helpers/address.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { mergeStops, type Stop } from '../../../model/records/turns.ts'
 import { leadingServer, type ServerState } from '../../../model/facts/zookeeper.ts'
-import { presenceOf } from '../../subjects/brokers/presence.ts'
-import { cutOffBrokers } from '../../subjects/quorum/broker-servers.ts'
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
 import { hidesQuorum, quorumProofs, type QuorumProof } from '../quorum/proof.ts'
 import {
@@ -21,8 +19,10 @@ import { weightedMargin } from '../../subjects/quorum/weighted-quorum.ts'
 import type { Situation } from '../../situation.ts'
 import { exceptServers, mayVote, noServers, leavingServers, withAllNames } from './processes.ts'
 import { assumes, fails, holds, type Cause, type Evidence, type Objection, type Question } from './objections.ts'
+import { cutOffBrokers } from './cut-off-brokers.ts'
 import { controllerResponse, identifiedController } from '../quorum/controller-response.ts'
 import { isQuorumNeeded } from '../migration/phase.ts'
+import { presenceOf } from '../brokers/presence.ts'
 
 /** Checks that a quorum exists. Without a quorum, a controlled shutdown hangs and no other broker takes over. */
 export function canFailOver(question: Question): Evidence {

@@ -5,8 +5,9 @@
 import { listLength, listOf } from '../../../model/helpers/int-lists.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { rowsLedBy } from '../../subjects/partitions/leader-rows.ts'
-import { canaryFailures, unexplainedStalls } from '../partitions/stalled-writes.ts'
+import { canaryFailures } from '../partitions/stalled-writes.ts'
 import { isCanary, type PartitionTable } from '../../subjects/partitions/table.ts'
+import { unexplainedStalls } from '../../subjects/partitions/unexplained-stalls.ts'
 import type { Situation } from '../../situation.ts'
 import type { Objection } from './objections.ts'
 import { failsAfterElection, isFaultyMember, type Replicas } from '../../subjects/redundancy/replicas.ts'
@@ -98,7 +99,7 @@ function includesFaultyBroker(replicas: Replicas, brokers: ReadonlySet<number>):
 export function unnamedFaultyPeer(situation: Situation, stopping: ReadonlySet<number>): Objection | undefined {
   const { replicas, disks } = situation.judgement
   if (replicas === undefined || includesFaultyBroker(replicas, stopping)) return undefined
-  const partitions = shareOfRows(replicas.table, unexplainedStalls(situation), stopping)
+  const partitions = shareOfRows(replicas.table, unexplainedStalls(situation.judgement), stopping)
   if (partitions !== undefined) return { cause: 'stalled', partitions }
   const isAtFault = (id: number): boolean =>
     stopping.has(id) && disks.some(({ broker, state }) => broker === id && state !== 'filling')

@@ -16,7 +16,13 @@ import type { Situation } from '../../situation.ts'
 import { groupPartitions, type PartitionGroup } from './partition-groups.ts'
 import { exceptServers, noServers, leavingServers } from './processes.ts'
 import type { Cause, Objection, Question } from './objections.ts'
-import { countAtLevel, isFaultyMember, levelOf, reliability, type Replicas } from '../../subjects/redundancy/replicas.ts'
+import {
+  countAtLevel,
+  isFaultyMember,
+  levelOf,
+  reliability,
+  type Replicas,
+} from '../../subjects/redundancy/replicas.ts'
 import { faultyPeer, unnamedFaultyPeer } from './shared-isrs.ts'
 import { majorityOf } from '../../subjects/quorum/quorum.ts'
 

@@ -372,3 +372,22 @@ export function reachOf(brokers: BrokerVerdicts): ReachOf {
   }
   return (id) => (id < 0 ? reach.down : (byId[id] ?? reach.down))
 }
+
+/** Why the probe of a broker fails. undefined: the broker is not down, or its address is unknown. */
+export function downReasonOf({ brokers }: { readonly brokers: BrokerVerdicts }, id: number): FailureReason | undefined {
+  const verdict = brokers.get(id)
+  return verdict?.state === 'down' ? verdict.reason : undefined
+}
+
+/**
+ * Whether a probe's connection was refused or closed, as happens after a process exits. This does not prove an exit:
+ * see `presenceOf`.
+ */
+export function isPortClosed(reason: FailureReason | undefined): boolean {
+  return reason === 'refused' || reason === 'closed'
+}
+
+/** Whether the broker's port refuses or closes connections, as it does after its process has exited. */
+export function hasClosedPort(broker: BrokerVerdict): boolean {
+  return broker.state === 'down' && isPortClosed(broker.reason)
+}

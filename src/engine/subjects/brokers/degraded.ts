@@ -11,17 +11,15 @@ import { mapRows, type Offsets, type Partitions } from '../../../model/facts/top
 import type { FactName, View } from '../../../model/view.ts'
 import { hasRealIsr } from '../../../model/facts/service.ts'
 import type { CanaryVerdict } from '../canary/canary.ts'
-import type { History } from '../../history.ts'
 import { derive, type Memo } from '../memo.ts'
 import { flappingLinks, nextIsrFlaps, noIsrFlaps, type IsrFlaps } from '../partitions/isr-flaps.ts'
 import { rowsLedBy } from '../partitions/leader-rows.ts'
 import type { PartitionVerdicts } from '../partitions/partitions.ts'
-import { lagTrend, type LagTrend } from '../partitions/replica-lag.ts'
+import { lagTrend, type LagTrend, type LagSample } from '../partitions/replica-lag.ts'
 import { hasOffsets, nextReplicaProgress, type ReplicaProgress } from '../partitions/replica-progress.ts'
-import type { Stalls } from '../partitions/stalls.ts'
 import { judgeThrottles, noThrottles, type ThrottleKeys, type Throttles } from '../partitions/throttles.ts'
-import { isPortClosed } from '../../situation.ts'
-import type { BrokerVerdicts } from './brokers.ts'
+import type { Replication } from '../partitions/replication.ts'
+import { isPortClosed, type BrokerVerdicts } from './brokers.ts'
 import { commonCauses, type BadLink, type Cause, type GoodLink } from './common-cause.ts'
 import { nextHungFollowers, type HungFollowers } from './hung-followers.ts'
 import { firstMetadataMs, nextWithoutMetadata, type WithoutMetadata } from './without-metadata.ts'
@@ -372,20 +370,67 @@ const workingLinks = memoize(({ links }: ReplicaProgress): readonly GoodLink[] =
 
 const reasonOfSide = { follower: 'not_replicating', leader: 'not_fetched_from', both: 'isolated' } as const
 
+/** The verdicts that the symptoms are compared with. */
+export interface DegradationEvidence {
+  readonly view: View
+  readonly brokers: BrokerVerdicts
+  readonly replication: Replication | undefined
+  readonly lags: readonly LagSample[]
+  readonly canary: CanaryVerdict | undefined
+}
+
 /** undefined: unknown. */
 export function judgeDegradation(
-  view: View,
-  history: History,
-  { canary }: { readonly stalls: Stalls | undefined; readonly canary: CanaryVerdict | undefined },
+  history: DegradationHistory,
+  evidence: DegradationEvidence,
   now: Instant,
 ): Degradation | undefined {
+  const { view } = evidence
   if (view.topology === undefined || !hasRealIsr(view.service)) return undefined
-  const toWall = (mono: number): number => Math.round(now.wall - (now.mono - mono))
+  const toWall = (mono: number): number => roundedWallOf(mono, now)
   const hasEnds = view.replicas !== undefined
-  const progress = hasEnds ? history.degradation.progress : undefined
-  const causes = hasEnds ? history.degradation.causes : new Map<number, Cause>()
-  const flapping = flappingLinks(history.degradation.flaps, now.mono)
-  const { hung, notWritingAt } = history.degradation
+  const progress = hasEnds ? history.progress : undefined
+  const flapping = flappingLinks(history.flaps, now.mono)
+  const brokers = degradedBrokers(history, flapping, evidence, now)
+  if (!hasEnds && brokers.size === 0) return undefined
+
+  const stuck = unexplainedSymptoms(progress, brokers, evidence.brokers, toWall)
+  const unexplainedFlaps = flapping
+    .filter(({ follower, leader }) => !brokers.has(follower) && !brokers.has(leader))
+    .filter((link) => !stuck.links.some(({ follower, leader }) => follower === link.follower && leader === link.leader))
+    .map((link) => ({ ...link, since: toWall(link.since), isFlapping: true }))
+  return {
+    brokers,
+    stopped: history.stopped,
+    links: [...stuck.links, ...unexplainedFlaps].slice(0, maxListed),
+    unprovenLinks: hasEnds ? history.unprovenLinks : [],
+    replicas: stuck.replicas,
+    stuckReplicas: stuck.stuckReplicas,
+    notAdmitted: (progress?.links ?? [])
+      .flatMap(({ follower, leader, notAdmitted: found }) =>
+        found === undefined ? [] : [{ follower, leader, partitions: found.partitions, since: toWall(found.since) }],
+      )
+      .slice(0, maxListed),
+    catchUp: judgeCatchUp(evidence, progress),
+    throttle: judgeThrottle(history, evidence),
+  }
+}
+
+function roundedWallOf(mono: number, now: Instant): number {
+  return Math.round(now.wall - (now.mono - mono))
+}
+
+/** Gives each broker that has a symptom its worst reason. */
+function degradedBrokers(
+  history: DegradationHistory,
+  flapping: readonly BadLink[],
+  { view, brokers: verdicts, replication, canary }: DegradationEvidence,
+  now: Instant,
+): ReadonlyMap<number, DegradedBroker> {
+  const toWall = (mono: number): number => roundedWallOf(mono, now)
+  const ledBy = (id: number): number => replication?.perBroker.get(id)?.leaders ?? 0
+  const causes = view.replicas === undefined ? new Map<number, Cause>() : history.causes
+  const { hung, notWritingAt } = history
   const isRecent = (id: number): boolean =>
     [causes.get(id)?.since, hung.get(id)?.since, notWritingAt.get(id)].every(
       (since = now.mono) => now.mono - since < lastingMs,
@@ -397,15 +442,14 @@ export function judgeDegradation(
     brokers.set(id, { reason: 'isr_flapping', since: toWall(since), partitions, asLeader: side === 'leader' })
   }
   for (const [id, since] of canary?.slow ?? []) {
-    if (history.brokers.get(id)?.state === 'up')
-      brokers.set(id, { reason: 'slow', since, partitions: led(history, id) })
+    if (verdicts.get(id)?.state === 'up') brokers.set(id, { reason: 'slow', since, partitions: ledBy(id) })
   }
   for (const [id, { since, removed }] of hung) {
     if (removed > 0 && view.liveness !== undefined)
       brokers.set(id, { reason: 'not_replicating', since: toWall(since), partitions: removed })
   }
   for (const [id, { side, since, partitions }] of causes) {
-    const committedAfter = history.degradation.commits?.after.get(id) ?? -Infinity
+    const committedAfter = history.commits?.after.get(id) ?? -Infinity
     const isCommitting = now.mono - committedAfter <= recentCommitMs
     brokers.set(id, {
       reason: reasonOfSide[side],
@@ -415,40 +459,15 @@ export function judgeDegradation(
       isRecent: isRecent(id),
     })
   }
-  for (const [id, since] of history.degradation.withoutMetadata) {
+  for (const [id, since] of history.withoutMetadata) {
     if (now.mono - since < firstMetadataMs || view.liveness === undefined) continue
-    const partitions = history.partitions?.replication.value.perBroker.get(id)?.replicas ?? 0
+    const partitions = replication?.perBroker.get(id)?.replicas ?? 0
     brokers.set(id, { reason: 'not_replicating', since: toWall(since), partitions, hasNoMetadata: true })
   }
-  for (const [id, since] of notWritingBrokers(history.degradation.notWriting, canary, history.brokers)) {
-    brokers.set(id, { reason: 'not_writing', since, partitions: led(history, id), isRecent: isRecent(id) })
+  for (const [id, since] of notWritingBrokers(history.notWriting, canary, verdicts)) {
+    brokers.set(id, { reason: 'not_writing', since, partitions: ledBy(id), isRecent: isRecent(id) })
   }
-  if (!hasEnds && brokers.size === 0) return undefined
-
-  const stuck = unexplainedSymptoms(progress, brokers, history.brokers, toWall)
-  const unexplainedFlaps = flapping
-    .filter(({ follower, leader }) => !brokers.has(follower) && !brokers.has(leader))
-    .filter((link) => !stuck.links.some(({ follower, leader }) => follower === link.follower && leader === link.leader))
-    .map((link) => ({ ...link, since: toWall(link.since), isFlapping: true }))
-  return {
-    brokers,
-    stopped: history.degradation.stopped,
-    links: [...stuck.links, ...unexplainedFlaps].slice(0, maxListed),
-    unprovenLinks: hasEnds ? history.degradation.unprovenLinks : [],
-    replicas: stuck.replicas,
-    stuckReplicas: stuck.stuckReplicas,
-    notAdmitted: (progress?.links ?? [])
-      .flatMap(({ follower, leader, notAdmitted: found }) =>
-        found === undefined ? [] : [{ follower, leader, partitions: found.partitions, since: toWall(found.since) }],
-      )
-      .slice(0, maxListed),
-    catchUp: judgeCatchUp(history, progress),
-    throttle: judgeThrottle(view, history),
-  }
-}
-
-function led({ partitions }: History, id: number): number {
-  return partitions?.replication.value.perBroker.get(id)?.leaders ?? 0
+  return brokers
 }
 
 /** Whether a degraded broker explains stuck replicas in which it is the follower, or the leader. */
@@ -501,9 +520,9 @@ function unexplainedSymptoms(
   return { links, replicas, stuckReplicas }
 }
 
-function judgeCatchUp({ partitions, brokers, lags }: History, progress: ReplicaProgress | undefined) {
+function judgeCatchUp({ replication, brokers, lags }: DegradationEvidence, progress: ReplicaProgress | undefined) {
   const catchUp = new Map<number, LagTrend>()
-  for (const [id, { replicas, inSync = replicas }] of partitions?.replication.value.perBroker ?? []) {
+  for (const [id, { replicas, inSync = replicas }] of replication?.perBroker ?? []) {
     if (inSync >= replicas || brokers.get(id)?.state !== 'up') continue
     // The total lag may shrink while one replica is stuck. Waiting does not bring that broker back in sync.
     const isStuck = progress?.links.some(
@@ -515,8 +534,11 @@ function judgeCatchUp({ partitions, brokers, lags }: History, progress: ReplicaP
   return catchUp
 }
 
-function judgeThrottle({ reassignments }: View, { degradation, brokers }: History): ReplicationThrottle | undefined {
-  const { rowsByFollower, inSyncRows, rates, topics, keys } = degradation.throttles?.value ?? noThrottles
+function judgeThrottle(
+  { throttles }: DegradationHistory,
+  { view: { reassignments }, brokers }: DegradationEvidence,
+): ReplicationThrottle | undefined {
+  const { rowsByFollower, inSyncRows, rates, topics, keys } = throttles?.value ?? noThrottles
   const running = [...rowsByFollower].filter(([id]) => brokers.get(id)?.state === 'up')
   if (running.length === 0) return undefined
   return {

@@ -3,12 +3,19 @@
  * may still renew it, or a new process may be starting. From this, the exporter advises the operator to wait or to
  * start the broker.
  */
-import { maxElectionMs, seemsAvailable } from '../quorum/quorum.ts'
-import { isPortClosed, downReasonOf, type Situation } from '../../situation.ts'
-import { hasJustHandedOver } from './handovers.ts'
+import type { Instant } from '../../../model/time/instant.ts'
+import type { View } from '../../../model/view.ts'
+import { maxElectionMs, seemsAvailable, type QuorumKind, type QuorumVerdicts } from '../quorum/quorum.ts'
+import type { Quorums } from '../quorum/metadata-mode.ts'
+import { hasJustHandedOver, type Handovers } from './handovers.ts'
 import { lastResponseAt } from './responses.ts'
 import { kraftTimeoutMs, zookeeperTimeoutMs } from './session-timeout.ts'
-import type { BrokerEvidence } from './standing.ts'
+import { isPortClosed, downReasonOf, type BrokerVerdicts } from './brokers.ts'
+import type { BrokerExit } from './exit-causes.ts'
+import type { UnseenHistory } from './unseen.ts'
+import type { LiveSessions } from './live-sessions.ts'
+import type { SessionHistory } from './sessions.ts'
+import type { Departures } from '../partitions/elr.ts'
 
 /** The state of the session of a broker that does not respond. Empty once the session has expired or is fenced. */
 export interface SessionState {
@@ -35,6 +42,25 @@ export interface SessionState {
   readonly startingForMs?: number
 }
 
+/** What shows the state of a session. Times are `mono` ms. */
+export interface SessionEvidence {
+  readonly at: Instant
+  readonly view: View
+  readonly mode: QuorumKind | undefined
+  readonly brokers: BrokerVerdicts
+  readonly exitCauses: ReadonlyMap<number, BrokerExit>
+  readonly unseen: UnseenHistory
+  readonly departures: Departures
+  readonly handovers: Handovers
+  readonly liveSessions: LiveSessions
+  readonly sessionHistory: SessionHistory
+  readonly quorums: QuorumVerdicts
+  readonly kraft: Quorums['kraft']
+  readonly quorumChangedAt: number
+  /** When the first topology was requested. */
+  readonly watchedSince: number | undefined
+}
+
 /** Most brokers start within this time, even after a crash. A slower broker may have a lot of data, or may be stuck. */
 export const slowStartMs = 300_000
 
@@ -54,58 +80,39 @@ const expirySlackMs = 6_000
 /** The KRaft controller looks for expired sessions about once a second, and brokers learn of the result soon after. */
 const fencingSlackMs = 6_000
 
-export function sessionStateOf({ judgement }: Pick<Situation, 'judgement'>, id: number): SessionState {
-  return judgement.brokers.get(id)?.session ?? {}
-}
-
-/** Whether ZooKeeper was seen without a session of this broker, and nothing shows that the broker has run since. */
-export function hasNoSession({ at, history: { sessions } }: Situation, id: number): boolean {
-  if (sessions.knownFrom === undefined || sessions.brokers.has(id)) return false
-  const ends = sessions.ends.newest.filter(({ broker }) => broker === id)
-  const answeredAt = lastResponseAt(sessions.responseTimes, id) ?? -Infinity
-  // The state file has the last response, but not the end of a session. The first list of sessions then shows it.
-  const firstListAt = at.mono - (at.wall - sessions.knownFrom)
-  return firstListAt > answeredAt || ends.some((end) => end.at.mono > answeredAt)
-}
-
-export function judgeSessionState(evidence: BrokerEvidence, id: number): SessionState {
-  const { at, judgement, history } = evidence
-  const verdict = judgement.brokers.get(id)
+export function judgeSessionState(evidence: SessionEvidence, id: number): SessionState {
+  const { at, mode, brokers, exitCauses } = evidence
+  const verdict = brokers.get(id)
   if (verdict?.state !== 'down') return {}
   // If another process has taken the broker's port, accepted connections do not mean that the broker is starting.
-  const isPortTaken = judgement.exitCauses.get(id)?.cause === 'port_taken'
+  const isPortTaken = exitCauses.get(id)?.cause === 'port_taken'
   if (verdict.startingSince !== undefined && !isPortTaken) {
     return { isStarting: true, startingForMs: at.mono - verdict.startingSince }
   }
   const silentMs = unrenewedForMs(evidence, id)
-  return history.mode === 'kraft'
-    ? kraftSessionState(evidence, id, silentMs)
-    : zookeeperSessionState(evidence, id, silentMs)
+  return mode === 'kraft' ? kraftSessionState(evidence, id, silentMs) : zookeeperSessionState(evidence, id, silentMs)
 }
 
 /** The time since the latest event that may have renewed the broker's session. It is 0 before the first topology. */
-function unrenewedForMs({ at, history }: BrokerEvidence, id: number): number {
+function unrenewedForMs(evidence: SessionEvidence, id: number): number {
+  const { at, mode, kraft, sessionHistory, unseen, watchedSince = at.mono } = evidence
   // A quorum election restarts the timeout of every session, including that of a dead broker.
-  const electedAt =
-    history.mode === 'kraft' ? history.quorums.kraft?.elections.recent.at(-1)?.at : history.sessions.changedAt
-  const watchedSince = history.topologyAt?.first ?? at.mono
-  const renewals = [
-    electedAt,
-    lastResponseAt(history.sessions.responseTimes, id),
-    history.unseen.aliveAt.get(id),
-  ].filter((time) => time !== undefined)
+  const electedAt = mode === 'kraft' ? kraft?.elections.recent.at(-1)?.at : sessionHistory.changedAt
+  const renewals = [electedAt, lastResponseAt(sessionHistory.responseTimes, id), unseen.aliveAt.get(id)].filter(
+    (time) => time !== undefined,
+  )
   return at.mono - Math.max(watchedSince, ...renewals)
 }
 
-function kraftSessionState(evidence: BrokerEvidence, id: number, silentMs: number): SessionState {
-  const { at, judgement, history, view } = evidence
+function kraftSessionState(evidence: SessionEvidence, id: number, silentMs: number): SessionState {
+  const { at, view, quorums, departures } = evidence
   const isListed = view.topology?.value.brokers.some((broker) => broker.id === id) === true
   if (!isListed) return isControllerOnly(evidence, id) ? startingOrStopping(evidence, id) : {}
   const isElecting = isElectingController(evidence)
-  const canSessionExpire = seemsAvailable(judgement.quorums.get('kraft')) === true || isElecting
+  const canSessionExpire = seemsAvailable(quorums.get('kraft')) === true || isElecting
   if (!canSessionExpire) return {}
   // Kafka lists a broker again only after unfencing it. The list of fenced brokers is polled later, and may lag behind.
-  const relistedAt = history.departures.relistedAt.get(id)
+  const relistedAt = departures.relistedAt.get(id)
   if (relistedAt !== undefined && at.mono - relistedAt < certainlyAliveMs) return { isStarting: true }
   if (view.quorum?.value.fenced?.has(id) === true) return {}
   const timeoutMs = kraftTimeoutMs(view.configs?.value)
@@ -113,42 +120,43 @@ function kraftSessionState(evidence: BrokerEvidence, id: number, silentMs: numbe
   const leftMs = isElecting ? timeoutMs : timeoutMs - silentMs
   // A broker whose request threads are deadlocked still sends heartbeats. Judge by the time of the last Metadata.
   const overdueMs = -leftMs - (at.mono - view.topology.at.mono)
-  if (downReasonOf(judgement, id) === 'hung' && overdueMs > fencingSlackMs) return { sessionAlive: true }
+  if (downReasonOf(evidence, id) === 'hung' && overdueMs > fencingSlackMs) return { sessionAlive: true }
   if (leftMs < -certainlyAliveMs) return { sessionAlive: true }
   return wasFailureSeen(evidence, id) ? { expiresInSeconds: secondsOf(leftMs) } : {}
 }
 
 /** A broker that was silent when the exporter started may have been so for hours, while it kept its session. */
-function wasFailureSeen({ at, history }: BrokerEvidence, id: number): boolean {
-  const answeredAt = lastResponseAt(history.sessions.responseTimes, id) ?? -Infinity
-  return (history.topologyAt?.first ?? at.mono) - answeredAt < restartMs
+function wasFailureSeen({ at, sessionHistory, watchedSince = at.mono }: SessionEvidence, id: number): boolean {
+  const answeredAt = lastResponseAt(sessionHistory.responseTimes, id) ?? -Infinity
+  return watchedSince - answeredAt < restartMs
 }
 
 /**
  * Whether a combined node runs only its controller: the node takes part in the quorum, but its broker port is closed.
  * That port is closed whenever a KRaft broker is not registered.
  */
-function isControllerOnly({ judgement, history }: BrokerEvidence, id: number): boolean {
-  const quorum = judgement.quorums.get('kraft')
-  const isVoter = history.quorums.kraft?.voters?.includes(id) === true
+function isControllerOnly(evidence: SessionEvidence, id: number): boolean {
+  const { quorums, kraft } = evidence
+  const quorum = quorums.get('kraft')
+  const isVoter = kraft?.voters?.includes(id) === true
   const isFetching = quorum?.absent.includes(String(id)) !== true || quorum.lagging?.includes(String(id)) === true
   const isVoting = isVoter && seemsAvailable(quorum) === true && isFetching
-  return isVoting && isPortClosed(downReasonOf(judgement, id))
+  return isVoting && isPortClosed(downReasonOf(evidence, id))
 }
 
-function startingOrStopping({ history }: BrokerEvidence, id: number): SessionState {
-  return history.sessions.stillFetching.has(id) ? { isStopping: true } : { isStarting: true }
+function startingOrStopping({ sessionHistory }: SessionEvidence, id: number): SessionState {
+  return sessionHistory.stillFetching.has(id) ? { isStopping: true } : { isStarting: true }
 }
 
-function isElectingController({ at, judgement, history }: BrokerEvidence): boolean {
-  const isUndecided = seemsAvailable(judgement.quorums.get('kraft')) === undefined
-  const hadLeader = history.quorums.kraft?.newest !== undefined
-  return isUndecided && hadLeader && at.mono - history.changedAt.quorum < maxElectionMs
+function isElectingController({ at, quorums, kraft, quorumChangedAt }: SessionEvidence): boolean {
+  const isUndecided = seemsAvailable(quorums.get('kraft')) === undefined
+  const hadLeader = kraft?.newest !== undefined
+  return isUndecided && hadLeader && at.mono - quorumChangedAt < maxElectionMs
 }
 
-function zookeeperSessionState(evidence: BrokerEvidence, id: number, silentMs: number): SessionState {
-  const { at, judgement, view } = evidence
-  const session = judgement.sessions.get(id)
+function zookeeperSessionState(evidence: SessionEvidence, id: number, silentMs: number): SessionState {
+  const { at, view, liveSessions } = evidence
+  const session = liveSessions.get(id)
   if (session?.expiry === undefined || hasLeftSince(evidence, id)) return {}
   const timeoutMs = zookeeperTimeoutMs(session.timeoutMs, view.configs?.value, id)
   const extendedByMs = silentMs + session.expiry.at - at.wall - timeoutMs
@@ -159,22 +167,22 @@ function zookeeperSessionState(evidence: BrokerEvidence, id: number, silentMs: n
   const left = secondsOf(session.expiry.at - at.wall)
   // The broker will close its session, so there is no expiry to count down to. A start must wait all the same.
   if (!session.isRunningOut && isShuttingDown(evidence, id)) return { isStopping: true, startBlockedSeconds: left }
-  const isRefused = isPortClosed(downReasonOf(judgement, id))
+  const isRefused = isPortClosed(downReasonOf(evidence, id))
   // ZooKeeper also reports an expiry time for a session that is being renewed.
   if (!isRefused && !session.isRunningOut && !wasFailureSeen(evidence, id)) return {}
   return { expiresInSeconds: left, ...(isRefused && { startBlockedSeconds: left }) }
 }
 
-function isShuttingDown({ judgement, history: { handovers, sessions } }: BrokerEvidence, id: number): boolean {
-  const answeredAt = lastResponseAt(sessions.responseTimes, id)
-  return isPortClosed(downReasonOf(judgement, id)) && hasJustHandedOver(handovers, id, answeredAt)
+function isShuttingDown(evidence: SessionEvidence, id: number): boolean {
+  const answeredAt = lastResponseAt(evidence.sessionHistory.responseTimes, id)
+  return isPortClosed(downReasonOf(evidence, id)) && hasJustHandedOver(evidence.handovers, id, answeredAt)
 }
 
 /**
  * Whether the broker's session belongs to a restarted process. True if the session first appeared after the broker's
  * last response. Sessions that already existed when the exporter first read them are excluded.
  */
-function isNewProcess({ history: { sessions } }: BrokerEvidence, id: number): boolean {
+function isNewProcess({ sessionHistory: sessions }: SessionEvidence, id: number): boolean {
   const foundAt = sessions.brokers.get(id)?.foundAt
   if (foundAt === undefined || sessions.firstAt === undefined || foundAt <= sessions.firstAt) return false
   const answeredAt = lastResponseAt(sessions.responseTimes, id)
@@ -185,8 +193,8 @@ function isNewProcess({ history: { sessions } }: BrokerEvidence, id: number): bo
  * Whether Kafka stopped listing the broker after its session was last seen. Sessions are polled less often than
  * metadata, so the session of a cleanly stopped broker can still look alive.
  */
-function hasLeftSince({ history, view: { topology } }: BrokerEvidence, id: number): boolean {
-  const seenAt = history.sessions.brokers.get(id)?.seenAt.mono
+function hasLeftSince({ sessionHistory, view: { topology } }: SessionEvidence, id: number): boolean {
+  const seenAt = sessionHistory.brokers.get(id)?.seenAt.mono
   if (seenAt === undefined || topology === undefined) return false
   return topology.at.mono > seenAt && !topology.value.brokers.some((broker) => broker.id === id)
 }

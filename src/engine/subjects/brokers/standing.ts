@@ -3,19 +3,16 @@
  * output reads a broker from here.
  */
 import type { Address } from '../../../model/helpers/address.ts'
-import type { Instant } from '../../../model/time/instant.ts'
-import { respondingAddresses } from '../../../model/facts/liveness.ts'
+import { respondingAddresses, type Liveness } from '../../../model/facts/liveness.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Failure } from '../../../model/helpers/result.ts'
 import type { Topology } from '../../../model/facts/topology.ts'
-import type { View } from '../../../model/view.ts'
-import type { History } from '../../history.ts'
-import type { Judgement } from '../../judgement.ts'
-import { isPortClosed } from '../../situation.ts'
-import type { BrokerVerdict, BrokerVerdicts } from './brokers.ts'
-import type { DegradedBroker } from './degraded.ts'
-import { judgePresence, type Presence } from './presence.ts'
-import { judgeSessionState, type SessionState } from './session-state.ts'
+import type { BrokerVerdict } from './brokers.ts'
+import type { DegradedBroker, Degradation } from './degraded.ts'
+import { judgePresence, type Presence, type PresenceEvidence } from './presence.ts'
+import { judgeSessionState, type SessionState, type SessionEvidence } from './session-state.ts'
+import type { Racks } from './racks.ts'
+import type { RegistrationHistory } from './registrations.ts'
 
 /** Why a broker cannot be relied on to take over, even if it is in the ISR. */
 export type Doubt =
@@ -57,35 +54,37 @@ export type Broker = BrokerVerdict & Standing
 export type Brokers = ReadonlyMap<number, Broker>
 
 /** The facts, and the verdicts that are made before the brokers' standing. */
-export interface BrokerEvidence {
-  readonly at: Instant
-  readonly view: View
-  readonly history: History
-  readonly judgement: Pick<Judgement, 'quorums' | 'sessions' | 'exitCauses' | 'degradation'> & {
-    readonly brokers: BrokerVerdicts
-  }
+export interface BrokerEvidence extends SessionEvidence, PresenceEvidence {
+  /** The newest probe results and topology, however old. */
+  readonly liveness: Liveness | undefined
+  readonly topology: Topology | undefined
+  /** `mono` ms at which the topology was last requested. */
+  readonly topologyAt: number | undefined
+  readonly racks: Racks
+  readonly registrations: RegistrationHistory
+  readonly degradation: Degradation | undefined
 }
 
 export function judgeStandings(evidence: BrokerEvidence): Brokers {
-  const { view, history, judgement } = evidence
+  const { view, liveness, racks, degradation } = evidence
   const listed = view.topology && listedIds(view.topology.value)
   const restarted = returnedSinceMetadata(evidence)
-  const responding = respondingAddresses(view.knownBrokers, history.liveness)
+  const responding = respondingAddresses(view.knownBrokers, liveness)
   const brokers = new Map<number, Broker>()
-  for (const [id, verdict] of judgement.brokers) {
+  for (const [id, verdict] of evidence.brokers) {
     const known = view.knownBrokers.get(id)
     const session = judgeSessionState(evidence, id)
     const doubt = judgeDoubt(evidence, id, restarted)
-    const target = verdict.state === 'up' ? history.liveness?.targets.get(responding.get(id) ?? '') : undefined
+    const target = verdict.state === 'up' ? liveness?.targets.get(responding.get(id) ?? '') : undefined
     brokers.set(id, {
       address: known?.address,
-      rack: history.racks.get(id),
+      rack: racks.get(id),
       presence: judgePresence(evidence, id, session),
       session,
       isListed: listed?.has(id),
       isHidden: known?.isHidden === true,
       isFenced: view.quorum?.value.fenced?.has(id) === true,
-      degraded: judgement.degradation?.brokers.get(id),
+      degraded: degradation?.brokers.get(id),
       newConnectionFailure: target?.up === true ? target.newConnectionFailure : undefined,
       doubt,
       canTakeOver: doubt === undefined,
@@ -97,7 +96,7 @@ export function judgeStandings(evidence: BrokerEvidence): Brokers {
 
 /** This function defines what "can take over" means, for the margins, may-stop, the restart plan and the next steps. */
 function judgeDoubt(evidence: BrokerEvidence, id: number, restarted: ReadonlySet<number>): Doubt | undefined {
-  const { brokers, degradation } = evidence.judgement
+  const { brokers, degradation } = evidence
   if (brokers.get(id)?.state !== 'up') return 'silent'
   if (!isRegistered(evidence, id)) return 'unregistered'
   if (restarted.has(id)) return 'restarted'
@@ -116,32 +115,32 @@ export function isMember(broker: Broker | undefined): boolean {
   )
 }
 
-/** Whether the broker's port refuses or closes connections, as it does after its process has exited. */
-export function hasClosedPort(broker: BrokerVerdict): boolean {
-  return broker.state === 'down' && isPortClosed(broker.reason)
-}
-
 const listedIds = memoize(({ brokers }: Topology): ReadonlySet<number> => new Set(brokers.map(({ id }) => id)))
 
-function isRegistered({ judgement, history, view }: BrokerEvidence, id: number): boolean {
+function isRegistered({ view, topology, registrations, liveSessions }: BrokerEvidence, id: number): boolean {
   return (
-    history.topology !== undefined &&
-    listedIds(history.topology).has(id) &&
-    !history.registrations.unlistedSince.has(id) &&
+    topology !== undefined &&
+    listedIds(topology).has(id) &&
+    !registrations.unlistedSince.has(id) &&
     view.quorum?.value.fenced?.has(id) !== true &&
-    judgement.sessions.get(id)?.isRunningOut !== true
+    liveSessions.get(id)?.isRunningOut !== true
   )
 }
 
 const noBrokers: ReadonlySet<number> = new Set()
 
-function returnedSinceMetadata({ history: { liveness, topologyAt }, view }: BrokerEvidence): ReadonlySet<number> {
+function returnedSinceMetadata({ view, liveness, topologyAt }: BrokerEvidence): ReadonlySet<number> {
   if (liveness === undefined || topologyAt === undefined) return noBrokers
   const hasReturned = (address: string): boolean => {
     const target = liveness.targets.get(address)
-    return target?.up === true && target.returnedAt !== undefined && target.returnedAt > topologyAt.last
+    return target?.up === true && target.returnedAt !== undefined && target.returnedAt > topologyAt
   }
   if (![...liveness.targets.keys()].some(hasReturned)) return noBrokers
   const responding = [...respondingAddresses(view.knownBrokers, liveness)]
   return new Set(responding.flatMap(([id, address]) => (hasReturned(address) ? [id] : [])))
+}
+
+/** Why the exporter cannot open a connection to a broker that is not down. */
+export function connectionFailureOf(broker: Broker | undefined): Failure | undefined {
+  return broker?.state === 'unknown' ? broker.unseen : broker?.newConnectionFailure
 }

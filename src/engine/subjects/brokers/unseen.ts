@@ -14,16 +14,19 @@ import { isOutOfValidity, isRejection, type Failure } from '../../../model/helpe
 import { isThrottled } from '../../../model/facts/throttling.ts'
 import { replicaLogEndOf, type Offsets, type Partitions, type ReplicaEnds } from '../../../model/facts/topology.ts'
 import type { View } from '../../../model/view.ts'
-import type { History } from '../../history.ts'
 import { health, type PartitionHealth } from '../partitions/health.ts'
-import type { Stalls } from '../partitions/stalls.ts'
-import { judgeQuorums } from '../quorum/metadata-mode.ts'
-import { isPortClosed } from '../../situation.ts'
-import type { BrokerVerdict, BrokerVerdicts } from './brokers.ts'
+import type { Stalls, StallHistory } from '../partitions/stalls.ts'
+import type { PartitionVerdicts } from '../partitions/partitions.ts'
+import { judgeQuorums, type Quorums } from '../quorum/metadata-mode.ts'
+import type { QuorumKind } from '../quorum/quorum.ts'
+import type { OverdueElections } from '../quorum/overdue-elections.ts'
+import { isPortClosed, type BrokerVerdict, type BrokerVerdicts } from './brokers.ts'
 import { lastMetadataFetchOf, metadataFetchOf } from './fetches.ts'
 import { liveSessions } from './live-sessions.ts'
 import { lastResponseAt } from './responses.ts'
 import { kraftTimeoutMs } from './session-timeout.ts'
+import type { SessionHistory } from './sessions.ts'
+import type { DegradationHistory } from './degraded.ts'
 
 /** An unbroken time in which a broker's probes fail in one way, and the cluster shows no fault of that broker. */
 interface Silence {
@@ -53,13 +56,28 @@ export interface UnseenHistory {
 
 export const noneUnseen: UnseenHistory = { silences: new Map(), aliveAt: new Map(), lastPartitions: new Map() }
 
+/** The verdicts from before the new fact. The new ones cannot be used, because they depend on the brokers' states. */
+interface EarlierVerdicts {
+  readonly brokers: BrokerVerdicts
+  /** Keeps its identity until the state of a broker changes. */
+  readonly brokerStates: BrokerVerdicts
+  readonly unseen: UnseenHistory
+  readonly coordinator: QuorumKind | undefined
+  readonly quorums: Quorums
+  readonly elections: Pick<OverdueElections, 'stalled'>
+  readonly sessions: SessionHistory
+  readonly partitions: Pick<PartitionVerdicts, 'partitions' | 'replication' | 'health'> | undefined
+  readonly stalls: Pick<StallHistory, 'stalls'>
+  readonly degradation: Pick<DegradationHistory, 'causes' | 'notWriting'>
+}
+
 interface Facts {
   readonly view: View
   readonly knownBrokers: KnownBrokers
   readonly liveness: Liveness | undefined
   /** The verdicts of the probes alone. */
   readonly probed: BrokerVerdicts
-  readonly before: History
+  readonly before: EarlierVerdicts
   readonly now: Instant
 }
 
@@ -100,7 +118,7 @@ export function judgeUnseen(facts: Facts): { readonly brokers: BrokerVerdicts; r
   return { brokers, unseen: { silences, aliveAt, lastPartitions: new Map(lastPartitions) } }
 }
 
-function lastPartitionsOf({ brokers, partitions, unseen }: History, id: number): Partitions | undefined {
+function lastPartitionsOf({ brokers, partitions, unseen }: EarlierVerdicts, id: number): Partitions | undefined {
   return brokers.get(id)?.state === 'up' ? partitions?.partitions : unseen.lastPartitions.get(id)
 }
 
@@ -233,18 +251,22 @@ const stallSuspectsOf = memoize(
 function hasKeptFetching(facts: Facts, id: number, { isPortClosed, since, firstFetchMs = Infinity }: Silence): boolean {
   const { view, before } = facts
   if ((lastMetadataFetchOf(view, id) ?? -Infinity) - firstFetchMs < minFetchingMs) return false
-  return !isPortClosed || !hasEverResponded(facts, id) || hasOutlastedSession(view, before, since)
+  return !isPortClosed || !hasEverResponded(facts, id) || hasOutlastedSession(view, before.quorums, since)
 }
 
 /** Fetches from behind a closed port are enough to doubt an outage, but not to report that the broker is back. */
-export function mayBeNextProcess(view: View, history: History, id: number): boolean {
-  const silence = history.unseen.silences.get(id)
-  if (history.coordinator !== 'kraft' || silence?.isPortClosed !== true) return false
-  return !hasOutlastedSession(view, history, silence.since)
+export function mayBeNextProcess(
+  view: View,
+  { unseen, coordinator, quorums }: Pick<EarlierVerdicts, 'unseen' | 'coordinator' | 'quorums'>,
+  id: number,
+): boolean {
+  const silence = unseen.silences.get(id)
+  if (coordinator !== 'kraft' || silence?.isPortClosed !== true) return false
+  return !hasOutlastedSession(view, quorums, silence.since)
 }
 
 /** After a crash, the next process fetches too, while it waits for the old session to expire. */
-function hasOutlastedSession(view: View, { quorums }: History, since: number): boolean {
+function hasOutlastedSession(view: View, quorums: Quorums, since: number): boolean {
   const electedAt = quorums.kraft?.elections.recent.at(-1)?.at ?? since
   const listedForMs = (view.topology?.at.mono ?? since) - Math.max(since, electedAt)
   return listedForMs > kraftTimeoutMs(view.configs?.value) + expirySlackMs

@@ -9,18 +9,21 @@ import { clockStepMs, type Instant } from '../../../model/time/instant.ts'
 import { listLength, listOf } from '../../../model/helpers/int-lists.ts'
 import { findRow } from '../../../model/facts/topology.ts'
 import type { View } from '../../../model/view.ts'
-import { canaryPartitions, causeOf, laggingFollowers, type CanaryCause } from './causes.ts'
-import { isSetupError, type BrokerWrites, type SetupError } from './history.ts'
+import { canaryPartitions, causeOf, laggingFollowers, type CanaryCause, type ProbedCluster } from './causes.ts'
+import { isSetupError, type BrokerWrites, type SetupError, type CanaryHistory } from './history.ts'
 import { slowBrokers } from './latency.ts'
-import { runsUnseen } from '../brokers/brokers.ts'
-import type { History } from '../../history.ts'
+import { runsUnseen, type BrokerVerdicts } from '../brokers/brokers.ts'
 import { neededInSync } from '../partitions/min-isr.ts'
-import type { Situation } from '../../situation.ts'
+import type { PartitionVerdicts } from '../partitions/partitions.ts'
 
 export type { CanaryCause }
-export { nextCanaryHistory, noCanaryHistory, type CanaryHistory } from './history.ts'
 
-type Known = Pick<Situation, 'view' | 'history' | 'at'>
+/** What the canary's writes are compared with. */
+export interface CanaryCluster extends ProbedCluster {
+  /** `mono` ms at which the topology was last requested. */
+  readonly topologyAt: { readonly last: number } | undefined
+  readonly partitions: Pick<PartitionVerdicts, 'minIsr'> | undefined
+}
 
 export interface CanaryFailure {
   readonly cause: CanaryCause
@@ -62,22 +65,27 @@ const maxOutcomeDelayMs = 10_000
 const metadataDelayMs = 1_000
 
 /** undefined: the canary is off, or its fact is stale. */
-export function judgeCanary(view: View, history: History, now: Instant): CanaryVerdict | undefined {
+export function judgeCanary(
+  history: CanaryHistory,
+  view: View,
+  cluster: CanaryCluster,
+  now: Instant,
+): CanaryVerdict | undefined {
   if (view.canary === undefined) return undefined
   const canary = view.canary.value
-  const outcomes = lastOutcomes({ view, history, at: now })
+  const outcomes = lastOutcomes(history, view, cluster, now)
   const failing = new Map<number, CanaryFailure>()
-  for (const [id, writes] of history.canary.writes) {
-    const failure = outcomes.get(id) === false ? lastingFailure(id, writes, view, history, now) : undefined
+  for (const [id, writes] of history.writes) {
+    const failure = outcomes.get(id) === false ? lastingFailure(id, writes, view, cluster, now) : undefined
     if (failure !== undefined) failing.set(id, failure)
   }
-  const isUp = (id: number): boolean => history.brokers.get(id)?.state === 'up'
+  const isUp = (id: number): boolean => cluster.brokers.get(id)?.state === 'up'
   return {
     topic: canary.topic,
     verified: [...outcomes.keys()].filter((id) => outcomes.get(id) === true && isUp(id)).sort((a, b) => a - b),
     failing,
-    slow: new Map([...slowBrokers(history.canary.suspects, now)].filter(([id]) => isUp(id))),
-    uncovered: uncoveredBrokers({ view, history }) ?? [],
+    slow: new Map([...slowBrokers(history.suspects, now)].filter(([id]) => isUp(id))),
+    uncovered: uncoveredBrokers(view, cluster.brokers) ?? [],
     setupProblem: setupProblemOf(canary, history),
   }
 }
@@ -86,13 +94,18 @@ export function judgeCanary(view: View, history: History, now: Instant): CanaryV
  * Broker id -> whether the last write through it was acknowledged and read back. A broker is left out if it leads no
  * partition of the topic any more, if its outcome is outdated, or if a setup problem prevented the write.
  */
-export function lastOutcomes({ view, history, at: now }: Known): ReadonlyMap<number, boolean> {
+export function lastOutcomes(
+  { writes }: CanaryHistory,
+  view: View,
+  { topology, brokers }: ProbedCluster,
+  now: Instant,
+): ReadonlyMap<number, boolean> {
   const outcomes = new Map<number, boolean>()
   if (view.canary === undefined) return outcomes
   const { value: canary, at } = view.canary
-  const tested = new Set(canaryPartitions(history.topology, canary.topic).map(({ broker }) => broker))
-  for (const [id, { last, unansweredSince }] of history.canary.writes) {
-    if (!tested.has(id) || isSetupError(last?.error) || runsUnseen(history.brokers.get(id))) continue
+  const tested = new Set(canaryPartitions(topology, canary.topic).map(({ broker }) => broker))
+  for (const [id, { last, unansweredSince }] of writes) {
+    if (!tested.has(id) || isSetupError(last?.error) || runsUnseen(brokers.get(id))) continue
     const isOverdue = unansweredSince !== undefined && at.mono - unansweredSince.mono >= minFailureMs
     const isRecent = last !== undefined && now.mono - last.sentAt.mono <= canary.intervalMs + maxOutcomeDelayMs
     if (isOverdue) outcomes.set(id, false)
@@ -106,7 +119,7 @@ function lastingFailure(
   id: number,
   { last, failures, unansweredSince }: BrokerWrites,
   view: View,
-  history: History,
+  cluster: CanaryCluster,
   now: Instant,
 ): CanaryFailure | undefined {
   const since = failures?.since ?? unansweredSince
@@ -117,13 +130,13 @@ function lastingFailure(
   // With a long interval, a single rejected write would otherwise stand for the whole interval.
   if (!hasTimedOut && failures?.count === 1 && unansweredSince === undefined) return undefined
   // The leader may have moved since the last topology, which leaves the canary writing to a former leader.
-  if (error === 'no_leader' && (history.topologyAt?.last ?? -Infinity) < since.mono + metadataDelayMs) return undefined
+  if (error === 'no_leader' && (cluster.topologyAt?.last ?? -Infinity) < since.mono + metadataDelayMs) return undefined
   const isDelayed = failures !== undefined && now.mono < failures.delayedUntil
-  const cause = causeOf(id, error, { view, history, now, wasHanging: failures?.isHanging === true, isDelayed })
-  const followers = cause === 'waiting_for_follower' && last ? laggingFollowers(last, since, view, history) : []
+  const cause = causeOf(id, error, { view, cluster, now, wasHanging: failures?.isHanging === true, isDelayed })
+  const followers = cause === 'waiting_for_follower' && last ? laggingFollowers(last, since, view, cluster) : []
   const from = cause === 'leader_not_writing' ? (failures?.notWritingSince ?? since) : since
   const failure = { cause, followers, since: from.wall + clockStepMs(from, now) }
-  return isOwnFailure(id, failure, last, view, history) ? { ...failure, isOwn: true } : failure
+  return isOwnFailure(id, failure, last, view, cluster) ? { ...failure, isOwn: true } : failure
 }
 
 /** What a broker that is down or out of sync costs clients follows from their own partitions. */
@@ -132,7 +145,7 @@ function isOwnFailure(
   { cause, followers }: CanaryFailure,
   last: CanaryAttempt | undefined,
   { canaryTopic }: View,
-  { topology, brokers, partitions: known }: History,
+  { topology, brokers, partitions: known }: CanaryCluster,
 ): boolean {
   const topic = topology && exemptCanary(topology, canaryTopic)
   if (topology === undefined || topic === undefined) return false
@@ -160,24 +173,32 @@ function isOwnFailure(
 }
 
 /** The brokers that are up and lead no partition of the topic. undefined: unknown. */
-export function uncoveredBrokers({ view, history: { brokers } }: Omit<Known, 'at'>): readonly number[] | undefined {
-  const { canary, topology } = view
+export function uncoveredBrokers({ canary, topology }: View, brokers: BrokerVerdicts): readonly number[] | undefined {
   if (canary === undefined || topology === undefined || canary.value.topicState === 'denied') return undefined
   const leaders = new Set(canaryPartitions(topology.value, canary.value.topic).map(({ leader }) => leader))
   return topology.value.brokers.map(({ id }) => id).filter((id) => brokers.get(id)?.state === 'up' && !leaders.has(id))
 }
 
-/** How many of the canary's acknowledged records were found to be lost between two moments. */
-export function canaryRecordsLostBetween(before: Known, after: Known): number {
-  return Math.max(0, (after.history.canary.lostRecords ?? 0) - (before.history.canary.lostRecords ?? 0))
-}
-
 /** In the order in which an operator has to fix them. */
 const setupErrors: readonly SetupError[] = ['denied', 'rejected', 'throttled']
 
-function setupProblemOf({ topicState, isBeingCreated }: Canary, history: History): CanaryVerdict['setupProblem'] {
+function setupProblemOf(
+  { topicState, isBeingCreated }: Canary,
+  { writes }: CanaryHistory,
+): CanaryVerdict['setupProblem'] {
   if (topicState === 'missing') return isBeingCreated === true ? undefined : 'topic_missing'
   if (topicState === 'denied') return 'denied'
-  const errors = new Set([...history.canary.writes.values()].map(({ last }) => last?.error))
+  const errors = new Set([...writes.values()].map(({ last }) => last?.error))
   return setupErrors.find((error) => errors.has(error))
+}
+
+/** Broker id -> Unix ms since which the canary has found that this leader appends nothing to any of its partitions. */
+export function leadersNotWriting(verdict: CanaryVerdict | undefined, { canary }: View): ReadonlyMap<number, number> {
+  const notWriting = new Map<number, number>()
+  for (const [id, { cause, since }] of verdict?.failing ?? []) {
+    // A storage error concerns one log directory, and says nothing about the partitions in the others.
+    const isOneDirectory = canary?.value.byBroker.get(id)?.attempts.at(-1)?.error === 'storage_error'
+    if (cause === 'leader_not_writing' && !isOneDirectory) notWriting.set(id, since)
+  }
+  return notWriting
 }

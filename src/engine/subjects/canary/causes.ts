@@ -4,8 +4,9 @@ import type { CanaryAttempt, CanaryError } from '../../../model/facts/canary.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { listOf } from '../../../model/helpers/int-lists.ts'
 import { noLeader, topicsByName, type ReplicaEnds, type Topology } from '../../../model/facts/topology.ts'
+import type { Liveness } from '../../../model/facts/liveness.ts'
 import type { View } from '../../../model/view.ts'
-import type { History } from '../../history.ts'
+import { isPortClosed, downReasonOf, type BrokerVerdicts } from '../brokers/brokers.ts'
 
 export const canaryCauses = [
   'no_leader',
@@ -61,9 +62,16 @@ export function canaryPartitions(topology: Topology | undefined, topic: string):
   return partitions
 }
 
+/** The last known state of the brokers and of the topology, however old. */
+export interface ProbedCluster {
+  readonly topology: Topology | undefined
+  readonly liveness: Liveness | undefined
+  readonly brokers: BrokerVerdicts
+}
+
 export interface CauseInputs {
   readonly view: View
-  readonly history: Pick<History, 'brokers' | 'liveness'>
+  readonly cluster: ProbedCluster
   readonly now: Instant
   /** The broker was already found not to write, and no write has succeeded since. */
   readonly wasHanging: boolean
@@ -74,7 +82,7 @@ export interface CauseInputs {
 export function causeOf(id: number, error: OutageError, inputs: CauseInputs): CanaryCause {
   // A hung disk blocks one request thread after another, so that in the end the probes time out as well.
   const isSilent = error === 'no_response' || error === 'unreachable'
-  if (isSilent && inputs.wasHanging && !isPortClosed(id, inputs)) return 'leader_not_writing'
+  if (isSilent && inputs.wasHanging && !isPortClosed(downReasonOf(inputs.cluster, id))) return 'leader_not_writing'
   switch (error) {
     case 'no_leader':
       return 'no_leader'
@@ -97,17 +105,12 @@ export function causeOf(id: number, error: OutageError, inputs: CauseInputs): Ca
 const minResponsiveMs = 3_000
 
 /** Only a broker that responds to other requests is to blame for a missing response. Otherwise the network may be. */
-function respondsToProbes(id: number, { view, history, now }: CauseInputs): boolean {
+function respondsToProbes(id: number, { view, cluster, now }: CauseInputs): boolean {
   const address = view.knownBrokers.get(id)?.address
-  if (history.brokers.get(id)?.state !== 'up' || view.liveness === undefined) return false
-  const target = address && history.liveness?.targets.get(addressText(address))
+  if (cluster.brokers.get(id)?.state !== 'up' || view.liveness === undefined) return false
+  const target = address && cluster.liveness?.targets.get(addressText(address))
   const returnedAt = target?.up === true ? target.returnedAt : undefined
   return returnedAt === undefined || now.mono - returnedAt >= minResponsiveMs
-}
-
-function isPortClosed(id: number, { history }: CauseInputs): boolean {
-  const verdict = history.brokers.get(id)
-  return verdict?.state === 'down' && (verdict.reason === 'refused' || verdict.reason === 'closed')
 }
 
 /** A healthy follower has fetched a record this long after it was sent. */
@@ -121,7 +124,7 @@ export function laggingFollowers(
   { partition }: CanaryAttempt,
   failingSince: Instant,
   { canary, replicas }: View,
-  { topology, brokers }: History,
+  { topology, brokers }: ProbedCluster,
 ): readonly number[] {
   const found = canaryPartitions(topology, canary?.value.topic ?? '').find((each) => each.partition === partition)
   if (found === undefined) return []

@@ -11,10 +11,9 @@ import {
 import { emptyHistogram, observe, type Histogram } from '../../../model/helpers/histogram.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import type { FactName, View } from '../../../model/view.ts'
-import { canaryPartitions, causeOf, type CanaryCause, type OutageError } from './causes.ts'
+import { canaryPartitions, causeOf, type CanaryCause, type OutageError, type ProbedCluster } from './causes.ts'
 import { nextSuspects, withSamples, type LatencySample, type Suspects } from './latency.ts'
 import { runsUnseen } from '../brokers/brokers.ts'
-import type { History } from '../../history.ts'
 
 export type SetupError = Exclude<CanaryError, OutageError>
 
@@ -90,14 +89,14 @@ interface Inputs {
   readonly view: View
   readonly arrived: FactName
   readonly now: Instant
-  readonly history: History
+  readonly cluster: ProbedCluster
 }
 
 export function nextCanaryHistory(before: CanaryHistory, inputs: Inputs): CanaryHistory {
-  const { view, arrived, now, history } = inputs
+  const { view, arrived, now, cluster } = inputs
   if (arrived !== 'canary' || view.canary === undefined) return before
   const { topic, byBroker, lostRecords } = view.canary.value
-  const partitions = canaryPartitions(history.topology, topic)
+  const partitions = canaryPartitions(cluster.topology, topic)
   const tested = new Set(partitions.map(({ broker }) => broker))
   const writes = new Map<number, BrokerWrites>()
   const totals = new Map([...before.totals].filter(([id]) => view.knownBrokers.has(id)))
@@ -105,7 +104,7 @@ export function nextCanaryHistory(before: CanaryHistory, inputs: Inputs): Canary
     if (!view.knownBrokers.has(id)) continue
     const known = { writes: before.writes.get(id) ?? noWrites, totals: before.totals.get(id) ?? noTotals }
     // The canary shares the exporter's credentials and network, so these failures say nothing about clients.
-    if (runsUnseen(history.brokers.get(id))) {
+    if (runsUnseen(cluster.brokers.get(id))) {
       const newestSentAt = broker.attempts.at(-1)?.sentAt.mono ?? known.totals.newestSentAt
       totals.set(id, { ...known.totals, newestSentAt })
       continue

@@ -3,21 +3,31 @@
  * then vanish as deleted or hidden topics do, so only a new cluster id or a new metadata log shows the loss.
  */
 import { mapRows, type Topology } from '../../../model/facts/topology.ts'
-import type { History } from '../../history.ts'
 import type { Checked, StoredEnds } from './truncation.ts'
 import { noEpoch, watermarkAt } from './watermarks.ts'
+import type { Quorums } from '../quorum/metadata-mode.ts'
+import type { Recognition } from '../service/recognition.ts'
 import { hasRealIsr } from '../../../model/facts/service.ts'
 
+/** What was known of the cluster before a new topology arrived. */
+interface FormerCluster {
+  readonly topology: Topology | undefined
+  /** `mono` ms at which that topology was last requested. undefined if it is from the state file. */
+  readonly topologyAt: { readonly last: number } | undefined
+  readonly quorums: Pick<Quorums, 'kraft'>
+  readonly recognition: Pick<Recognition, 'service'>
+}
+
 /** Whether `now` is the first topology with another cluster id, or from another metadata log. */
-export function isReplaced({ topology: last, topologyAt, quorums }: History, now: Topology): boolean {
+export function isReplaced({ topology: last, topologyAt, quorums }: FormerCluster, now: Topology): boolean {
   if (last === undefined || topologyAt === undefined) return false
   return last.clusterId !== now.clusterId || (quorums.kraft?.log?.replacedAt ?? -Infinity) > topologyAt.last
 }
 
 /** Whether the replacement looks like the same servers on empty disks. An empty cluster at their addresses does too. */
-export function isRebuilt(history: History, now: Topology, canaryTopic: string | undefined): boolean {
-  const { topology: last, recognition } = history
-  if (last?.clusterId === undefined || now.clusterId === undefined || !isReplaced(history, now)) return false
+export function isRebuilt(former: FormerCluster, now: Topology, canaryTopic: string | undefined): boolean {
+  const { topology: last, recognition } = former
+  if (last?.clusterId === undefined || now.clusterId === undefined || !isReplaced(former, now)) return false
   const service = recognition.service.value
   if (service.isManaged || service.isStateless || !hasRealIsr(service) || isProxied(last) || isProxied(now))
     return false

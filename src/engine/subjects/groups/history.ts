@@ -6,7 +6,7 @@ import type { Configs } from '../../../model/facts/configs.ts'
 import { defaultLimits, type GroupLimits } from '../../../model/settings/group-limits.ts'
 import { isUnsettled, type Group, type Groups } from '../../../model/facts/groups.ts'
 import type { Observed, View } from '../../../model/view.ts'
-import { isAbsent } from '../../questions/groups/commits.ts'
+import { memoize } from '../../../model/helpers/memoize.ts'
 import { totalsOf } from './lag-totals.ts'
 import { nextMarks, overGap, type LagMarks } from './lag-trend.ts'
 import { expectedGroups, limitsOfAll, limitsOfGroup, type LimitOf } from './limits.ts'
@@ -291,3 +291,11 @@ function offsetsRetentionOf({ configs }: View): number {
     .filter((value) => value > 0)
   return 60_000 * (minutes.length === 0 ? defaultOffsetsRetentionMinutes : Math.min(...minutes))
 }
+
+/** Whether every coordinator has listed its groups, and none has this one. */
+export function isAbsent({ knownIds, unlistedPartitions = [], isListPartial = false }: Groups, id: string): boolean {
+  return unlistedPartitions.length === 0 && !isListPartial && !setOf(knownIds).has(id)
+}
+
+/** The list of ids keeps its identity from poll to poll while the groups stay the same. */
+export const setOf = memoize((ids: readonly string[]) => new Set(ids))

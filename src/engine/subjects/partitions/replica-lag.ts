@@ -5,7 +5,6 @@
 import { listHas } from '../../../model/helpers/int-lists.ts'
 import { noLeader, type Partitions, type ReplicaEnds } from '../../../model/facts/topology.ts'
 import type { FactName, View } from '../../../model/view.ts'
-import type { Situation } from '../../situation.ts'
 
 /** The total lag of a broker's out-of-sync replicas. */
 export interface ReplicaLag {
@@ -48,14 +47,6 @@ export function nextLags(before: readonly LagSample[], view: View, arrived: Fact
   return [...recent, { at, behind: recordsBehind(replicas.value, topology.value.partitions) }]
 }
 
-/** The lag of each broker with an out-of-sync replica. A broker is omitted if a replica or leader offset is unknown. */
-export function replicaLags({ view, history }: Pick<Situation, 'view' | 'history'>): ReadonlyMap<number, ReplicaLag> {
-  const { replicas, topology } = view
-  if (replicas === undefined || topology === undefined) return new Map()
-  const behind = [...recordsBehind(replicas.value, topology.value.partitions)]
-  return new Map(behind.map(([id, records]) => [id, { records, seconds: secondsLeft(id, records, history.lags) }]))
-}
-
 export type LagTrend = 'shrinking' | 'not_shrinking' | 'unknown'
 
 /** Whether the lag of a broker's out-of-sync replicas shrinks. */
@@ -69,14 +60,6 @@ export function lagTrend(id: number, samples: readonly LagSample[]): LagTrend {
   const minShare = isYoung ? minProgressShare : 0
   if (hasNewLow(recent, minShare) && (fallsClearly(recent) || fallsClearly(afterFirstRise(points)))) return 'shrinking'
   return isYoung ? 'unknown' : 'not_shrinking'
-}
-
-/** Whether a broker's lag fell at the last poll, with no replica stuck. After a long rise, the trend shows that much later. */
-export function hasLagJustFallen({ history }: Pick<Situation, 'history'>, id: number): boolean {
-  const [earlier, last] = history.lags.slice(-2).map(({ behind }) => behind.get(id))
-  if (earlier === undefined || last === undefined || last >= earlier) return false
-  const links = history.degradation.progress?.links ?? []
-  return !links.some(({ follower, stuckCount }) => follower === id && stuckCount > 0)
 }
 
 interface Point {
@@ -130,7 +113,7 @@ function fallsClearly(points: readonly Point[]): boolean {
 }
 
 /** Estimates the seconds until a broker has caught up, if its lag has fallen at a steady rate since it peaked. */
-function secondsLeft(id: number, records: number, samples: readonly LagSample[]): number | undefined {
+export function secondsLeft(id: number, records: number, samples: readonly LagSample[]): number | undefined {
   if (records === 0) return 0
   if (lagTrend(id, samples) !== 'shrinking') return undefined
   const all = pointsOf(id, samples)
@@ -162,7 +145,7 @@ export function leaderOffsets(
   return offsets
 }
 
-function recordsBehind(ends: ReplicaEnds, partitions: Partitions): ReadonlyMap<number, number> {
+export function recordsBehind(ends: ReplicaEnds, partitions: Partitions): ReadonlyMap<number, number> {
   const { layout, leader, isr } = partitions
   const lags = new Map<number, number>()
   if (ends.layout !== layout) return lags

@@ -18,8 +18,7 @@ import {
   type ReplicaEnds,
 } from '../../../model/facts/topology.ts'
 import type { FactName, View } from '../../../model/view.ts'
-import { reach, reachOf, type BrokerVerdicts, type ReachOf } from '../brokers/brokers.ts'
-import { hasClosedPort } from '../brokers/standing.ts'
+import { reach, reachOf, hasClosedPort, type BrokerVerdicts, type ReachOf } from '../brokers/brokers.ts'
 import { Backlogs, type Backlog, type LedPartition } from './backlogs.ts'
 import { neededInSync, type MinIsr } from './min-isr.ts'
 

@@ -5,7 +5,6 @@
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { topicsByName, type Elr, type Partitions } from '../../../model/facts/topology.ts'
 import type { View } from '../../../model/view.ts'
-import type { Situation } from '../../situation.ts'
 import type { MinIsrValues } from './min-isr.ts'
 import type { PartitionMemory } from './partition-memory.ts'
 import type { PartitionVerdicts } from './partitions.ts'
@@ -36,17 +35,6 @@ export function isCanary({ canary }: Pick<PartitionTable, 'canary'>, row: number
 /** Whether clients depend on this partition's replicas. They do not on shared storage, where any broker can take over. */
 export function needsReplicas(table: PartitionTable, row: number): boolean {
   return !isCanary(table, row) && hasCopiesAt(table.service, table.layout, row)
-}
-
-export function canaryTopicOf({ partitions }: Situation['judgement']): string | undefined {
-  if (partitions === undefined || partitions.canary.count === 0) return undefined
-  const { layout, canary } = partitions
-  return layout.topics[layout.topicOf[canary.first] ?? -1]?.name
-}
-
-/** `isCanary` for the current partitions. */
-export function canaryRows({ judgement: { partitions } }: Pick<Situation, 'judgement'>): (row: number) => boolean {
-  return (row) => partitions !== undefined && isCanary(partitions, row)
 }
 
 export function tableOf({ partitions, minIsr, reassignments, memory }: PartitionVerdicts, view: View): PartitionTable {

@@ -7,8 +7,6 @@ import { parseAddressText, type Address } from '../../../model/helpers/address.t
 import { parseServerList, type BrokerConfig, type Configs } from '../../../model/facts/configs.ts'
 import type { QuorumDescription } from '../../../model/facts/kraft.ts'
 import type { View } from '../../../model/view.ts'
-import { canHoldSessions } from '../../../model/facts/zookeeper.ts'
-import type { Situation } from '../../situation.ts'
 import { majorityOf, type QuorumKind } from './quorum.ts'
 import type { Voters } from './zookeeper-voters.ts'
 
@@ -95,7 +93,7 @@ function kraftLimit(
  * Whether a broker can reach the quorum leader only if its config lists that leader. This is so in a static quorum. In
  * a dynamic quorum, the broker uses the listed servers only to find the leader.
  */
-function needsListedLeader(setting: BrokerServers['setting'], isDynamic: boolean | undefined): boolean {
+export function needsListedLeader(setting: BrokerServers['setting'], isDynamic: boolean | undefined): boolean {
   return setting === 'controller.quorum.voters' && isDynamic !== true
 }
 
@@ -172,53 +170,4 @@ function canonical(host: string): string {
 
 function isLocal(host: string): boolean {
   return /^127(\.\d+){3}$/.test(canonical(host))
-}
-
-/** The servers that are to be stopped, as in a `Stop`. */
-interface Stopping {
-  readonly brokers: ReadonlySet<number>
-  readonly controllers: ReadonlySet<string>
-  readonly zookeepers: ReadonlySet<string>
-}
-
-/** The running brokers that this stop could cut off from their quorum. */
-export function cutOffBrokers(situation: Situation, stop: Stopping): readonly BrokerServers[] {
-  const { history, judgement } = situation
-  return history.quorums.brokerServers.filter((limit) => {
-    if (stop.brokers.has(limit.broker) || judgement.brokers.get(limit.broker)?.state !== 'up') return false
-    return limit.kind === 'zookeeper' ? losesZookeeper(situation, limit, stop) : losesController(situation, limit, stop)
-  })
-}
-
-function losesZookeeper({ view, history }: Situation, { servers }: BrokerServers, stop: Stopping): boolean {
-  const ids = history.quorums.zookeeper?.voters.ids
-  const isStopped = (name: string): boolean =>
-    [...stop.zookeepers].some(
-      (stopped) => stopped === name || (ids?.has(stopped) === true && ids.get(stopped) === ids.get(name)),
-    )
-  const serving = servers.filter((name) => canHoldSessions(view.zookeeper?.value.servers.get(name)?.state))
-  return serving.length > 0 && serving.every(isStopped)
-}
-
-/**
- * Whether this stop could cut a broker off from the KRaft quorum. That is possible only if the quorum leader stops,
- * because a broker talks only to the leader.
- */
-function losesController(
-  { history, judgement }: Situation,
-  { servers, setting }: BrokerServers,
-  stop: Stopping,
-): boolean {
-  const description = history.quorums.kraft?.last
-  if (description === undefined) return false
-  const isStopped = (name: string): boolean => stop.controllers.has(name) || stop.brokers.has(Number(name))
-  if (!isStopped(String(description.leaderId))) return false
-  const absent = judgement.quorums.get('kraft')?.absent ?? []
-  const remaining = description.voters
-    .map(({ id }) => String(id))
-    .filter((id) => !isStopped(id) && !absent.includes(id))
-  const listedVoters = remaining.filter((id) => servers.includes(id))
-  return needsListedLeader(setting, description.isDynamic)
-    ? listedVoters.length < remaining.length
-    : listedVoters.length === 0
 }

@@ -6,10 +6,9 @@
 import { listHas, listOf } from '../../../model/helpers/int-lists.ts'
 import type { Partitions } from '../../../model/facts/topology.ts'
 import type { View } from '../../../model/view.ts'
-import type { BrokerVerdicts } from '../brokers/brokers.ts'
+import { downReasonOf, type BrokerVerdicts } from '../brokers/brokers.ts'
 import { configuredKraftTimeoutMs } from '../brokers/session-timeout.ts'
 import { derive, type Memo } from '../memo.ts'
-import { downReasonOf } from '../../situation.ts'
 import { descriptions, newestDescription } from './kraft.ts'
 
 /** Tracks partitions whose dead leader is not replaced, although there is a quorum and a controller. */

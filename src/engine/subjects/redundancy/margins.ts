@@ -10,8 +10,6 @@ import { minIsrPending, minIsrUnknown, neededAfterFailover, neededInSync } from 
 import { countedReplicas } from '../partitions/reassignments.ts'
 import { needsReplicas, type PartitionTable } from '../partitions/table.ts'
 import { isSmallQuorum, type QuorumVerdict } from '../quorum/quorum.ts'
-import { kraftVoters } from '../../questions/servers/controllers.ts'
-import type { Situation } from '../../situation.ts'
 import {
   countAtLevel,
   eachAtLevel,
@@ -126,11 +124,10 @@ function computeMargins(
 export function limitedByVoters(
   margins: Margins,
   quorum: QuorumVerdict | undefined,
-  known: Pick<Situation, 'view' | 'history'>,
+  hasCombinedNode: boolean,
 ): Margins {
-  if (quorum?.failureMargin === undefined || known.history.mode !== 'kraft') return margins
-  const hasCombinedNode = kraftVoters(known)?.some(({ isCombined }) => isCombined) === true
-  return hasCombinedNode ? withLimit(margins, quorum.failureMargin, isSmallQuorum(quorum)) : margins
+  if (quorum?.failureMargin === undefined || !hasCombinedNode) return margins
+  return withLimit(margins, quorum.failureMargin, isSmallQuorum(quorum))
 }
 
 const withLimit = memoize((margins: Margins, voters: number, isSmall: boolean): Margins => {

@@ -5,9 +5,9 @@
 import { listHas, listLength } from '../../../model/helpers/int-lists.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { findRow, topicsByName } from '../../../model/facts/topology.ts'
-import { stillWorks } from '../brokers/degraded.ts'
-import { hasClosedPort, type Broker } from '../brokers/standing.ts'
-import type { Judgement } from '../../judgement.ts'
+import { stillWorks, type Degradation } from '../brokers/degraded.ts'
+import type { Broker, Brokers } from '../brokers/standing.ts'
+import { hasClosedPort } from '../brokers/brokers.ts'
 import type { PartitionTable } from '../partitions/table.ts'
 
 /** The levels of a replica. Each level includes those below it. */
@@ -39,9 +39,12 @@ export interface Replicas {
   readonly stuckRows: ReadonlyMap<number, ReadonlySet<number>>
 }
 
-type Known = Pick<Judgement, 'brokers' | 'degradation'>
+interface BrokerHealth {
+  readonly brokers: Brokers
+  readonly degradation: Degradation | undefined
+}
 
-export function judgeReplicas(table: PartitionTable, { brokers, degradation }: Known): Replicas {
+export function judgeReplicas(table: PartitionTable, { brokers, degradation }: BrokerHealth): Replicas {
   const levels = new Map<number, number>()
   const unknown = new Set<number>()
   const faulty = new Set<number>()

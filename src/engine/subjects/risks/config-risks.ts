@@ -1,15 +1,23 @@
-/** Describes the setup of the cluster, of each broker and of each topic, and applies the rows of kinds.ts to them. */
+/** Describes the setup of the cluster, of each broker and of each topic, and applies the rows of config-kinds.ts to them. */
 import { defaultMinIsr, highestMinIsr, minReplicationFactor, type Configs } from '../../../model/facts/configs.ts'
 import { listOf } from '../../../model/helpers/int-lists.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Partitions, Topic } from '../../../model/facts/topology.ts'
 import type { Racks } from '../brokers/racks.ts'
 import type { BrokerServers } from '../quorum/broker-servers.ts'
-import { riskKinds, riskNames, type ConfigRiskRow, type RiskName, type RiskScope, type Setups } from '../../questions/risks/kinds.ts'
+import {
+  namesBySeverity,
+  configRiskKinds,
+  type ConfigRiskRow,
+  type RiskScope,
+  type Setups,
+  type NamedRisk,
+  type ConfigRiskKind,
+} from './config-kinds.ts'
 import { areReplicasCopies, type Service } from '../../../model/facts/service.ts'
 
 /** A config or a replica placement that makes the next failure worse. */
-export interface ConfigRisk extends RiskName {
+export interface ConfigRisk extends NamedRisk<ConfigRiskKind> {
   /** The broker id or the topic name. Empty for the cluster. */
   readonly name: string
 }
@@ -52,15 +60,15 @@ export const judgeConfigRisks = memoize(
   },
 )
 
+const configRiskNames = namesBySeverity(configRiskKinds)
+
 function detector<Scope extends RiskScope>(
   scope: Scope,
   service: Service,
 ): (name: string, setup: Setups[Scope]) => readonly ConfigRisk[] {
-  const rows = riskNames.flatMap((names) => {
-    const row = riskKinds[names.kind]
-    return names.scope === scope && row.on(service) && 'inSetup' in row
-      ? [{ names, row: row as ConfigRiskRow<Scope> }]
-      : []
+  const rows = configRiskNames.flatMap((names) => {
+    const row = configRiskKinds[names.kind]
+    return names.scope === scope && row.on(service) ? [{ names, row: row as ConfigRiskRow<Scope> }] : []
   })
   return (name, setup) =>
     rows.filter(({ row }) => row.inSetup(setup)).map(({ names: { kind, risk } }) => ({ kind, scope, risk, name }))

@@ -19,10 +19,9 @@ import {
   type Topology,
 } from '../../../model/facts/topology.ts'
 import type { Observed, View } from '../../../model/view.ts'
-import type { BrokerVerdicts } from '../brokers/brokers.ts'
+import { downReasonOf, isPortClosed, type BrokerVerdicts } from '../brokers/brokers.ts'
 import type { Racks } from '../brokers/racks.ts'
 import { majorityOf } from '../quorum/quorum.ts'
-import { downReasonOf, isPortClosed } from '../../situation.ts'
 
 /** A refusal triggers a poll of the metadata, so one that outlasts this is no leader transfer. */
 const minRefusedMs = 3_000

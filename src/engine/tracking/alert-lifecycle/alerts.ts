@@ -19,9 +19,9 @@ import {
   type AlertRule,
   type AlertSubject,
 } from '../faults/alerts.ts'
-import type { Watched } from '../faults/fault.ts'
 import { serversInMaintenance } from '../turn-phases.ts'
 import { conditionsOf, customWaitOf, labelsKey, type AlertCondition, type OpenAlert } from './conditions.ts'
+import type { Watched } from '../../situation.ts'
 
 export interface Alert extends AlertSubject, Pick<AlertCondition, 'hasGroupFired'> {
   /** Whether the alert's condition holds now. undefined if that is not known. */

@@ -5,7 +5,7 @@ import type { Stop } from '../../../model/records/turns.ts'
 import { alertingKinds, alertRules, severityOf, type AlertingKind, type AlertSubject } from '../faults/alerts.ts'
 import { faultsOf, type Fault } from '../faults/faults.ts'
 import { faultKinds } from '../faults/kinds.ts'
-import type { Watched } from '../faults/fault.ts'
+import type { Watched } from '../../situation.ts'
 
 export type Labels = AlertSubject['labels']
 

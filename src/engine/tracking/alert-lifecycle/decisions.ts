@@ -13,11 +13,12 @@ import {
   type AlertRule,
   type AlertSubject,
 } from '../faults/alerts.ts'
-import type { Agreement, Subject, Watched } from '../faults/fault.ts'
+import type { Agreement, Subject } from '../faults/fault.ts'
 import { faultKinds } from '../faults/kinds.ts'
 import { conditionsOf, type AlertCondition } from './conditions.ts'
 import { endingTogether, justEndedCauses } from './consequences.ts'
 import { alertKeyOf, alertsAfter, isFiring, openAlerts, type Alert } from './alerts.ts'
+import type { Watched } from '../../situation.ts'
 
 /** In the order of their values in `kafka_ha_alert_state`. */
 export const alertStates = ['inactive', 'pending', 'firing'] as const

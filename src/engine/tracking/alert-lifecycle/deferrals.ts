@@ -1,11 +1,12 @@
 /** The faults of consumer groups for which the exporter starts no alert. Prometheus' rules decide about them. */
 import { alertingKinds, isAboutGroup, type AlertSubject } from '../faults/alerts.ts'
-import type { Agreement, Watched } from '../faults/fault.ts'
+import type { Agreement } from '../faults/fault.ts'
 import { faultsOf } from '../faults/faults.ts'
 import { faultKinds } from '../faults/kinds.ts'
 import { customWaitOf } from './conditions.ts'
 import type { Decisions } from './decisions.ts'
 import { alertKeyOf } from './alerts.ts'
+import type { Watched } from '../../situation.ts'
 
 export interface Deferral extends AlertSubject {
   readonly agreement: Agreement

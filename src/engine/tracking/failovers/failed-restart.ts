@@ -5,8 +5,9 @@
 import { wallOf } from '../../../model/time/instant.ts'
 import { listHas } from '../../../model/helpers/int-lists.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
+import { downReasonOf, isPortClosed } from '../../subjects/brokers/brokers.ts'
 import { controllerIdAt } from '../../questions/servers/controllers.ts'
-import { downReasonOf, isPortClosed, type Situation } from '../../situation.ts'
+import type { Situation } from '../../situation.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
 

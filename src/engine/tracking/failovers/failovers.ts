@@ -2,8 +2,6 @@
  * Keeps the failover records: which servers were lost together, how long each phase took, and the impact on clients. A
  * record opens when a server goes down, and closes when all its servers are back and in sync, or decommissioned.
  * server-loss.ts follows each lost server and decides its cause.
- *
- * The records are saved in the state file as they are, so their field names must not change.
  */
 import { newEvents } from '../../../model/records/data-loss.ts'
 import { withoutLongGone } from '../../../model/facts/former-servers.ts'
@@ -24,65 +22,27 @@ import {
   minOutageMs,
   followMember,
   isQuorumLost,
-  lossCauses,
   lostMemberShifts,
   serverKey,
   sourceOfKind,
   withCauseOfProcess,
   withFailedStart,
   withLateShutdown,
-  type LostMember,
 } from './server-loss.ts'
 import { exitedNodeOf, hasClosedPortAgain } from './failed-restart.ts'
 import { isQuorumStillLost } from './recovery-proofs.ts'
 import { allServers } from './servers.ts'
-import { nextFailureRuns, shiftFailureRuns, type FailureRun } from './failure-runs.ts'
+import { nextFailureRuns, shiftFailureRuns } from './failure-runs.ts'
+import {
+  lossCauses,
+  type LostMember,
+  type FailoverRecords,
+  type FailoverCost,
+  type Failover,
+  type FailoverDataLoss,
+} from '../../records/failovers.ts'
 
 const kinds = ['broker', 'zookeeper', 'controller'] as const satisfies readonly Server['kind'][]
-
-/** Servers that were lost together. Times are Unix ms, and `until` is absent while the failover lasts. */
-export interface Failover {
-  readonly from: number
-  readonly until?: number | undefined
-  readonly members: readonly LostMember[]
-  /** When the ZooKeeper ensemble or the KRaft quorum elected a new leader, if it did. */
-  readonly quorumElectedAt?: number | undefined
-  /** When another broker became the controller (ZooKeeper mode). */
-  readonly controllerElectedAt?: number | undefined
-  /** The total time without a quorum. */
-  readonly quorumLostMs: number
-  /** The time that group or transaction coordinators spent loading. Absent if no coordinator was seen loading. */
-  readonly coordinatorLoadMs?: number | undefined
-  readonly cost: FailoverCost
-  /** Absent if no data loss was detected. */
-  readonly dataLoss?: FailoverDataLoss | undefined
-}
-
-/** Committed records that were found to be gone during a failover, or right after it. */
-export interface FailoverDataLoss {
-  /** When the data loss was first detected. */
-  readonly at: number
-  readonly records: number
-  /** The affected topics, at most `maxLossTopics`. */
-  readonly topics: readonly { readonly topic: string; readonly records: number }[]
-}
-
-/**
- * The impact of a failover on clients: the ledger's periods that overlap the failover, if it may have caused them. If
- * several failovers may have, the impact is attributed to the newest.
- */
-export interface FailoverCost {
-  /**
-   * The peak number of partitions that accepted no writes with acks=all. `unwritableMs` is the total time during which
-   * at least one partition accepted none.
-   */
-  readonly unwritable: number
-  readonly unwritableMs: number
-  /** An estimate of the records that clients failed to write. Available a minute after the failover at the earliest. */
-  readonly unwrittenRecords: number
-  /** Some of the consumer groups that could neither commit nor rebalance. */
-  readonly groups: readonly string[]
-}
 
 interface Tallies {
   /** The number of server losses for each kind of server and cause. */
@@ -102,11 +62,7 @@ interface PhaseDurations extends LossClass {
   readonly seconds: Histogram
 }
 
-export interface FailoverHistory {
-  /** All open failovers and the most recent finished ones, oldest first. */
-  readonly records: readonly Failover[]
-  /** The brokers that have failed, and have not been stable since. */
-  readonly runs: readonly FailureRun[]
+export interface FailoverHistory extends FailoverRecords {
   /** The totals for the metrics, since the exporter started. */
   readonly tallies: Tallies
   /**

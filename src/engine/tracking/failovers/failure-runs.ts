@@ -1,23 +1,11 @@
 /**
  * Counts each broker's consecutive failures. A broker that a supervisor restarts at once is never down for long enough to
- * alert, although every failure stalls its clients. The runs are saved in the state file as they are.
+ * alert, although every failure stalls its clients.
  */
 import { isSameInput } from '../../../model/helpers/memoize.ts'
 import { eachOf, fieldsOf, fixed, time } from '../../../model/time/time-shift.ts'
 import type { Situation } from '../../situation.ts'
-import type { LostMember } from './server-loss.ts'
-
-/** Times are Unix ms. */
-export interface FailureRun {
-  readonly broker: number
-  readonly failures: number
-  readonly firstAt: number
-  readonly lastAt: number
-  /** Identifies the last failed start that was counted, until the broker responds again. */
-  readonly failedStartAt?: number | undefined
-  /** Since when the broker has responded without a break. */
-  readonly upSince?: number | undefined
-}
+import type { LostMember, FailureRun } from '../../records/failovers.ts'
 
 /** A second failure may be an operator's attempt at a repair. */
 export const minLoopFailures = 3

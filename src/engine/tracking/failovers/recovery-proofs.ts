@@ -6,11 +6,6 @@ import type { Situation } from '../../situation.ts'
 
 type Watched = Situation & { readonly sources: ReadonlyMap<string, SourceStatus> }
 
-/** Whether the metadata was requested after the probes last changed. */
-export function isMetadataCurrent({ history: { topologyAt, changedAt } }: Pick<Situation, 'history'>): boolean {
-  return topologyAt !== undefined && topologyAt.last >= changedAt.liveness
-}
-
 /** Whether an outage is no longer detected only because the fact that showed it is gone. */
 export function isOutageOutOfSight({ view, conditions, sources }: Watched): boolean {
   const hidden = view.topology?.value.deniedTopics.length ?? 0

@@ -5,82 +5,19 @@
 import { configuredSessionTimeoutMs } from '../../../model/facts/configs.ts'
 import { wallOf } from '../../../model/time/instant.ts'
 import { listHas, listLength } from '../../../model/helpers/int-lists.ts'
-import type { FailureReason } from '../../../model/helpers/result.ts'
 import { fixed, time, type FieldShifts } from '../../../model/time/time-shift.ts'
 import { mapRows, type Topology } from '../../../model/facts/topology.ts'
-import { runsUnseen } from '../../subjects/brokers/brokers.ts'
-import { presenceOf } from '../../subjects/brokers/presence.ts'
-import { exitEvidenceByBroker, type BrokerExit, type ExitCause } from '../../subjects/brokers/exit-causes.ts'
+import { runsUnseen, isPortClosed } from '../../subjects/brokers/brokers.ts'
+import { exitEvidenceByBroker, type BrokerExit } from '../../subjects/brokers/exit-causes.ts'
 import { configuredKraftTimeoutMs } from '../../subjects/brokers/session-timeout.ts'
 import { provenAlive } from '../../subjects/brokers/unseen.ts'
 import { rowsLedBy } from '../../subjects/partitions/leader-rows.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
-import { isPortClosed, type Situation } from '../../situation.ts'
+import type { Situation } from '../../situation.ts'
 import { hasFailedAgain, relistedAtOf } from './failed-restart.ts'
 import { lostQuorum } from '../../questions/quorum/proof.ts'
-import { sessionStateOf } from '../../subjects/brokers/session-state.ts'
-
-export const lossCauses = ['clean_stop', 'crash', 'unreachable', 'hung', 'unknown'] as const
-export type LossCause = (typeof lossCauses)[number]
-
-export type MemberKind = Server['kind']
-
-/**
- * A server that was lost, and its progress since. Times are Unix ms, and absent if the event has not happened or was
- * not observed. The field names are keys of the state file.
- */
-export interface LostMember {
-  readonly kind: MemberKind
-  /** A broker's id, or `host:port` for other servers. */
-  readonly id: string
-  readonly host: string
-  readonly cause: LossCause
-  /** Why the process exited or cannot start, if its disks or its log show that. */
-  readonly reason?: ExitCause | undefined
-  /** Identifies the last start that failed. It may be a time of the log's clock. */
-  readonly failedStartAt?: number | undefined
-  /** When the exporter learned of that start. */
-  readonly failedStartSeenAt?: number | undefined
-  /** Identifies the last start that came too early to succeed. Its error stays in the log after the obstacle is gone. */
-  readonly earlyStartAt?: number | undefined
-  /** The message, path or port that the broker logged for that start. */
-  readonly startError?: string | undefined
-  /** The process that was lost had only registered, or only responded. */
-  readonly hasNeverServed?: boolean | undefined
-  /** The distinct causes of the server's earlier losses in this failover. */
-  readonly earlierCauses?: readonly LossCause[] | undefined
-  /** How many times the server went down in this failover. The times below refer to the last time. */
-  readonly losses: number
-  /** The server was already down when the exporter started or resumed, so the real time of the failure is unknown. */
-  readonly isFoundLost: boolean
-  readonly lostAt: number
-  /** The last time at which Kafka was seen still treating the lost broker as alive. */
-  readonly neededAt?: number | undefined
-  /** When the broker's session ended, or Kafka stopped listing the broker. */
-  readonly givenUpAt?: number | undefined
-  /** The broker's session timeout. */
-  readonly sessionMs?: number | undefined
-  /** The peak number of partitions without a working leader after the server went down. */
-  readonly led?: number | undefined
-  /** When the elections finished. `leaderless` counts the partitions for which no leader could be elected. */
-  readonly electedAt?: number | undefined
-  readonly leaderless?: number | undefined
-  /** When Kafka listed the restarted broker again, before it responded to the exporter. */
-  readonly relistedAt?: number | undefined
-  readonly backAt?: number | undefined
-  /** When the server was back with all replicas in sync, or was decommissioned. */
-  readonly overAt?: number | undefined
-  readonly isRemoved?: boolean | undefined
-  /** A connection was refused or closed after the server went down, so its process had exited. */
-  readonly hasEnded: boolean
-  readonly lastReason: FailureReason | undefined
-  /** The broker still responded when it was lost, but Kafka had dropped it. */
-  readonly isUnregistered?: boolean | undefined
-  /** There was no other broker to hand over to, or to catch up with. */
-  readonly isOnlyBroker?: boolean | undefined
-  /** The quorum was lost before this server went down. Even a cleanly stopped broker cannot deregister then. */
-  readonly hadNoQuorum?: boolean | undefined
-}
+import { presenceOf, sessionStateOf } from '../../questions/brokers/presence.ts'
+import type { LostMember, LossCause } from '../../records/failovers.ts'
 
 export const lostMemberShifts: FieldShifts<LostMember> = {
   lostAt: time,

@@ -4,8 +4,8 @@
  */
 import { dataLossWarningMs } from '../../../model/records/data-loss.ts'
 import { isOutageOutOfSight } from '../failovers/recovery-proofs.ts'
-import type { Situation } from '../../situation.ts'
-import type { AlertRule, IfUnknown, Subject, Watched } from './fault.ts'
+import type { Situation, Watched } from '../../situation.ts'
+import type { AlertRule, IfUnknown, Subject } from './fault.ts'
 import { allKinds, faultKinds, type FaultKinds, type KindWith } from './kinds.ts'
 import { areAllPartitionsAvailable } from './outages.ts'
 

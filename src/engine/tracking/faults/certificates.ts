@@ -58,10 +58,3 @@ export function areAllLockedOut(situation: Situation): boolean {
     [...situation.judgement.brokers.keys()].every((id) => isLockedOut(situation, 'broker', String(id)))
   )
 }
-
-export function certificateRisk(situation: Situation) {
-  const certificates = overdueCertificates(situation)
-  return certificates.length === 0
-    ? undefined
-    : { names: [], certificates, isManaged: situation.judgement.service.isManaged }
-}

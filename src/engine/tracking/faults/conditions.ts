@@ -5,13 +5,12 @@
 import type { Instant } from '../../../model/time/instant.ts'
 import type { View } from '../../../model/view.ts'
 import type { Reading, TimedRow } from './fault.ts'
-import { conditionNames, faultKinds, type ConditionName } from './kinds.ts'
+import { conditionNames, faultKinds } from './kinds.ts'
 import type { Judgement } from '../../judgement.ts'
 import { isUnusable } from '../../subjects/partitions/health.ts'
 import { nothingAdded, type Adding } from '../../subjects/partitions/reassignments.ts'
 import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
-
-export type { ConditionName }
+import type { ConditionName, ConditionState } from '../../records/faults.ts'
 
 const rowOf = (condition: ConditionName): TimedRow => faultKinds[condition]
 
@@ -34,41 +33,6 @@ export const urgentParts: ReadonlyMap<string, string> = new Map(
 export const groupStallCauses: ReadonlySet<ConditionName> = new Set(
   conditionNames.filter((name) => rowOf(name).stallsGroups),
 )
-
-/** The state of one condition, and how long the condition has held. */
-export interface ConditionState {
-  readonly condition: ConditionName
-  /** The broker id for a per-broker condition, otherwise empty. */
-  readonly broker: string
-  /** The kind of quorum for `quorum_lost`, otherwise empty. */
-  readonly kind: string
-  /** Whether the condition holds now. undefined: unknown. */
-  readonly holds: boolean | undefined
-  /** The time (`mono` ms) at which the condition last became true. undefined if it was false when last known. */
-  readonly heldSince: number | undefined
-  /**
-   * For a condition on partitions: the time (`mono` ms) at which the longest-affected partition entered it. For other
-   * conditions this equals `heldSince`.
-   */
-  readonly since: number | undefined
-  /** The condition has lasted longer than it would in normal operation, so an alert is due. undefined: unknown. */
-  readonly isOverdue: boolean | undefined
-  /**
-   * Set while maintenance causes the condition. It is the last time (`mono` ms) at which the stopped server was in
-   * maintenance.
-   */
-  readonly plannedAt?: number | undefined
-  /** For an outage of partitions that is or was overdue: the number of topics that ACLs hid before. */
-  readonly hiddenBefore?: number | undefined
-  /** For `writes_stalled`: the recent periods in which the condition held, including the current one. */
-  readonly periods?: readonly Period[]
-}
-
-/** Both times are `mono` ms. */
-interface Period {
-  readonly from: number
-  readonly to: number
-}
 
 /**
  * Updates the duration of each condition. The exporter tracks durations itself, because Prometheus scrapes too rarely

@@ -1,14 +1,10 @@
 /** The faults of brokers that run, but to which the exporter cannot open a connection. */
 import { isOutOfValidity, isRejection, type Failure } from '../../../model/helpers/result.ts'
 import { unseenFailureOf } from '../../subjects/brokers/brokers.ts'
-import type { Broker } from '../../subjects/brokers/standing.ts'
+import { connectionFailureOf, type Broker } from '../../subjects/brokers/standing.ts'
 import type { Situation } from '../../situation.ts'
-import type { Measured, Reading, Severity } from './fault.ts'
-
-/** Why the exporter cannot open a connection to a broker that is not down. */
-export function connectionFailureOf(broker: Broker | undefined): Failure | undefined {
-  return broker?.state === 'unknown' ? broker.unseen : broker?.newConnectionFailure
-}
+import type { Measured, Reading } from './fault.ts'
+import type { Severity } from '../../records/faults.ts'
 
 /**
  * Whether the failure would meet any client. Credentials, name lookup and routes are the exporter's own, and Kafka closes

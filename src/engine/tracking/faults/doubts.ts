@@ -4,8 +4,9 @@
  */
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
 import { quorumProofs } from '../../questions/quorum/proof.ts'
-import type { Watched } from './fault.ts'
-import { isClusterSeen, type UnprovenQuorum } from './unknowns.ts'
+import { isClusterSeen } from '../../questions/freshness.ts'
+import type { UnprovenQuorum } from './unknowns.ts'
+import type { Watched } from '../../situation.ts'
 
 /**
  * Why a quorum is not proven at the end of a check.

@@ -1,29 +1,16 @@
 /** What a row of the table of faults (kinds.ts) consists of, and what its detector returns. */
-import type { SourceStatus } from '../../../model/source-status.ts'
 import type { Stop } from '../../../model/records/turns.ts'
 import type { View } from '../../../model/view.ts'
 import type { Judgement } from '../../judgement.ts'
 import type { PartitionHealth } from '../../subjects/partitions/health.ts'
 import type { Adding } from '../../subjects/partitions/reassignments.ts'
 import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
-import type { Situation } from '../../situation.ts'
-import type { FailoverHistory } from '../failovers/failovers.ts'
+import type { Situation, Watched } from '../../situation.ts'
 import type { PremiseName } from '../../questions/what-if/objections.ts'
-
-/** Worst first. `unknown` means that the exporter cannot determine the state. A `note` is information, and never alerts. */
-export const severities = ['critical', 'unknown', 'warning', 'note'] as const
-
-export type Severity = (typeof severities)[number]
+import type { Severity } from '../../records/faults.ts'
 
 /** What distinguishes the faults of one kind. These are the labels of their alerts and series. */
 export type Subject = Readonly<Record<string, string>>
-
-/** The situation, with what is known about the exporter itself and about past failures. */
-export interface Watched extends Situation {
-  readonly sources: ReadonlyMap<string, SourceStatus>
-  readonly bootstrapServers: readonly string[]
-  readonly failovers: Pick<FailoverHistory, 'runs' | 'records'>
-}
 
 /** One fault, as a detector reports it. */
 export interface Detection<Detail = undefined> {

@@ -4,9 +4,10 @@
  */
 import type { Stop } from '../../../model/records/turns.ts'
 import { serversInMaintenance } from '../turn-phases.ts'
-import type { Situation } from '../../situation.ts'
-import type { Context, Detection, Row, Severity, Subject, TimedRow, Watched } from './fault.ts'
+import type { Situation, Watched } from '../../situation.ts'
+import type { Context, Detection, Row, Subject, TimedRow } from './fault.ts'
 import { allKinds, faultKinds, type FaultKind, type FaultKinds, type KindWith } from './kinds.ts'
+import type { Severity } from '../../records/faults.ts'
 
 type DetailOf<Kind extends FaultKind> = FaultKinds[Kind] extends {
   readonly detect: (...input: never) => readonly Detection<infer Detail>[]

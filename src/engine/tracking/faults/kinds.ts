@@ -15,9 +15,11 @@ import * as connections from './connections.ts'
 import * as consumers from './consumers.ts'
 import * as breaches from './group-breaches.ts'
 import * as hazards from './group-hazards.ts'
-import type { AlertRule, Ending, Firing, IfUnknown, Row, Subject, Watched } from './fault.ts'
+import type { AlertRule, Ending, Firing, IfUnknown, Row, Subject } from './fault.ts'
 import * as lostRecords from './lost-records.ts'
 import { noAccess } from './no-access.ts'
+import type { Watched } from '../../situation.ts'
+import type { ConditionName } from '../../records/faults.ts'
 import * as metadata from './metadata.ts'
 import * as outages from './outages.ts'
 import * as readings from './readings.ts'
@@ -920,12 +922,13 @@ export type FaultKind = keyof FaultKinds
 /** The kinds whose row has the given columns. */
 export type KindWith<Columns> = { [Kind in FaultKind]: FaultKinds[Kind] extends Columns ? Kind : never }[FaultKind]
 
-/** The timed kinds. Their names are label values and are in the state file, so they never change. */
-export type ConditionName = KindWith<{ readonly waitSeconds: number }>
-
 export const allKinds = Object.keys(faultKinds) as readonly FaultKind[]
 
-export const conditionNames = allKinds.filter((kind): kind is ConditionName => 'read' in faultKinds[kind])
+type TimedKind = KindWith<{ readonly waitSeconds: number }>
+
+export const conditionNames: readonly ConditionName[] = allKinds.filter(
+  (kind): kind is TimedKind => 'read' in faultKinds[kind],
+)
 
 export function runbookOf(kind: FaultKind): string | undefined {
   const { runbook, alert }: Row = faultKinds[kind]

@@ -7,14 +7,15 @@
  */
 import { listHas, listLength, listOf } from '../../../model/helpers/int-lists.ts'
 import type { Stop } from '../../../model/records/turns.ts'
-import { groupStallCauses, isSameCondition, type ConditionState } from './conditions.ts'
-import { faultKinds, type ConditionName } from './kinds.ts'
+import { groupStallCauses, isSameCondition } from './conditions.ts'
+import { faultKinds } from './kinds.ts'
 import { oldest } from './readings.ts'
 import { isEmpty, stoppedSmallQuorums } from './redundancy.ts'
 import { health as states } from '../../subjects/partitions/health.ts'
 import { neededInSync } from '../../subjects/partitions/min-isr.ts'
 import { countMissing } from '../../subjects/partitions/reassignments.ts'
 import type { Situation } from '../../situation.ts'
+import type { ConditionName, ConditionState } from '../../records/faults.ts'
 
 type Facts = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
 

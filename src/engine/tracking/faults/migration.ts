@@ -3,7 +3,13 @@ import type { Detection, Subject } from './fault.ts'
 import type { Situation } from '../../situation.ts'
 import { noMigration } from '../../subjects/migration/memory.ts'
 import { migrationOf } from '../../questions/migration/phase.ts'
-import { hasLeftover, migrationProblems, problemsOfMigration, type MigrationProblem, type Row } from '../../questions/migration/problems.ts'
+import {
+  hasLeftover,
+  migrationProblems,
+  problemsOfMigration,
+  type MigrationProblem,
+  type Row,
+} from '../../questions/migration/problems.ts'
 import { compareSettings } from '../../questions/migration/settings.ts'
 
 export const withImpact =

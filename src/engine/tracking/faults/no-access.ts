@@ -2,9 +2,9 @@
 import { lacksCredentials } from '../../../model/facts/liveness.ts'
 import { tlsMessages, type Failure, type FailureReason } from '../../../model/helpers/result.ts'
 import { isThrottled } from '../../../model/facts/throttling.ts'
-import { isClosedInHandshake } from '../../situation.ts'
+import { isClosedInHandshake, type Watched } from '../../situation.ts'
 import { rejectedCertificates } from '../../questions/servers/certificates.ts'
-import type { Detection, Watched } from './fault.ts'
+import type { Detection } from './fault.ts'
 import { unreachableBrokers } from './outages.ts'
 
 /** `pattern` matches the message of the TLS library or of the broker. */

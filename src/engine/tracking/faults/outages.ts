@@ -3,11 +3,13 @@ import { listHas } from '../../../model/helpers/int-lists.ts'
 import { differingControllers } from '../../subjects/disagreements.ts'
 import { health as states, writeStates, type PartitionHealth } from '../../subjects/partitions/health.ts'
 import { awaitedAt } from '../../subjects/partitions/partitions.ts'
-import { canaryFailures, leadersOf, unexplainedStalls } from '../../questions/partitions/stalled-writes.ts'
+import { unexplainedStalls } from '../../subjects/partitions/unexplained-stalls.ts'
+import { canaryFailures, leadersOf } from '../../questions/partitions/stalled-writes.ts'
 import { lostQuorum } from '../../questions/quorum/proof.ts'
 import { hasLastedAMinute, type Situation } from '../../situation.ts'
 import { storedIsrs, surveyOf } from '../../questions/what-if/start-order.ts'
-import { present, presentIf, presentWith, type Context, type Detection, type Severity } from './fault.ts'
+import { present, presentIf, presentWith, type Context, type Detection } from './fault.ts'
+import type { Severity } from '../../records/faults.ts'
 
 /**
  * The brokers of a total outage. If the exporter started during the outage, only the partition states in ZooKeeper name
@@ -52,7 +54,7 @@ export function waitingRows(_: Situation, { writes }: PartitionHealth): (row: nu
 }
 
 export function stalledRows(situation: Situation): (row: number) => boolean {
-  const rows = unexplainedStalls(situation)
+  const rows = unexplainedStalls(situation.judgement)
   return (row) => rows.has(row)
 }
 
@@ -67,7 +69,7 @@ export function lacksReplicas({ judgement }: Situation): boolean {
 
 /** The leaders of the stalled partitions that no other outage explains. */
 export function stalledLeaders(situation: Situation): readonly number[] {
-  return leadersOf(situation, unexplainedStalls(situation))
+  return leadersOf(situation, unexplainedStalls(situation.judgement))
 }
 
 /** Only if no partition of a client is stalled, as on an idle cluster. */

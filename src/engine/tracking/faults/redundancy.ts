@@ -9,10 +9,11 @@ import {
   seemsAvailable,
   type QuorumKind,
 } from '../../subjects/quorum/quorum.ts'
-import type { Situation } from '../../situation.ts'
-import { present, presentIf, type Context, type Detection, type Watched } from './fault.ts'
-import { minLoopFailures, type FailureRun } from '../failovers/failure-runs.ts'
+import type { Situation, Watched } from '../../situation.ts'
+import { present, presentIf, type Context, type Detection } from './fault.ts'
+import { minLoopFailures } from '../failovers/failure-runs.ts'
 import { isQuorumNeeded } from '../../questions/migration/phase.ts'
+import type { FailureRun } from '../../records/failovers.ts'
 
 type Facts = Pick<Situation, 'view' | 'history' | 'judgement'>
 type OfQuorum = Detection<QuorumKind>

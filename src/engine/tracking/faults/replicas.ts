@@ -1,10 +1,12 @@
 /** The faults that cost replicas without an outage: broken replication, throttles, catch-up and log directories. */
 import { rolesOf } from '../../questions/brokers/degraded-roles.ts'
 import { hasCurrentReport, type DiskProblem } from '../../subjects/brokers/disks.ts'
+import { downReasonOf, isPortClosed } from '../../subjects/brokers/brokers.ts'
 import { unnamedOfflineDirs } from '../../questions/brokers/log-dirs.ts'
 import { health as states } from '../../subjects/partitions/health.ts'
-import { downReasonOf, isPortClosed, type Situation } from '../../situation.ts'
-import { present, presentIf, type Context, type Detection, type Severity, type Subject } from './fault.ts'
+import type { Situation } from '../../situation.ts'
+import { present, presentIf, type Context, type Detection, type Subject } from './fault.ts'
+import type { Severity } from '../../records/faults.ts'
 
 /** A broker whose request threads are all blocked no longer responds to probes, but is degraded rather than down. */
 export function isDegradedAndRunning({ judgement }: Situation, id: number): boolean {

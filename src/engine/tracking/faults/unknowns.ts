@@ -4,7 +4,6 @@
  */
 import { listLength } from '../../../model/helpers/int-lists.ts'
 import { isLockedOut, rejectingTheExporter } from '../../questions/servers/certificates.ts'
-import { lacksCredentials } from '../../../model/facts/liveness.ts'
 import type { OverLimit } from '../../../model/source-status.ts'
 import type { Partitions } from '../../../model/facts/topology.ts'
 import { unseenFailureOf } from '../../subjects/brokers/brokers.ts'
@@ -15,19 +14,15 @@ import { countMissing } from '../../subjects/partitions/reassignments.ts'
 import { areLogEndsWithheld } from '../../questions/partitions/stalled-writes.ts'
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
 import { quorumProofs, type QuorumProof } from '../../questions/quorum/proof.ts'
-import type { Situation } from '../../situation.ts'
-import { present, presentIf, presentWith, type Detection, type Watched } from './fault.ts'
+import { isClusterSeen } from '../../questions/freshness.ts'
+import type { Situation, Watched } from '../../situation.ts'
+import { present, presentIf, presentWith, type Detection } from './fault.ts'
 
 const justStartedMs = 15_000
 
 /** Whether the exporter started, or received its first metadata, so recently that some sources have not reported yet. */
 function isFirstReading({ at, history }: Situation): boolean {
   return at.mono - (history.topologyAt?.first ?? history.startedAt) < justStartedMs
-}
-
-/** Whether brokers respond, and the exporter can log in to them. */
-export function isClusterSeen({ judgement, history }: Situation): boolean {
-  return judgement.reachable === true && !lacksCredentials(history.liveness)
 }
 
 /** Why it is not known whether every partition is served. undefined: it is known, or another fault says why not. */

@@ -10,7 +10,6 @@ import { lacksCredentials } from '../../../model/facts/liveness.ts'
 import { sources } from '../../../model/sources.ts'
 import { truncate } from '../../../model/text/text.ts'
 import { mapRows, topicsByName, type Layout } from '../../../model/facts/topology.ts'
-import { isMetadataCurrent } from '../failovers/recovery-proofs.ts'
 import { leavesWithinMs } from '../failovers/server-loss.ts'
 import { silentSinceOf } from '../failovers/servers.ts'
 import type { StalledGroup } from '../../subjects/groups/stalled-groups.ts'
@@ -19,6 +18,7 @@ import type { Situation } from '../../situation.ts'
 import { book, emptyAccount, partitionMsOf, type Account, type Periods } from './account.ts'
 import { maxIsrDelayMs, nextLateIsr, type LateIsr } from './late-isr.ts'
 import { nextUnwritten, nothingUnwritten, type Unwritten } from './unwritten-records.ts'
+import { isMetadataCurrent } from '../../history.ts'
 
 /** Times are ms on the ledger's clock. */
 export interface Ledger {

@@ -2,8 +2,9 @@ import { describe, expect, it } from 'vitest'
 import { nextSteps } from '../../../../src/answers/advice/next-steps.ts'
 import { adviceOf } from '../../../../src/answers/advice/step-text.ts'
 import type { Configs } from '../../../../src/model/facts/configs.ts'
-import { judgeDegradation, nextDegradationHistory } from '../../../../src/engine/subjects/brokers/degraded.ts'
+import { nextDegradationHistory } from '../../../../src/engine/subjects/brokers/degraded.ts'
 import type { CanaryVerdict } from '../../../../src/engine/subjects/canary/canary.ts'
+import { degradationOf } from '../../../../src/engine/judgement.ts'
 import { configs, down, topology } from '../../../../testbed/scenes/facts.ts'
 import { ReplicatingCluster, type ReplicaRule } from '../../../support/replicating-cluster.ts'
 
@@ -257,7 +258,7 @@ describe("the canary's evidence", () => {
       const { brokers, partitions } = history
       const inputs = { view, now, brokers, partitions, partitionsBefore: partitions, rowsBefore: undefined, canary }
       degradation = nextDegradationHistory(degradation, { ...inputs, arrived: 'canary', failsOver: true })
-      return judgeDegradation(view, { ...history, degradation }, { stalls: undefined, canary }, now)
+      return degradationOf(view, { ...history, degradation }, canary, now)
     }
     // The writes have failed for long, but the wait begins when the leader is first found not to write.
     const hanging: CanaryVerdict = { ...calm, failing: new Map([[3, { ...failure, cause: 'leader_not_writing' }]]) }
@@ -286,7 +287,7 @@ describe("the canary's evidence", () => {
     ['a slow broker that stops replicating', { slow: new Map([[3, 1]]) }, '3<1 3<2', { 3: 'not_replicating' }],
   ])('%s', (_, canary, blocked, named) => {
     const { view, history, at } = new ReplicatingCluster().block(blocked).run(8).store.state
-    const found = judgeDegradation(view, history, { stalls: undefined, canary: { ...calm, ...canary } }, at)
+    const found = degradationOf(view, history, { ...calm, ...canary }, at)
     expect(Object.fromEntries([...(found?.brokers ?? [])].map(([id, { reason }]) => [id, reason]))).toEqual(named)
   })
 })

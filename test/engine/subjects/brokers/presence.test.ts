@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { presenceOf } from '../../../../src/engine/subjects/brokers/presence.ts'
-import { sessionStateOf } from '../../../../src/engine/subjects/brokers/session-state.ts'
+import { presenceOf, sessionStateOf } from '../../../../src/engine/questions/brokers/presence.ts'
 import {
   described,
   ensemble,

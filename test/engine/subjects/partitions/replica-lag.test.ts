@@ -1,10 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import {
-  lagTrend,
-  replicaLags,
-  type LagTrend,
-  type ReplicaLag,
-} from '../../../../src/engine/subjects/partitions/replica-lag.ts'
+import { lagTrend, type LagTrend, type ReplicaLag } from '../../../../src/engine/subjects/partitions/replica-lag.ts'
+import { replicaLags } from '../../../../src/engine/questions/partitions/followers.ts'
 import { replicaEnds, topology, type PartitionSpec } from '../../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
 

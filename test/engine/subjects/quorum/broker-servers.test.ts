@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { QuorumDescription } from '../../../../src/model/facts/kraft.ts'
 import type { Ensemble } from '../../../../src/model/facts/zookeeper.ts'
-import { cutOffBrokers } from '../../../../src/engine/subjects/quorum/broker-servers.ts'
+import { cutOffBrokers } from '../../../../src/engine/questions/what-if/cut-off-brokers.ts'
 import {
   dead,
   described,

@@ -8,7 +8,7 @@ import {
 } from '../../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import type { State } from '../../../../src/engine/store.ts'
 import type { CanaryVerdict } from '../../../../src/engine/subjects/canary/canary.ts'
-import type { ConditionName, ConditionState } from '../../../../src/engine/tracking/faults/conditions.ts'
+import type { ConditionName, ConditionState } from '../../../../src/engine/records/faults.ts'
 import { liveness, topology, up } from '../../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
 

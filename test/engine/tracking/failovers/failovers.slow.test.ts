@@ -1,11 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { labelText } from '../../../../src/outputs/metrics/family.ts'
-import type { Failover } from '../../../../src/engine/tracking/failovers/failovers.ts'
-import {
-  withCauseOfProcess,
-  type LossCause,
-  type LostMember,
-} from '../../../../src/engine/tracking/failovers/server-loss.ts'
+import { withCauseOfProcess } from '../../../../src/engine/tracking/failovers/server-loss.ts'
+import type { LossCause, LostMember, Failover } from '../../../../src/engine/records/failovers.ts'
 import { dead, ensemble, follows, leads } from '../../../../testbed/scenes/coordinators.ts'
 import { down, liveness, topology, up, type PartitionSpec } from '../../../../testbed/scenes/facts.ts'
 import { scenes } from '../../../../testbed/scenes/scenes.ts'

@@ -2,13 +2,10 @@
 import { describe, expect, it } from 'vitest'
 import type { Degradation } from '../../../../src/engine/subjects/brokers/degraded.ts'
 import type { CanaryCause } from '../../../../src/engine/subjects/canary/canary.ts'
-import {
-  nextConditions,
-  type ConditionName,
-  type ConditionState,
-} from '../../../../src/engine/tracking/faults/conditions.ts'
+import { nextConditions } from '../../../../src/engine/tracking/faults/conditions.ts'
 import type { Judgement } from '../../../../src/engine/judgement.ts'
 import { withMaintenance } from '../../../../src/engine/tracking/faults/maintenance.ts'
+import type { ConditionName, ConditionState } from '../../../../src/engine/records/faults.ts'
 import { down, liveness, offsets, topology, up, type PartitionSpec } from '../../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
 

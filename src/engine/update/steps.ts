@@ -1,0 +1,361 @@
+/**
+ * The steps of an update, in the order in which apply-fact.ts runs them. Each passes its subjects what they read: the
+ * previous history (`before`), or the result of an earlier step.
+ */
+import { lacksCredentials, type KnownBrokers } from '../../model/facts/liveness.ts'
+import { misroutedBrokers } from '../../model/facts/misrouting.ts'
+import { exemptCanary } from '../../model/facts/canary-topic.ts'
+import { hasCopiesAt } from '../../model/facts/service.ts'
+import type { Groups } from '../../model/facts/groups.ts'
+import type { View } from '../../model/view.ts'
+import type { History } from '../history.ts'
+import { topologyRequestedAt, type Update } from './begin.ts'
+import {
+  nextKnownBrokers,
+  withoutScaledIn,
+  withFailed,
+  judgeBrokers,
+  statesChanged,
+  runsUnseen,
+  livenessChanged,
+  knownBrokersChanged,
+} from '../subjects/brokers/brokers.ts'
+import { judgeUnseen, provenAlive } from '../subjects/brokers/unseen.ts'
+import { nextRacks } from '../subjects/brokers/racks.ts'
+import { nextAddressProblems, settledMisrouted } from '../subjects/brokers/addresses.ts'
+import { nextDegradationHistory, type DegradationHistory } from '../subjects/brokers/degraded.ts'
+import { mayDescribeCluster } from '../subjects/brokers/access.ts'
+import { nextRegistrations, type RegistrationHistory } from '../subjects/brokers/registrations.ts'
+import {
+  nextCoordination,
+  noCoordination,
+  nextQuorums,
+  quorumsChanged,
+  type Coordination,
+  type Quorums,
+} from '../subjects/quorum/metadata-mode.ts'
+import { nextOverdueElections } from '../subjects/quorum/overdue-elections.ts'
+import { judgeController, controllerOf } from '../subjects/quorum/controller.ts'
+import { nextDepartures, eligibleReplicas, noneEligible, type Departures } from '../subjects/partitions/elr.ts'
+import { nextStallHistory } from '../subjects/partitions/stalls.ts'
+import { nextSilentFollowers, fetchingFollowers } from '../subjects/partitions/silent-followers.ts'
+import type { WriteEvidence, PartitionHealth } from '../subjects/partitions/health.ts'
+import { nextPartitionVerdicts, type PartitionVerdicts } from '../subjects/partitions/partitions.ts'
+import { countMovements, type Movements } from '../subjects/partitions/leader-changes.ts'
+import { judgeCanary, leadersNotWriting, type CanaryVerdict } from '../subjects/canary/canary.ts'
+import { nextCanaryHistory } from '../subjects/canary/history.ts'
+import { withUncleanElections } from '../subjects/data-loss/data-loss.ts'
+import { nextEpochHistory } from '../subjects/data-loss/epoch-history.ts'
+import { countDisagreements, nextDisagreements, nextZnodeDisagreements } from '../subjects/disagreements.ts'
+import { derive } from '../subjects/memo.ts'
+import { nextGroupUses, corrected } from '../subjects/groups/history.ts'
+import { judgeCoordinators, type CoordinatorFacts } from '../subjects/groups/coordinators.ts'
+import { judgeStalledGroups, type StalledGroup } from '../subjects/groups/stalled-groups.ts'
+
+interface BrokerUpdate extends Pick<
+  History,
+  'liveness' | 'brokers' | 'brokerStates' | 'unseen' | 'racks' | 'addresses'
+> {
+  readonly knownBrokersBefore: KnownBrokers
+  readonly knownBrokers: KnownBrokers
+  readonly haveStatesChanged: boolean
+}
+
+/** Decides which brokers are expected, and which of them respond. */
+export function updateBrokers(update: Update, retentionMs: number): BrokerUpdate {
+  const { arrived, now, before, view, topology, compared } = update
+  const liveness = arrived === 'liveness' ? view.liveness?.value : before.liveness
+  const knownBrokersBefore: KnownBrokers = update.isOtherCluster ? new Map() : view.knownBrokers
+  let knownBrokers = compared
+    ? nextKnownBrokers(knownBrokersBefore, compared.topology, now.mono, retentionMs, view.canaryTopic, view.service)
+    : view.knownBrokers
+  if (view.service.isStateless) knownBrokers = withoutScaledIn(knownBrokers, liveness)
+  else if (compared && view.service.replication === 'shared')
+    knownBrokers = withFailed(knownBrokers, knownBrokersBefore, before, now.mono)
+  const probed = judgeBrokers(knownBrokers, liveness, before.brokers, now.mono)
+  const { brokers, unseen } = judgeUnseen({ view, knownBrokers, liveness, probed, before, now })
+  const haveStatesChanged = statesChanged(before.brokers, brokers)
+  const affectsAddresses = arrived === 'liveness' || arrived === 'topology'
+  return {
+    liveness,
+    knownBrokersBefore,
+    knownBrokers,
+    brokers,
+    unseen,
+    haveStatesChanged,
+    brokerStates: haveStatesChanged ? brokers : before.brokerStates,
+    racks: topology === undefined ? before.racks : nextRacks(before.racks, topology.brokers, knownBrokers),
+    addresses: affectsAddresses
+      ? nextAddressProblems(before.addresses, knownBrokers, liveness, now.mono)
+      : before.addresses,
+  }
+}
+
+interface QuorumUpdate extends Pick<History, 'quorums' | 'elections' | 'controller' | 'failsOver'> {
+  readonly coordination: Coordination
+}
+
+/** Decides which quorum Kafka needs, whether that quorum is available, and whether the controller elects leaders. */
+export function updateQuorums(
+  update: Update,
+  { knownBrokers, liveness, brokers, brokerStates }: BrokerUpdate,
+): QuorumUpdate {
+  const { arrived, now, before, view, topology } = update
+  const coordination = view.service.hasQuorum
+    ? nextCoordination(before, view.hasKraftTakenOver, liveness)
+    : noCoordination
+  const { coordinator, needsBothQuorums } = coordination
+  const quorums = nextQuorums(before.quorums, view, arrived, { ...coordination, liveness }, now.mono)
+  const elections = nextOverdueElections(
+    before.elections,
+    {
+      coordinator,
+      view,
+      partitions: topology?.partitions,
+      partitionsAt: topologyRequestedAt(update),
+      brokers: brokerStates,
+    },
+    now.mono,
+  )
+  const isStuck = elections.stalled !== undefined || (needsBothQuorums && quorums.lost.has('zookeeper'))
+  const reported =
+    coordinator === 'kraft' ? undefined : judgeController(knownBrokers, liveness, brokers, topology?.controllerId)
+  const candidate =
+    lacksCredentials(liveness) || !view.service.hasController
+      ? undefined
+      : controllerOf(coordinator, reported, quorums, view, liveness, now.mono)
+  const controller = candidate && { ...candidate, up: isStuck ? false : candidate.up }
+  // While the controller's state is unknown, assume that failover works unless elections are known to be stuck.
+  return { coordination, quorums, elections, controller, failsOver: controller?.up ?? !isStuck }
+}
+
+export function updateDepartures({ arrived, before, view }: Update, { brokerStates }: BrokerUpdate): Departures {
+  const observed = arrived === 'topology' ? view.topology : undefined
+  return nextDepartures(before.departures, {
+    listed: observed && { ids: observed.value.brokers.map(({ id }) => id), at: observed.at.mono },
+    brokers: brokerStates,
+    responseTimes: before.sessions.responseTimes,
+    configs: view.configs?.value,
+    elr: view.elr?.value,
+  })
+}
+
+interface WriteUpdate extends Pick<History, 'stalls' | 'silentFollowers' | 'canary'> {
+  readonly canaryVerdict: CanaryVerdict | undefined
+}
+
+/**
+ * Finds the writes that fail although their leader responds, from the leaders' offsets and from the canary, and those
+ * that succeed although a follower does not respond. The partitions' verdicts depend on these results, so this step
+ * reads the previous ones.
+ */
+export function updateWrites(
+  { arrived, now, before, view, topology, rowsBefore }: Update,
+  { brokerStates: brokers, haveStatesChanged }: BrokerUpdate,
+): WriteUpdate {
+  const partitions = topology?.partitions
+  const minIsr = before.partitions?.minIsr
+  const inputs = { view, arrived, now, partitions, minIsr, rowsBefore, brokers, haveStatesChanged }
+  const stalls = nextStallHistory(before.stalls, inputs)
+  const canary = nextCanaryHistory(before.canary, { view, arrived, now, cluster: before })
+  const silentFollowers = nextSilentFollowers(before.silentFollowers, {
+    last: { topology: before.topology, stalls: before.stalls.stalls },
+    current: { topology, stalls: stalls.stalls },
+    rowsBefore,
+    brokers,
+    isKraft: before.mode === 'kraft',
+    failsOver: before.failsOver,
+    now: now.mono,
+  })
+  return { stalls, silentFollowers, canary, canaryVerdict: judgeCanary(canary, view, before, now) }
+}
+
+function writeEvidenceOf(
+  { view, now }: Update,
+  { brokers, unseen, knownBrokers, liveness, addresses }: BrokerUpdate,
+  { stalls, silentFollowers, canaryVerdict }: WriteUpdate,
+): Omit<WriteEvidence, 'raisedTopics'> {
+  const aliveButDown = provenAlive(unseen).filter((id) => brokers.get(id)?.state === 'down')
+  return {
+    stalls: stalls.stalls,
+    refused: stalls.refused,
+    notWriting: leadersNotWriting(canaryVerdict, view),
+    unseen: new Set([...brokers.keys()].filter((id) => runsUnseen(brokers.get(id)))),
+    fetching: new Set([...fetchingFollowers(silentFollowers), ...aliveButDown]),
+    misrouted: settledMisrouted(misroutedBrokers(knownBrokers, liveness, view.service), addresses, now.mono),
+  }
+}
+
+export function updatePartitions(
+  update: Update,
+  brokerUpdate: BrokerUpdate,
+  departures: Departures,
+  writeUpdate: WriteUpdate,
+): PartitionVerdicts | undefined {
+  const { now, before, view, topology, rowsBefore } = update
+  if (topology === undefined) return undefined
+  const inputs = {
+    partitions: topology.partitions,
+    rowsBefore,
+    topologyAt: topologyRequestedAt(update),
+    brokers: brokerUpdate.brokerStates,
+    configs: view.configs,
+    reassignments: view.reassignments,
+    elr: departures.returning.value,
+    service: view.service,
+    canary: exemptCanary(topology, view.canaryTopic),
+    writeEvidence: writeEvidenceOf(update, brokerUpdate, writeUpdate),
+  }
+  return nextPartitionVerdicts(before.partitions, inputs, now)
+}
+
+/** Counts leader and ISR changes since the previous topology, and lists the partitions that had an unclean election. */
+export function updateMovements(
+  { now, before, view, topology, rowsBefore }: Update,
+  { brokerStates }: BrokerUpdate,
+): { readonly movements: Movements; readonly uncleanRows: readonly number[] } {
+  const uncleanRows: number[] = []
+  if (!topology || !rowsBefore || !before.partitions || !before.topologyAt || view.service.isStateless) {
+    return { movements: before.movements, uncleanRows }
+  }
+  const eligible =
+    before.mode === 'kraft'
+      ? eligibleReplicas(before.partitions, view.elr ? before.eligible : new Map(), now.mono)
+      : () => noneEligible
+  const change = {
+    memory: before.partitions.memory,
+    now: topology.partitions,
+    rows: rowsBefore,
+    eligible,
+    isUp: (broker: number) =>
+      brokerStates.get(broker)?.state === 'up' && topology.brokers.some(({ id }) => id === broker),
+    // Measure from when the previous topology was requested, because its data may date from that moment.
+    ageMs: now.mono - before.topologyAt.last,
+    atMs: now.mono,
+    hasIsr: (row: number) => hasCopiesAt(view.service, topology.partitions.layout, row),
+  }
+  return { movements: countMovements(before.movements, change, (row) => uncleanRows.push(row)), uncleanRows }
+}
+
+/** Records unclean elections, and checks whether the leaders still have all committed records. */
+export function updateDataLoss(
+  { arrived, now, before, view, topology, topologyAt, knownLosses }: Update,
+  { brokers, haveStatesChanged }: BrokerUpdate,
+  uncleanRows: readonly number[],
+): Pick<History, 'epochHistory' | 'dataLoss'> {
+  const { epochHistory } = before
+  if (topology === undefined) return { epochHistory, dataLoss: knownLosses }
+  // Such a service has no leader epochs whose ends could be compared.
+  if (view.service.isStateless || view.service.replication === 'hidden')
+    return { epochHistory: undefined, dataLoss: knownLosses }
+  const dataLoss = withUncleanElections(knownLosses, topology.partitions, uncleanRows, now.wall)
+  // Send no queries while the topology comes from the state file, because its leaders may be outdated.
+  if (topologyAt === undefined) return { epochHistory, dataLoss }
+  const haveBrokersChanged = haveStatesChanged || topology.brokers !== before.topology?.brokers
+  const inputs = { arrived, view, topology, topologyAt: topologyAt.last, brokers, haveBrokersChanged, now }
+  return nextEpochHistory({ epochHistory, dataLoss }, inputs)
+}
+
+export function updateDisagreements(
+  { arrived, now, before, view, topology }: Update,
+  { knownBrokers, liveness }: BrokerUpdate,
+  { coordination, quorums, controller: activeController }: QuorumUpdate,
+  partitions: PartitionVerdicts | undefined,
+): Pick<History, 'disagreements' | 'znodeDisagreements'> {
+  // In KRaft mode brokers report any live broker as the controller, so there is nothing to compare.
+  const controller = coordination.coordinator === 'kraft' ? undefined : activeController
+  const replication = partitions?.replication.value
+  const counted = countDisagreements(arrived, { topology, replication, knownBrokers, liveness, controller, quorums })
+  return {
+    disagreements: nextDisagreements(before.disagreements, counted, now.mono),
+    znodeDisagreements: nextZnodeDisagreements(before.znodeDisagreements, view, knownBrokers, controller, now.mono),
+  }
+}
+
+export function updateDegradation(
+  { arrived, now, before, view, rowsBefore }: Update,
+  { brokers, knownBrokers }: BrokerUpdate,
+  { failsOver }: QuorumUpdate,
+  { canaryVerdict }: WriteUpdate,
+  partitions: PartitionVerdicts | undefined,
+): DegradationHistory {
+  return nextDegradationHistory(before.degradation, {
+    view,
+    arrived,
+    now,
+    brokers,
+    knownBrokers,
+    partitions,
+    partitionsBefore: before.partitions,
+    rowsBefore,
+    failsOver,
+    canary: canaryVerdict,
+  })
+}
+
+interface GroupUpdate extends Pick<History, 'groupUses' | 'stalledGroups'> {
+  /** The current fact, corrected by what is remembered of each group. */
+  readonly groups: View['groups']
+}
+
+/** Finds the groups that can neither commit nor rebalance, and follows the progress of each group. */
+export function updateGroups(
+  { arrived, before, view }: Update,
+  { brokerStates }: BrokerUpdate,
+  partitions: PartitionVerdicts | undefined,
+): GroupUpdate {
+  const stalledGroups = derive(before.stalledGroups, stalledGroupsOf, {
+    groups: view.groups?.value ?? before.groups,
+    health: partitions?.health.value,
+    seesAll: mayDescribeCluster(view) === true,
+    partitions: view.topology?.value.partitions,
+    loads: view.coordinators?.value,
+    brokers: brokerStates,
+  })
+  const groupUses = nextGroupUses(before.groupUses, view, arrived === 'groups', stalledGroups.value)
+  const groups = arrived === 'groups' ? corrected(view.groups, groupUses) : view.groups
+  return { stalledGroups, groupUses, groups }
+}
+
+interface GroupInputs extends CoordinatorFacts {
+  readonly groups: Groups | undefined
+  readonly health: PartitionHealth | undefined
+  readonly seesAll: boolean
+}
+
+function stalledGroupsOf({ groups, health, seesAll, ...facts }: GroupInputs): readonly StalledGroup[] | undefined {
+  return judgeStalledGroups(groups, health, seesAll, judgeCoordinators(facts))
+}
+
+export function updateRegistrations(
+  { arrived, now, before, view }: Update,
+  { knownBrokers, knownBrokersBefore, brokers }: BrokerUpdate,
+  { coordination: { coordinator }, controller }: QuorumUpdate,
+): RegistrationHistory {
+  const facts = {
+    view: { ...view, knownBrokers },
+    knownBrokersBefore,
+    brokers,
+    coordinator,
+    hasController: controller?.up === true,
+  }
+  return nextRegistrations(before.registrations, arrived, facts, now.mono)
+}
+
+export function updateChangeTimes(
+  { now, before, view, compared }: Update,
+  { knownBrokers, liveness, haveStatesChanged }: BrokerUpdate,
+  quorums: Quorums,
+): History['changedAt'] {
+  const { changedAt } = before
+  // A stateless service may list other brokers in every response.
+  const hasMoved =
+    compared?.hasMoved === true &&
+    !(view.service.isStateless && compared.topology.partitions === before.topology?.partitions)
+  return {
+    liveness: haveStatesChanged || livenessChanged(before.liveness, liveness) ? now.mono : changedAt.liveness,
+    topology: hasMoved ? now.mono : changedAt.topology,
+    knownBrokers: knownBrokersChanged(view.knownBrokers, knownBrokers) ? now.mono : changedAt.knownBrokers,
+    quorum: quorumsChanged(before.quorums, quorums) ? now.mono : changedAt.quorum,
+  }
+}
