@@ -220,7 +220,7 @@ const withoutMemoryOf: Readonly<Partial<Record<FactName, (history: History) => P
   disks: () => ({ disks: noDisks }),
   groups: () => ({ groups: undefined, stalledGroups: undefined }),
   logs: () => ({ logs: undefined }),
-  // The alert about lost records runs its course.
+  // Keep `lostAt`, so that the alert about lost records lasts as long as usual.
   canary: ({ canary }) => ({ canary: { ...noCanaryHistory, lostAt: canary.lostAt } }),
 }
 

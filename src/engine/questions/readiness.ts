@@ -4,6 +4,7 @@
  */
 import { advertisersOf, probeResponsesOf } from '../../model/facts/liveness.ts'
 import { factNames, sources as sourceTable, type FactName } from '../../model/sources.ts'
+import type { SourceStatus } from '../../model/source-status.ts'
 import { unseenFailureOf } from '../subjects/brokers/brokers.ts'
 import { metadataFetchOf } from '../subjects/brokers/fetches.ts'
 import { areLogEndsWithheld } from './partitions/stalled-writes.ts'
@@ -64,41 +65,62 @@ export function unreadTopics({ view, sources }: Watched): number {
  */
 export function lateFacts(state: Watched, progress: Omit<Progress, 'level'>): readonly FactName[] {
   const { baseline, mayReadTopicConfigs } = progress
-  const { view, history, judgement, sources, bootstrapServers } = state
+  const { view, history, sources, bootstrapServers } = state
   if (!isClusterSeen(state))
     return bootstrapServers.every((address) => history.liveness?.targets.has(address)) ? [] : ['liveness']
   if (sources.get('topology')?.overLimit !== undefined) return []
   if (baseline === undefined) return [view.topology === undefined ? 'topology' : 'liveness']
   const pending = pendingSources(state, baseline)
-  const running = [...judgement.brokers].flatMap(([id, { state: is }]) => (is === 'up' ? [id] : []))
   return factNames.filter((name) => {
     const status = sources.get(name)
     if (status === undefined || name === 'liveness') return false
     if (status.up === undefined) return true
-    const reasons = status.errors.map(({ reason }) => reason)
-    if (sourceTable[name].readsFrom === 'ZooKeeper') {
-      // An ensemble without a known quorum is a finding of its own. ZooKeeper refuses by closing the connection.
-      if (view.zookeeper !== undefined && judgement.quorums.get('zookeeper')?.available !== true) return false
-      const isSlow =
-        name === 'znodes' && view.znodes === undefined && reasons.some((reason) => slowFailures.has(reason))
-      return pending.includes(name) || isSlow
-    }
-    if (pending.includes(name)) return true
-    if (running.length === 0) return false
-    if (name === 'offsets') {
-      if (isRefusalOpen(state) && (judgement.leaderless ?? 0) === 0) return true
-      if (judgement.stalls === undefined && areOnlyUnseenUnread(state)) return false
-      const hasAskedLeader = view.offsets !== undefined || reasons.length > 0
-      return hasAskedLeader && judgement.stalls === undefined && !areLogEndsWithheld(state)
-    }
-    const hasAskedForConfigs = name === 'configs' && (status.sent.get('DescribeConfigs') ?? 0) > 0
-    if (hasAskedForConfigs && mayReadTopicConfigs && unreadTopics(state) > 0) return true
-    const isComplete =
-      name === 'configs' || name === 'disks'
-        ? running.every((id) => view[name]?.value.brokers.has(id))
-        : view[name] !== undefined
-    return !isComplete && reasons.some((reason) => !refusals.has(reason))
+    if (sourceTable[name].readsFrom === 'ZooKeeper')
+      return isLateFromZookeeper(state, name, status, pending.includes(name))
+    return pending.includes(name) || isLateFromBrokers(state, name, status, mayReadTopicConfigs)
   })
+}
+
+function isLateFromZookeeper(
+  { view, judgement }: Watched,
+  name: FactName,
+  { errors }: SourceStatus,
+  isPending: boolean,
+): boolean {
+  // An ensemble without a known quorum is a finding of its own.
+  if (view.zookeeper !== undefined && judgement.quorums.get('zookeeper')?.available !== true) return false
+  // ZooKeeper refuses by closing the connection, so only a slow failure is worth waiting for.
+  const isSlow = name === 'znodes' && view.znodes === undefined && errors.some(({ reason }) => slowFailures.has(reason))
+  return isPending || isSlow
+}
+
+/** Whether a source that has had its poll may still get more from the running brokers. */
+function isLateFromBrokers(
+  state: Watched,
+  name: FactName,
+  status: SourceStatus,
+  mayReadTopicConfigs: boolean,
+): boolean {
+  const { view, judgement } = state
+  const running = [...judgement.brokers].flatMap(([id, broker]) => (broker.state === 'up' ? [id] : []))
+  if (running.length === 0) return false
+  if (name === 'offsets') return areOffsetsLate(state, status)
+  const hasAskedForConfigs = name === 'configs' && (status.sent.get('DescribeConfigs') ?? 0) > 0
+  if (hasAskedForConfigs && mayReadTopicConfigs && unreadTopics(state) > 0) return true
+  const isComplete =
+    name === 'configs' || name === 'disks'
+      ? running.every((id) => view[name]?.value.brokers.has(id))
+      : view[name] !== undefined
+  return !isComplete && status.errors.some(({ reason }) => !refusals.has(reason))
+}
+
+/** Whether another poll of the offsets could show an offline partition, or decide whether writes stall. */
+function areOffsetsLate(state: Watched, { errors }: SourceStatus): boolean {
+  const { view, judgement } = state
+  if (isRefusalOpen(state) && (judgement.leaderless ?? 0) === 0) return true
+  if (judgement.stalls !== undefined || areOnlyUnseenUnread(state)) return false
+  const hasAskedLeader = view.offsets !== undefined || errors.length > 0
+  return hasAskedLeader && !areLogEndsWithheld(state)
 }
 
 /** Whether a source keeps getting errors or closed connections, and no timeout. Proxies and managed services refuse so. */
@@ -130,22 +152,27 @@ export function areAllTopicsHidden({ view }: Watched): boolean {
 }
 
 export function hasAllFacts(state: Watched, progress: Progress): boolean {
-  const late = lateFacts(state, progress)
-  if (state.judgement.reachable === false) return late.length === 0 && isAccessFailureFinal(state)
-  if (progress.baseline === undefined || late.length > 0 || isQuorumOpen(state) || mayTurnOutAlive(state)) return false
-  if (mayBeBootstrapServer(state, progress.baseline)) return false
-  const { judgement } = state
-  // Whether the other leaders' writes wait for a broker that does not respond.
-  if ([...judgement.brokers.values()].some(unseenFailureOf) && isStallSuspected(state)) return false
-  // More time neither grants ACLs nor makes advertised addresses reachable.
-  if (areAllTopicsHidden(state)) return true
-  if ([...judgement.brokers.values()].some(({ state: is }) => is === 'unknown')) return true
+  if (lateFacts(state, progress).length > 0) return false
+  if (state.judgement.reachable === false) return isAccessFailureFinal(state)
+  if (progress.baseline === undefined || isQuorumOpen(state) || isAnyBrokerOpen(state, progress.baseline)) return false
+  if (isViewLimited(state)) return true
   const level = progress.level()
   if (level === 'critical') return true
   return level !== 'unknown' && !isStallSuspected(state)
 }
 
-/** Ends after the first rejection, because repeated logins with a wrong password can lock the account. */
+/** Whether more time could change the verdict on a broker that does not respond, or show that writes wait for it. */
+function isAnyBrokerOpen(state: Watched, baseline: Baseline): boolean {
+  if (mayTurnOutAlive(state) || mayBeBootstrapServer(state, baseline)) return true
+  return [...state.judgement.brokers.values()].some(unseenFailureOf) && isStallSuspected(state)
+}
+
+/** More time neither grants ACLs nor makes advertised addresses reachable. */
+function isViewLimited(state: Watched): boolean {
+  return areAllTopicsHidden(state) || [...state.judgement.brokers.values()].some((broker) => broker.state === 'unknown')
+}
+
+/** Ends after the first rejection, because repeated authentication with a wrong password can lock the account. */
 function isAccessFailureFinal(state: Watched): boolean {
   // In a total outage, ZooKeeper knows which broker has to start first.
   const isReadingIsrs =
@@ -185,7 +212,7 @@ function isKraftLeaderBehind({ view, judgement }: Watched): boolean {
   return servingVoters < majority || servingVoters + silent.length > configuredVoters
 }
 
-/** Servers that respond without a leader are electing one or have lost the quorum. Only time tells which. */
+/** Servers that respond without a leader are electing one or have lost the quorum. Only time distinguishes the two. */
 function isZookeeperOpen({ view, judgement, sources }: Watched): boolean {
   if (!sources.has('zookeeper') || judgement.quorums.get('zookeeper')?.available !== undefined) return false
   const ensemble = view.zookeeper?.value
@@ -196,12 +223,12 @@ function isZookeeperOpen({ view, judgement, sources }: Watched): boolean {
   })
 }
 
-/** A broker has denied leading a partition. Only a later poll tells a leader transfer from an offline partition. */
+/** A broker has denied leading a partition. Only a later poll distinguishes a leader transfer from an offline partition. */
 function isRefusalOpen({ view }: Watched): boolean {
   return (view.offsets?.value.refusedSince?.size ?? 0) > 0
 }
 
-/** Records were still uncommitted at the end of the latest poll. Only a later poll tells whether that is a stall. */
+/** Records were still uncommitted at the end of the latest poll. Only a later poll shows whether that is a stall. */
 function isStallSuspected({ history }: Watched): boolean {
   return history.stalls.backlogs.length > 0
 }

@@ -283,33 +283,18 @@ function nextCommits(before: Commits | undefined, offsets: Offsets | undefined):
 function withReplicaEnds(
   history: DegradationHistory,
   { view, brokers, failsOver }: DegradationInputs,
-  { partitions, reassignments }: PartitionVerdicts,
+  verdicts: PartitionVerdicts,
   isMember: (id: number) => boolean,
 ): DegradationHistory {
   const { replicas } = view
+  const { partitions } = verdicts
   if (replicas?.value.layout !== partitions.layout) return history
-  const { rowsByFollower, inSyncRows } = history.throttles?.value ?? noThrottles
-  // A forgotten throttle must not hide a faulty broker, so in-sync replicas are excused only during a reassignment.
-  const isReassigning = reassignments.adding.value.size > 0
-  const configs = view.configs?.value
-  const mayBeThrottled = (row: number, follower: number): boolean => {
-    if (reassignments.adding.value.get(row)?.includes(follower) !== true) return false
-    const topic = partitions.layout.topics[partitions.layout.topicOf[row] ?? -1]?.name ?? ''
-    // A reassignment sets its throttle when it starts, so only configs that were read after that can rule it out.
-    const readAt = configs?.deniedTopics.has(topic) === false ? configs.topics.get(topic)?.observedAt : undefined
-    return readAt === undefined || readAt < reassignments.presumed.since
-  }
   const progress = nextReplicaProgress(history.progress, {
     ends: replicas.value,
     at: replicas.at.mono,
     partitions,
     isMember,
-    isExcused: (row, follower, isInSync) =>
-      isInSync
-        ? isReassigning && inSyncRows.get(follower)?.has(row) === true
-        : history.absentAt.has(follower) ||
-          rowsByFollower.get(follower)?.has(row) === true ||
-          mayBeThrottled(row, follower),
+    isExcused: excusedReplicas(history, verdicts, view.configs?.value),
     canChangeIsr: failsOver,
   })
   // A hung disk uses up the request threads, and then the broker stops responding. Silence is no recovery.
@@ -317,12 +302,50 @@ function withReplicaEnds(
     const ends = replicas.value.byBroker.get(id)
     return brokers.get(id)?.state !== 'up' || (ends !== undefined && !hasOffsets(ends))
   }
-  const now = replicas.at.mono
+  const causes = nextCauses(history.causes, progress, isSilent, replicas.at.mono)
+  const unprovenLinks = [
+    ...failingLinks(progress),
+    ...stillUnproven(history.unprovenLinks, progress, partitions, isSilent),
+  ]
+  return { ...history, progress, causes, unprovenLinks }
+}
+
+/** The test for replicas that may make no progress without a fault: they are throttled, or their broker has just started. */
+function excusedReplicas(
+  history: DegradationHistory,
+  { partitions, reassignments }: PartitionVerdicts,
+  configs: Configs | undefined,
+): (row: number, follower: number, isInSync: boolean) => boolean {
+  const { rowsByFollower, inSyncRows } = history.throttles?.value ?? noThrottles
+  // A forgotten throttle must not hide a faulty broker, so in-sync replicas are excused only during a reassignment.
+  const isReassigning = reassignments.adding.value.size > 0
+  const mayBeThrottled = (row: number, follower: number): boolean => {
+    if (reassignments.adding.value.get(row)?.includes(follower) !== true) return false
+    const topic = partitions.layout.topics[partitions.layout.topicOf[row] ?? -1]?.name ?? ''
+    // A reassignment sets its throttle when it starts, so only configs that were read after that can rule it out.
+    const readAt = configs?.deniedTopics.has(topic) === false ? configs.topics.get(topic)?.observedAt : undefined
+    return readAt === undefined || readAt < reassignments.presumed.since
+  }
+  return (row, follower, isInSync) => {
+    if (isInSync) return isReassigning && inSyncRows.get(follower)?.has(row) === true
+    return (
+      history.absentAt.has(follower) || rowsByFollower.get(follower)?.has(row) === true || mayBeThrottled(row, follower)
+    )
+  }
+}
+
+/** A broker remains a cause while it is silent, and while its links recover one by one. */
+function nextCauses(
+  before: DegradationHistory['causes'],
+  progress: ReplicaProgress,
+  isSilent: (id: number) => boolean,
+  now: number,
+): DegradationHistory['causes'] {
   const causes = new Map<number, ConfirmedCause>()
   for (const [id, cause] of commonCauses(failingLinks(progress), workingLinks(progress))) {
     causes.set(id, { ...cause, confirmedAt: now })
   }
-  for (const [id, known] of history.causes) {
+  for (const [id, known] of before) {
     const side = causes.get(id)?.side
     const hasFewerSymptoms = side === undefined || (known.side === 'both' && side !== 'both')
     const isRecovering =
@@ -331,11 +354,7 @@ function withReplicaEnds(
       failingLinks(progress).some(({ follower, leader }) => follower === id || leader === id)
     if (isSilent(id) || isRecovering) causes.set(id, known)
   }
-  const unprovenLinks = [
-    ...failingLinks(progress),
-    ...stillUnproven(history.unprovenLinks, progress, partitions, isSilent),
-  ]
-  return { ...history, progress, causes, unprovenLinks }
+  return causes
 }
 
 /**

@@ -139,7 +139,7 @@ function lastingFailure(
   return isOwnFailure(id, failure, last, view, cluster) ? { ...failure, isOwn: true } : failure
 }
 
-/** What a broker that is down or out of sync costs clients follows from their own partitions. */
+/** Whether the canary's own replicas explain the failure. The impact on clients is then judged from their partitions. */
 function isOwnFailure(
   id: number,
   { cause, followers }: CanaryFailure,

@@ -24,13 +24,13 @@ export interface MigrationMemory {
   readonly kraftEpoch?: number | undefined
   /**
    * - `taken_over`: a KRaft controller is active.
-   * - `finalized`: one without the flag has led. One with the flag may lead again, which changes nothing.
+   * - `finalized`: a controller without the migration flag has led. That stays so if one with the flag leads again.
    * - `rolled_back`: a broker is the controller again, and some brokers still have the flag.
    */
   readonly stage?: (typeof stages)[number] | undefined
   /** When a broker was last seen as the controller, ZooKeeper had topics and the `/migration` of an earlier attempt. */
   readonly hadLeftover?: boolean | undefined
-  /** The number of these topics. It is kept until the KRaft controller has first written its own over them. */
+  /** The number of those topics. It is kept until the KRaft controller's first write, which may delete them. */
   readonly topicsAtRisk?: number | undefined
   /** That write has deleted topics. Clients may create others, so only a return to ZooKeeper's controller ends this. */
   readonly hasLostTopics?: boolean | undefined
@@ -43,7 +43,7 @@ export interface MigrationMemory {
         readonly kraftEpoch: number
         readonly readAt: number
         readonly unchangedMs: number
-        /** The last read that had a lower offset. The controller has written since. */
+        /** The time of the last read that had a lower offset. The controller has written since. */
         readonly advancedAfter?: number
       }
     | undefined
@@ -81,55 +81,86 @@ const modeIn = ({ kraft, migration }: BrokerView): BrokerMode =>
 
 export function nextMigration(before: MigrationMemory, view: View, arrived: FactName, nowMs: number): MigrationMemory {
   if (!['liveness', 'topology', 'quorum', 'znodes'].includes(arrived)) return before
-  const responses = probeResponsesOf(view.liveness?.value)
-  const probed = probedControllers(view)
-  const znode = view.znodes?.value.migration
-  const isAnyReady =
-    probed.some(({ isReady }) => isReady) || [...responses.values()].some(({ migration }) => migration?.isReady)
-  if (before === noMigration && !isAnyReady && !view.hasKraftTakenOver && (znode?.state ?? 'absent') === 'absent')
-    return before
+  const isAnyReady = isAnyServerReady(view)
+  const isZnodeAbsent = (view.znodes?.value.migration?.state ?? 'absent') === 'absent'
+  if (before === noMigration && !isAnyReady && !view.hasKraftTakenOver && isZnodeAbsent) return before
 
   const responding = respondingAddresses(view.knownBrokers, view.liveness?.value)
-  const brokers = new Map(
-    [...before.brokers].filter(([id]) => view.knownBrokers.size === 0 || view.knownBrokers.has(id)),
-  )
-  for (const [id, address] of responding) {
-    const response = responses.get(address)
-    if (response !== undefined) brokers.set(id, modeIn(response))
-  }
-  const controllers = new Map(
-    [...before.controllers].filter(([known]) => probed.length === 0 || probed.some(({ address }) => address === known)),
-  )
-  for (const { address, isReady } of probed) if (isReady !== undefined) controllers.set(address, isReady)
+  const brokers = nextBrokerModes(before.brokers, view, responding)
+  const signature = signatureOf(view, brokers, responding)
   const written = arrived === 'znodes' ? nextWritten(before.written, view, nowMs) : before.written
   const hasAdvanced = written?.advancedAfter !== undefined && written.offset !== before.written?.offset
-  const signature = JSON.stringify([
-    view.hasKraftTakenOver,
-    znode?.state,
-    [...brokers],
-    [...responding.keys()],
-    probed.map(({ isReady }) => isReady),
-  ])
   return {
     brokers,
-    controllers,
+    controllers: nextControllerFlags(before.controllers, probedControllers(view)),
     signature,
     changedAt: signature === before.signature ? before.changedAt : nowMs,
     seenAt: isAnyReady || hasAdvanced ? nowMs : before.seenAt,
     written,
-    hadLeftover: view.hasKraftTakenOver
-      ? before.hadLeftover
-      : (written?.offset ?? -1) >= 0 && (view.znodes?.value.topics?.size ?? 0) > 0,
+    hadLeftover: view.hasKraftTakenOver ? before.hadLeftover : hasLeftover(view, written),
     isEnabling: !view.hasKraftTakenOver && nextEnabling(before, brokers),
     ...nextTopicLoss(before, view, hasAdvanced),
-    ...nextOutcome(before, view, brokers),
+    ...(isKraftActive(view, brokers) ? outcomeUnderKraft(before, view) : outcomeUnderZookeeper(before, view, brokers)),
   }
 }
 
+/** Whether a controller or a broker has the migration enabled. */
+function isAnyServerReady(view: View): boolean {
+  if (probedControllers(view).some(({ isReady }) => isReady)) return true
+  return [...probeResponsesOf(view.liveness?.value).values()].some(({ migration }) => migration?.isReady)
+}
+
+/** A broker that does not respond keeps its last mode for as long as it is expected. */
+function nextBrokerModes(
+  before: MigrationMemory['brokers'],
+  { knownBrokers, liveness }: View,
+  responding: ReadonlyMap<number, string>,
+): MigrationMemory['brokers'] {
+  const responses = probeResponsesOf(liveness?.value)
+  const brokers = new Map([...before].filter(([id]) => knownBrokers.size === 0 || knownBrokers.has(id)))
+  for (const [id, address] of responding) {
+    const response = responses.get(address)
+    if (response !== undefined) brokers.set(id, modeIn(response))
+  }
+  return brokers
+}
+
+/** A controller that does not respond keeps its last flag for as long as it is probed. */
+function nextControllerFlags(
+  before: MigrationMemory['controllers'],
+  probed: readonly ControllerMigration[],
+): MigrationMemory['controllers'] {
+  const controllers = new Map(
+    [...before].filter(([known]) => probed.length === 0 || probed.some(({ address }) => address === known)),
+  )
+  for (const { address, isReady } of probed) if (isReady !== undefined) controllers.set(address, isReady)
+  return controllers
+}
+
+/** Differs whenever `changedAt` has to be renewed. */
+function signatureOf(view: View, brokers: MigrationMemory['brokers'], responding: ReadonlyMap<number, string>): string {
+  return JSON.stringify([
+    view.hasKraftTakenOver,
+    view.znodes?.value.migration?.state,
+    [...brokers],
+    [...responding.keys()],
+    probedControllers(view).map(({ isReady }) => isReady),
+  ])
+}
+
+/** Whether ZooKeeper has topics, and a `/migration` to which a KRaft controller has written. */
+function hasLeftover({ znodes }: View, written: MigrationMemory['written']): boolean {
+  return (written?.offset ?? -1) >= 0 && (znodes?.value.topics?.size ?? 0) > 0
+}
+
 function nextEnabling(before: MigrationMemory, brokers: MigrationMemory['brokers']): boolean {
-  const changed = [...brokers].filter(([id, mode]) => (before.brokers.get(id) ?? mode) !== mode)
-  if (changed.length === 0) return before.isEnabling === true
-  return changed.some(([id, mode]) => mode === 'migration' && before.brokers.get(id) === 'zookeeper')
+  const hasAnyChanged = [...brokers].some(([id, mode]) => (before.brokers.get(id) ?? mode) !== mode)
+  return hasAnyChanged ? hasAnyBrokerEnabled(before, brokers) : before.isEnabling === true
+}
+
+/** Whether a broker in plain ZooKeeper mode has come back with the migration enabled. */
+function hasAnyBrokerEnabled(before: MigrationMemory, brokers: MigrationMemory['brokers']): boolean {
+  return [...brokers].some(([id, mode]) => mode === 'migration' && before.brokers.get(id) === 'zookeeper')
 }
 
 function nextTopicLoss(
@@ -151,38 +182,51 @@ export function isKraftActive({ hasKraftTakenOver }: View, brokers: MigrationMem
 
 type Outcome = Pick<MigrationMemory, 'kraftEpoch' | 'stage'>
 
-function nextOutcome(before: MigrationMemory, view: View, brokers: MigrationMemory['brokers']): Outcome {
-  const { migration: znode, controller: registered, controllerEpoch } = view.znodes?.value ?? {}
-  const inZnode = znode?.state === 'present' && znode.offset >= 0 ? znode.kraftEpoch : undefined
+/** The KRaft epoch in `/migration`, if a controller has written there. */
+function epochInZnode({ znodes }: View): number | undefined {
+  const znode = znodes?.value.migration
+  return znode?.state === 'present' && znode.offset >= 0 ? znode.kraftEpoch : undefined
+}
+
+/** A KRaft controller is active: the migration is under way, or has been finalized. */
+function outcomeUnderKraft(before: MigrationMemory, view: View): Outcome {
   const controllers = probedControllers(view).filter(({ clusterId }) => !isOfOtherCluster(view, clusterId))
-  if (isKraftActive(view, brokers)) {
-    const described = view.quorum && newestDescription(descriptions(view.quorum.value))
-    // Only epochs that reached ZooKeeper matter, so the quorum's own stands in only if ZooKeeper is not read.
-    const kraftEpoch = Math.max(before.kraftEpoch ?? -1, inZnode ?? described?.leaderEpoch ?? -1)
-    const leadsWithoutFlag = controllers.some(({ isLeader, isReady }) => isLeader === true && isReady === false)
-    // Where ACLs hide the leader, the flags are still visible. --kafka.controller may name only some voters.
-    const hasNoFlag =
-      controllers.length >= Math.max(1, described?.voters.length ?? 0) &&
-      controllers.every(({ isReady }) => isReady === false)
-    return {
-      kraftEpoch,
-      stage: before.stage === 'finalized' || leadsWithoutFlag || hasNoFlag ? 'finalized' : 'taken_over',
-    }
-  }
+  const described = view.quorum && newestDescription(descriptions(view.quorum.value))
+  // Only epochs that reached ZooKeeper matter, so the quorum's own epoch is used only if ZooKeeper is not read.
+  const kraftEpoch = Math.max(before.kraftEpoch ?? -1, epochInZnode(view) ?? described?.leaderEpoch ?? -1)
+  const leadsWithoutFlag = controllers.some(({ isLeader, isReady }) => isLeader === true && isReady === false)
+  // Where ACLs hide the leader, the flags are still visible. --kafka.controller may name only some voters.
+  const hasNoFlag =
+    controllers.length >= Math.max(1, described?.voters.length ?? 0) &&
+    controllers.every(({ isReady }) => isReady === false)
+  const isFinalized = before.stage === 'finalized' || leadsWithoutFlag || hasNoFlag
+  return { kraftEpoch, stage: isFinalized ? 'finalized' : 'taken_over' }
+}
+
+/** No KRaft controller is active: the migration has not begun, or is being rolled back. */
+function outcomeUnderZookeeper(before: MigrationMemory, view: View, brokers: MigrationMemory['brokers']): Outcome {
   const { kraftEpoch: remembered, stage } = before
-  const responses = [...probeResponsesOf(view.liveness?.value).values()]
-  const hasBrokerAsController =
-    registered?.id !== undefined || responses.some(({ migration }) => migration?.hasKraftController === false)
-  if (!hasBrokerAsController || brokers.size === 0) return { kraftEpoch: remembered, stage }
+  if (!hasBrokerAsController(view) || brokers.size === 0) return { kraftEpoch: remembered, stage }
+
+  const { migration: znode, controllerEpoch } = view.znodes?.value ?? {}
+  const inZnode = epochInZnode(view)
   const kraftEpoch = inZnode === undefined ? remembered : Math.max(inZnode, remembered ?? -1)
-  const isAnyLeft = [...view.knownBrokers.keys()].some((id) => brokers.get(id) !== 'zookeeper')
+  const areAllReverted = [...view.knownBrokers.keys()].every((id) => brokers.get(id) === 'zookeeper')
   const isEpochSafe = controllerEpoch?.isUnclaimed === false && controllerEpoch.epoch >= (kraftEpoch ?? -1)
   const isStartingOver = before.hadLeftover === true && znode?.state === 'absent'
-  const isNewAttempt = [...brokers].some(([id, mode]) => mode === 'migration' && before.brokers.get(id) === 'zookeeper')
+  const isRollingBack =
+    (stage !== undefined || isStartingOver) && !areAllReverted && !hasAnyBrokerEnabled(before, brokers)
   return {
-    kraftEpoch: isAnyLeft || !isEpochSafe ? kraftEpoch : undefined,
-    stage: (stage !== undefined || isStartingOver) && isAnyLeft && !isNewAttempt ? 'rolled_back' : undefined,
+    kraftEpoch: areAllReverted && isEpochSafe ? undefined : kraftEpoch,
+    stage: isRollingBack ? 'rolled_back' : undefined,
   }
+}
+
+function hasBrokerAsController({ znodes, liveness }: View): boolean {
+  if (znodes?.value.controller?.id !== undefined) return true
+  return [...probeResponsesOf(liveness?.value).values()].some(
+    ({ migration }) => migration?.hasKraftController === false,
+  )
 }
 
 export function isOfOtherCluster({ lastTopology }: View, clusterId: string | undefined): boolean {

@@ -23,7 +23,7 @@ export const health = { fine: 0, unjudged: 1, underMinIsr: 2, unreachableLeader:
  * The codes of `PartitionHealth.writes`: whether a partition takes writes with acks=all, and why not. If several apply,
  * the last one does.
  * - `unknown`: the state of the leader is unknown, or the min ISR of a partition that was under it.
- * - `stalled`: the high watermark stands still, or the canary finds that the leader appends nothing.
+ * - `stalled`: the high watermark does not advance, or the canary finds that the leader appends nothing.
  * - `waiting`: an in-sync follower is down, so writes wait until the ISR shrinks.
  * - `rejected`: the partition is under min ISR.
  * - `never`: min ISR has always been above the replication factor. That is a configuration, not an outage.
@@ -89,6 +89,25 @@ export const noWriteEvidence: WriteEvidence = {
   raisedTopics: new Set(),
 }
 
+export interface HealthFacts {
+  readonly partitions: Partitions
+  readonly reachOf: ReachOf
+  readonly minIsr: MinIsrValues
+  /** False for a service that does not report the real ISR. */
+  readonly hasIsr: boolean
+  readonly evidence: WriteEvidence
+  readonly canary?: Topic | undefined
+}
+
+/** What dates each state. */
+export interface HealthPast {
+  readonly before: PartitionHealth | undefined
+  /** Each partition's previous index, or -1 if it is new. undefined: nothing changed. */
+  readonly rowsBefore: Int32Array | undefined
+  /** The current time, in Unix ms. */
+  readonly wallMs: number
+}
+
 /**
  * Judges the health of every partition. A partition is usable only if its leader responds. Metadata alone does not show
  * that, because Kafka keeps reporting a dead leader until its session expires, or forever without a controller.
@@ -96,66 +115,65 @@ export const noWriteEvidence: WriteEvidence = {
  * No client depends on the partitions of `canary`, so they count as fine whatever the metadata and the probes say. Only a
  * stall that these do not explain counts, because on an idle cluster nothing else shows it.
  */
-export function judgePartitions(
-  partitions: Partitions,
-  reachOf: ReachOf,
-  minIsr: MinIsrValues,
-  before: PartitionHealth | undefined,
-  rowsBefore: Int32Array | undefined,
-  wallMs: number,
-  hasIsr = true,
-  evidence = noWriteEvidence,
-  canary?: Topic,
-): PartitionHealth {
-  const state = new Uint8Array(partitions.leader.length)
-  const counts = [0, 0, 0, 0, 0]
-  let unjudged = 0
-  for (let row = 0; row < state.length; row++) {
-    const current = isRowOf(canary, row) ? health.fine : stateOfPartition(partitions, row, reachOf, minIsr, evidence)
-    state[row] = current
-    counts[current] = (counts[current] ?? 0) + 1
-    // Other brokers show that the ISR is too small, but not whether clients reach the leader.
-    const isUnseen = current === health.underMinIsr && reachOf(partitions.leader[row] ?? noLeader) === reach.unjudged
-    if (current === health.unjudged || isUnseen) unjudged++
-  }
-  const inputs = { partitions, state, before, rowsBefore, wallMs }
-  const { known, since, unusableSince } = trackStates(inputs, minIsr, evidence.unseen)
-  // Not only the ISR: the stall that a dead follower caused is still reported for a poll after the ISR has shrunk.
-  const isExempt = (row: number): boolean =>
-    isRowOf(canary, row) &&
-    (stateOfPartition(partitions, row, reachOf, minIsr, evidence) !== health.fine ||
-      listOf(partitions.replicas, row).some((id) => reachOf(id) === reach.down))
-  const writes = trackWrites(inputs, known, reachOf, hasIsr, evidence, isExempt)
+export function judgePartitions(facts: HealthFacts, past: HealthPast): PartitionHealth {
+  const { state, leaderless, unreachableLeader, unjudged } = judgeStates(facts)
+  const { known, since, unusableSince } = trackStates(facts, past, state)
+  const writes = trackWrites(facts, past, state, known)
   return {
-    layout: partitions.layout,
+    layout: facts.partitions.layout,
     state,
     known,
     since,
     unusableSince,
     ...writes,
-    leaderless: counts[health.leaderless] ?? 0,
-    unreachableLeader: counts[health.unreachableLeader] ?? 0,
+    leaderless,
+    unreachableLeader,
     unjudged,
   }
 }
 
-interface TrackingInputs {
-  readonly partitions: Partitions
-  /** The current state of each partition. */
-  readonly state: Uint8Array
-  readonly before: PartitionHealth | undefined
-  readonly rowsBefore: Int32Array | undefined
-  readonly wallMs: number
+function judgeStates(
+  facts: HealthFacts,
+): Pick<PartitionHealth, 'state' | 'leaderless' | 'unreachableLeader' | 'unjudged'> {
+  const { partitions, reachOf, canary } = facts
+  const state = new Uint8Array(partitions.leader.length)
+  let leaderless = 0
+  let unreachableLeader = 0
+  let unjudged = 0
+  for (let row = 0; row < state.length; row++) {
+    const current = isRowOf(canary, row) ? health.fine : stateOfPartition(facts, row)
+    state[row] = current
+    if (current === health.leaderless) leaderless++
+    if (current === health.unreachableLeader) unreachableLeader++
+    // Other brokers show that the ISR is too small, but not whether clients reach the leader.
+    const isUnseen = current === health.underMinIsr && reachOf(partitions.leader[row] ?? noLeader) === reach.unjudged
+    if (current === health.unjudged || isUnseen) unjudged++
+  }
+  return { state, leaderless, unreachableLeader, unjudged }
+}
+
+function stateOfPartition({ partitions, reachOf, minIsr, evidence }: HealthFacts, row: number): number {
+  const { unseen, refused, misrouted } = evidence
+  const leader = partitions.leader[row] ?? noLeader
+  if (leader === noLeader) return health.leaderless
+  if (leader === hiddenLeader) return health.unjudged
+  const reached = reachOf(leader)
+  if (reached === reach.down || misrouted?.has(leader) === true || refused?.has(row) === true)
+    return health.unreachableLeader
+  if (reached === reach.unjudged && !unseen.has(leader)) return health.unjudged
+  // If min.insync.replicas is unknown (0 or less), the partition counts as healthy.
+  if (listLength(partitions.isr, row) < neededInSync(minIsr, partitions, row)) return health.underMinIsr
+  return reached === reach.up ? health.fine : health.unjudged
 }
 
 /**
  * Records when each partition entered its state. If the state is unknown now, the previous state is kept, unless the
- * leader is known to run: the outage that was seen has then ended.
+ * leader is known to run: the outage that was seen is then over.
  */
 function trackStates(
-  { partitions, state, before, rowsBefore, wallMs }: TrackingInputs,
-  minIsr: MinIsrValues,
-  unseen: ReadonlySet<number>,
+  { partitions, minIsr, evidence: { unseen } }: HealthFacts,
+  { before, rowsBefore, wallMs }: HealthPast,
+  state: Uint8Array,
 ): Pick<PartitionHealth, 'known' | 'since' | 'unusableSince'> {
   const known = state.slice()
   const since = new Float64Array(state.length).fill(wallMs)
@@ -178,61 +196,118 @@ function trackStates(
 
 /** Decides which partitions take writes with acks=all, and records when the others stopped. */
 function trackWrites(
-  { partitions, state, before, rowsBefore, wallMs }: TrackingInputs,
+  facts: HealthFacts,
+  { before, rowsBefore, wallMs }: HealthPast,
+  state: Uint8Array,
   known: Uint8Array,
-  reachOf: ReachOf,
-  hasIsr: boolean,
-  { stalls, notWriting, refused, fetching, raisedTopics }: WriteEvidence,
-  isExempt: (row: number) => boolean,
 ): Pick<PartitionHealth, 'writes' | 'unwritableSince' | 'waiting' | 'unreachableIsr' | 'blockingFollowers'> {
-  const { layout, isr } = partitions
+  const { partitions, hasIsr } = facts
+  const { stalls, refused, notWriting } = facts.evidence
   const writes = new Uint8Array(state.length)
   const unwritableSince = new Float64Array(state.length).fill(Number.NaN)
-  const stalledSince = stalledSinceByRow(stalls, layout)
-  const blocking = new Set<number>()
+  const stalledSince = stalledSinceByRow(stalls, partitions.layout)
+  const isrs: IsrFindings = { blockedRows: 0, blockingFollowers: new Set(), isAnyUnknown: !hasIsr && state.length > 0 }
   let waiting = 0
-  let unreachableIsr = 0
-  let isAnyIsrUnknown = !hasIsr && state.length > 0
   for (let row = 0; row < state.length; row++) {
-    if (isExempt(row)) continue
-    const leader = partitions.leader[row] ?? noLeader
+    if (isExemptCanary(facts, row)) continue
     const stalledAt = stalledSince(row)
-    let waitsForFollower = false
-    for (let i = isr.starts[row] ?? 0; hasIsr && i < (isr.starts[row + 1] ?? 0); i++) {
-      const id = isr.values[i] ?? -1
-      const reached = reachOf(id)
-      if (reached === reach.unjudged) isAnyIsrUnknown = true
-      if (reached !== reach.down || reachOf(leader) !== reach.up) continue
-      if (stalledAt === undefined && fetching.has(id)) continue
-      waitsForFollower = true
-      blocking.add(id)
-    }
-    if (waitsForFollower) unreachableIsr++
-    const failingSince = stalledAt ?? refused?.get(row) ?? notWriting.get(leader)
-    const isShort = state[row] === health.underMinIsr && isUnderReplicated(partitions, row)
-    if (!isUnusable(state[row]) && (waitsForFollower || isShort || stalledAt !== undefined)) waiting++
+    const isStalled = stalledAt !== undefined
+    const waitsForFollower = hasIsr && examineIsr(isrs, facts, row, isStalled)
+    const lacksReplicas = state[row] === health.underMinIsr && isUnderReplicated(partitions, row)
+    if (!isUnusable(state[row]) && (waitsForFollower || lacksReplicas || isStalled)) waiting++
 
-    if (isUnusable(state[row])) writes[row] = writeStates.offline
-    else if (state[row] === health.underMinIsr) {
-      const isOutage = isShort || raisedTopics.has(layout.topics[layout.topicOf[row] ?? -1]?.name ?? '')
-      writes[row] = isOutage ? writeStates.rejected : writeStates.never
-    } else if (waitsForFollower) writes[row] = writeStates.waiting
-    else if (failingSince !== undefined) writes[row] = writeStates.stalled
-    else if (state[row] === health.unjudged || rejectsWrites(known[row])) writes[row] = writeStates.unknown
-    else continue
-
-    const since = before?.unwritableSince[previousRow(rowsBefore, row)] ?? Number.NaN
-    if (writes[row] !== writeStates.unknown)
+    const failingSince = stalledAt ?? refused?.get(row) ?? notWriting.get(partitions.leader[row] ?? noLeader)
+    const fault = rejectionOf(facts, row, state[row]) ?? delayOf(waitsForFollower, failingSince !== undefined)
+    if (fault !== undefined) {
+      const since = earlierUnwritableSince(before, rowsBefore, row)
+      writes[row] = fault
       unwritableSince[row] = Number.isNaN(since) ? (failingSince ?? wallMs) : since
-    else if (rejectsWrites(known[row])) unwritableSince[row] = since
+    } else if (rejectsWrites(known[row])) {
+      // Nothing shows that the partition has recovered, so the start of its outage is kept.
+      writes[row] = writeStates.unknown
+      unwritableSince[row] = earlierUnwritableSince(before, rowsBefore, row)
+    } else if (state[row] === health.unjudged) {
+      writes[row] = writeStates.unknown
+    }
   }
   return {
     writes,
     unwritableSince,
     waiting,
-    unreachableIsr: isAnyIsrUnknown && unreachableIsr === 0 ? undefined : unreachableIsr,
-    blockingFollowers: [...blocking].sort((a, b) => a - b),
+    unreachableIsr: isrs.isAnyUnknown && isrs.blockedRows === 0 ? undefined : isrs.blockedRows,
+    blockingFollowers: [...isrs.blockingFollowers].sort((a, b) => a - b),
   }
+}
+
+/**
+ * Whether this is a partition of the canary whose stall the metadata or the probes would explain. All replicas count,
+ * because the stall that a dead follower caused is still reported for a poll after the ISR has shrunk.
+ */
+function isExemptCanary(facts: HealthFacts, row: number): boolean {
+  if (!isRowOf(facts.canary, row)) return false
+  return stateOfPartition(facts, row) !== health.fine || hasDownReplica(facts, row)
+}
+
+function hasDownReplica({ partitions, reachOf }: HealthFacts, row: number): boolean {
+  return listOf(partitions.replicas, row).some((id) => reachOf(id) === reach.down)
+}
+
+/** What the ISRs have shown so far. One object is updated in place, so that a row allocates nothing. */
+interface IsrFindings {
+  blockedRows: number
+  readonly blockingFollowers: Set<number>
+  isAnyUnknown: boolean
+}
+
+/** Adds one ISR to `found`, and returns whether its leader responds and waits for a follower that is down. */
+function examineIsr(
+  found: IsrFindings,
+  { partitions, reachOf, evidence }: HealthFacts,
+  row: number,
+  isStalled: boolean,
+): boolean {
+  const { starts, values } = partitions.isr
+  const leader = partitions.leader[row] ?? noLeader
+  let isBlocked = false
+  for (let i = starts[row] ?? 0; i < (starts[row + 1] ?? 0); i++) {
+    const id = values[i] ?? -1
+    const reached = reachOf(id)
+    if (reached === reach.unjudged) found.isAnyUnknown = true
+    if (reached !== reach.down || reachOf(leader) !== reach.up) continue
+    if (!isStalled && evidence.fetching.has(id)) continue
+    isBlocked = true
+    found.blockingFollowers.add(id)
+  }
+  if (isBlocked) found.blockedRows++
+  return isBlocked
+}
+
+/** The write state of a partition whose health makes writes fail at once. */
+function rejectionOf(
+  { partitions, evidence }: HealthFacts,
+  row: number,
+  state: number | undefined,
+): number | undefined {
+  if (isUnusable(state)) return writeStates.offline
+  if (state !== health.underMinIsr) return undefined
+  const { topics, topicOf } = partitions.layout
+  const isOutage =
+    isUnderReplicated(partitions, row) || evidence.raisedTopics.has(topics[topicOf[row] ?? -1]?.name ?? '')
+  return isOutage ? writeStates.rejected : writeStates.never
+}
+
+/** The write state of a partition whose writes are not rejected, but do not complete. */
+function delayOf(waitsForFollower: boolean, isFailing: boolean): number | undefined {
+  if (waitsForFollower) return writeStates.waiting
+  return isFailing ? writeStates.stalled : undefined
+}
+
+function earlierUnwritableSince(
+  before: PartitionHealth | undefined,
+  rowsBefore: Int32Array | undefined,
+  row: number,
+): number {
+  return before?.unwritableSince[previousRow(rowsBefore, row)] ?? Number.NaN
 }
 
 /** Whether a partition takes no writes because of a fault. The ledger counts exactly this time. */
@@ -289,25 +364,6 @@ export function brokenTopics({ layout, state }: PartitionHealth) {
   return broken.sort(
     (a, b) => Number(b.internal) - Number(a.internal) || b.unavailable - a.unavailable || b.underMinIsr - a.underMinIsr,
   )
-}
-
-function stateOfPartition(
-  partitions: Partitions,
-  row: number,
-  reachOf: ReachOf,
-  minIsr: MinIsrValues,
-  { unseen, refused, misrouted }: WriteEvidence,
-): number {
-  const leader = partitions.leader[row] ?? noLeader
-  if (leader === noLeader) return health.leaderless
-  if (leader === hiddenLeader) return health.unjudged
-  const reached = reachOf(leader)
-  if (reached === reach.down || misrouted?.has(leader) === true || refused?.has(row) === true)
-    return health.unreachableLeader
-  if (reached === reach.unjudged && !unseen.has(leader)) return health.unjudged
-  // If min.insync.replicas is unknown (0 or less), the partition counts as healthy.
-  if (listLength(partitions.isr, row) < neededInSync(minIsr, partitions, row)) return health.underMinIsr
-  return reached === reach.up ? health.fine : health.unjudged
 }
 
 /**

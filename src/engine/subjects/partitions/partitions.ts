@@ -11,7 +11,13 @@ import type { Observed } from '../../../model/view.ts'
 import { hasCopiesAt, hasRealIsr, plainKafka, type Service } from '../../../model/facts/service.ts'
 import { reachOf, type BrokerVerdicts } from '../brokers/brokers.ts'
 import { derive, type Memo } from '../memo.ts'
-import { judgePartitions, noWriteEvidence, type PartitionHealth, type WriteEvidence } from './health.ts'
+import {
+  judgePartitions,
+  noWriteEvidence,
+  type PartitionHealth,
+  type WriteEvidence,
+  type HealthPast,
+} from './health.ts'
 import { nextMinIsr, type MinIsr, type MinIsrValues } from './min-isr.ts'
 import { countOutOfSync, type OutOfSync } from './out-of-sync.ts'
 import { nextPartitionMemory, type PartitionMemory } from './partition-memory.ts'
@@ -115,16 +121,11 @@ interface Inputs extends WriteEvidence, Pick<PartitionInputs, 'partitions' | 'br
   readonly memory: PartitionMemory
 }
 
-interface Past extends Pick<PartitionInputs, 'rowsBefore'> {
-  readonly before: PartitionHealth | undefined
-  readonly wallMs: number
-}
-
 function healthOf(
   { partitions, brokers, minIsr, hasIsr, canary, ...evidence }: Omit<Inputs, 'adding' | 'memory' | 'elr'>,
-  { before, rowsBefore, wallMs }: Past,
+  past: HealthPast,
 ): PartitionHealth {
-  return judgePartitions(partitions, reachOf(brokers), minIsr, before, rowsBefore, wallMs, hasIsr, evidence, canary)
+  return judgePartitions({ partitions, reachOf: reachOf(brokers), minIsr, hasIsr, evidence, canary }, past)
 }
 
 function replicationOf({

@@ -37,7 +37,7 @@ export interface Stalls {
 const maxStandstillMs = 3_000
 /** A high watermark that moves is stalled too, if a record waits this long. Followers absorb a burst in less time. */
 const maxCommitMs = 10_000
-/** A standstill of this length is checked again at once. It is below the delay of the source's second look. */
+/** A standstill of this length is checked again at once. It is below the delay of the source's second request. */
 const suspectAfterMs = 500
 /** A leader may fail to report a partition for this long, as during a leader change. After that it is unknown. */
 const maxUnreadMs = 5_000
@@ -66,9 +66,12 @@ export interface StallHistory {
   readonly unreadLeaders: readonly number[]
   /** Every poll so far had a suspected stall or an unread partition, so nothing shows yet that writes complete. */
   readonly isUndecided: boolean
-  /** The leaders that may have run out of the exporter's sight, until they report their partitions without a suspected stall. Each has its number of polls left. */
+  /**
+   * Broker id -> polls left, for the leaders that did not respond but may have kept running. A leader is removed once it
+   * reports all its partitions without a suspected stall, or has no polls left.
+   */
   readonly unprovenLeaders: ReadonlyMap<number, number>
-  /** One of those responds again. */
+  /** One of the unproven leaders responds again. */
   readonly awaitsLeader: boolean
   /** `mono` ms of the last poll that found a standstill which is still too short to be a stall. */
   readonly suspectedAt: number
@@ -108,27 +111,23 @@ export function nextStallHistory(before: StallHistory, inputs: StallInputs): Sta
 }
 
 function withFact(before: StallHistory, inputs: StallInputs): StallHistory {
-  const { view, arrived, now, partitions, rowsBefore, brokers } = inputs
+  const { view, arrived, partitions, rowsBefore, brokers, haveStatesChanged } = inputs
   const offsets = view.offsets?.value
   if (partitions === undefined || offsets?.commits === undefined) {
     return before.stalls === undefined ? before : { ...noStallHistory, changedAt: before.changedAt }
   }
-  if (arrived === 'offsets') {
-    const startedAt = view.offsets?.at.mono ?? now.mono
-    const poll = {
-      offsets,
-      commits: offsets.commits,
-      now,
-      startedAt,
-      topologyAt: view.topology?.at.mono ?? -Infinity,
-      replicas: view.replicas?.value,
-      minIsr: inputs.minIsr,
-    }
-    return withPoll(before, poll, partitions, brokers)
-  }
-  if (arrived === 'replicas' && rowsBefore === undefined && !inputs.haveStatesChanged)
-    return withoutEndedStalls(before, offsets, partitions, inputs)
-  if (before.stalls === undefined || (rowsBefore === undefined && !inputs.haveStatesChanged)) return before
+  if (arrived === 'offsets') return withPoll(before, pollOf(offsets, offsets.commits, inputs), partitions, brokers)
+  if (rowsBefore !== undefined || haveStatesChanged) return withCurrentLeaders(before, partitions, inputs)
+  return arrived === 'replicas' ? withoutEndedStalls(before, offsets, partitions, inputs) : before
+}
+
+/** Adapts the entries to a change of the topology, or of a broker's state. */
+function withCurrentLeaders(
+  before: StallHistory,
+  partitions: Partitions,
+  { view, now, rowsBefore, brokers }: StallInputs,
+): StallHistory {
+  if (before.stalls === undefined) return before
   const reached = reachOf(brokers)
   const backlogs = new Backlogs(before.backlogs.length)
   const unread: Unread[] = []
@@ -214,49 +213,103 @@ interface Poll {
   readonly minIsr: MinIsr | undefined
 }
 
-function withPoll(before: StallHistory, poll: Poll, partitions: Partitions, brokers: BrokerVerdicts): StallHistory {
-  const { offsets, commits, now } = poll
-  const reached = reachOf(brokers)
-  const unprovenLeaders = new Map(silentLeaders(partitions, brokers).map((id) => [id, maxProvingPolls]))
-  const keepUnproven = (leader: number): void => {
-    const pollsLeft = (before.unprovenLeaders.get(leader) ?? 0) - 1
-    if (pollsLeft > 0 && !unprovenLeaders.has(leader)) unprovenLeaders.set(leader, pollsLeft)
+function pollOf(offsets: Offsets, commits: Commits, { view, now, minIsr }: StallInputs): Poll {
+  return {
+    offsets,
+    commits,
+    now,
+    startedAt: view.offsets?.at.mono ?? now.mono,
+    topologyAt: view.topology?.at.mono ?? -Infinity,
+    replicas: view.replicas?.value,
+    minIsr,
   }
+}
+
+function withPoll(before: StallHistory, poll: Poll, partitions: Partitions, brokers: BrokerVerdicts): StallHistory {
+  const { now } = poll
+  const { backlogs, unread, doubtedLeaders, isSuspect } = examinePoll(before, poll, partitions, reachOf(brokers))
+  const unprovenLeaders = nextUnprovenLeaders(
+    before.unprovenLeaders,
+    silentLeaders(partitions, brokers),
+    doubtedLeaders,
+  )
+  const isUndecided = (isSuspect || unread.length > 0) && (before.stalls === undefined || before.isUndecided)
+  const suspectedAt = isSuspect ? now.mono : before.suspectedAt
+  return summarize({ ...before, isUndecided, unprovenLeaders, suspectedAt }, backlogs, unread, partitions.layout, now)
+}
+
+/** What a poll has shown so far. One object is updated in place, so that a healthy row allocates nothing. */
+interface Findings {
+  readonly backlogs: Backlogs
+  readonly unread: Unread[]
+  /** The leaders with a partition that is unread, or suspected of a stall. */
+  readonly doubtedLeaders: Set<number>
+  isSuspect: boolean
+}
+
+function examinePoll(before: StallHistory, poll: Poll, partitions: Partitions, reached: ReachOf): Findings {
+  const { offsets, commits } = poll
   const [backlogAt, unreadAt] = [before.backlogs.byRow(), indexByRow(before.unread)]
   // Topics may have been created or deleted during the poll. Where that happens all the time, every poll is affected.
   const polledRows = offsets.layout === partitions.layout ? undefined : mapRows(offsets.layout, partitions.layout)
-  const backlogs = new Backlogs(before.backlogs.length)
-  const unread: Unread[] = []
-  let isSuspect = false
+  const found: Findings = {
+    backlogs: new Backlogs(before.backlogs.length),
+    unread: [],
+    doubtedLeaders: new Set(),
+    isSuspect: false,
+  }
   for (let row = 0; row < partitions.leader.length; row++) {
     const leader = partitions.leader[row] ?? noLeader
     if (isUnavailable(leader, reached)) continue
     const polledRow = polledRows?.[row] ?? row
     const last = backlogAt(row)
-    if (offsets.answeredBy[polledRow] !== leader || Number.isNaN(commits.logEnd[polledRow])) {
-      // A stall ends only when the leader reports progress. If the exporter cannot ask the leader, it is unknown at once.
-      const known = unreadAt(row)
-      const isFailing = last !== undefined || known?.refusedAt !== undefined
-      const isOutOfSight = isFailing && leader !== hiddenLeader && reached(leader) === reach.unjudged
-      if (isOutOfSight) unread.push({ row, leader, since: -Infinity })
-      else unread.push(withRefusal(known ?? { row, leader, since: poll.startedAt }, poll, polledRow))
-      if (last !== undefined && !isOutOfSight) backlogs.push(last)
-      if (polledRow >= 0) keepUnproven(leader)
+    if (offsets.answeredBy[polledRow] === leader && !Number.isNaN(commits.logEnd[polledRow])) {
+      const backlog = isBehind(commits, polledRow) ? nextBacklog(last, row, leader, poll, polledRow) : undefined
+      if (last !== undefined && mayStillFail(last, backlog, partitions, poll)) found.backlogs.push(last)
+      else if (backlog !== undefined) addBacklog(found, backlog)
       continue
     }
-    const backlog = isBehind(commits, polledRow) ? nextBacklog(last, row, leader, poll, polledRow) : undefined
-    if (last !== undefined && isStalled(last) && !isStalled(backlog) && mayBeUnderMinIsr(last, partitions, poll)) {
-      backlogs.push(last)
-    } else if (backlog !== undefined) {
-      backlogs.push(backlog)
-      const mayBeStalled = Number.isNaN(backlog.stalledSince) && backlog.standstillMs >= suspectAfterMs
-      isSuspect ||= mayBeStalled
-      if (mayBeStalled) keepUnproven(leader)
+
+    if (polledRow >= 0) found.doubtedLeaders.add(leader)
+    const known = unreadAt(row)
+    const wasFailing = last !== undefined || known?.refusedAt !== undefined
+    if (wasFailing && leader !== hiddenLeader && reached(leader) === reach.unjudged) {
+      // The exporter cannot ask the leader, so the partition is unknown at once.
+      found.unread.push({ row, leader, since: -Infinity })
+    } else {
+      // A stall ends only when the leader reports progress.
+      if (last !== undefined) found.backlogs.push(last)
+      found.unread.push(withRefusal(known ?? { row, leader, since: poll.startedAt }, poll, polledRow))
     }
   }
-  const isUndecided = (isSuspect || unread.length > 0) && (before.stalls === undefined || before.isUndecided)
-  const suspectedAt = isSuspect ? now.mono : before.suspectedAt
-  return summarize({ ...before, isUndecided, unprovenLeaders, suspectedAt }, backlogs, unread, partitions.layout, now)
+  return found
+}
+
+/** Whether a stall seems to be over, but writes may now be rejected instead. */
+function mayStillFail(last: Backlog, current: Backlog | undefined, partitions: Partitions, poll: Poll): boolean {
+  return isStalled(last) && !isStalled(current) && mayBeUnderMinIsr(last, partitions, poll)
+}
+
+function addBacklog(found: Findings, backlog: Backlog): void {
+  found.backlogs.push(backlog)
+  if (!isStalled(backlog) && backlog.standstillMs >= suspectAfterMs) {
+    found.isSuspect = true
+    found.doubtedLeaders.add(backlog.leader)
+  }
+}
+
+/** A silent leader gets the full number of polls. One that responds again stays only while it is doubted and has polls left. */
+function nextUnprovenLeaders(
+  before: StallHistory['unprovenLeaders'],
+  silent: readonly number[],
+  doubted: ReadonlySet<number>,
+): StallHistory['unprovenLeaders'] {
+  const next = new Map(silent.map((id) => [id, maxProvingPolls]))
+  for (const leader of doubted) {
+    const pollsLeft = (before.get(leader) ?? 0) - 1
+    if (pollsLeft > 0 && !next.has(leader)) next.set(leader, pollsLeft)
+  }
+  return next
 }
 
 /** The leaders that do not respond, although their process may run. */

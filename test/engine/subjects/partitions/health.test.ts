@@ -5,6 +5,7 @@ import {
   health,
   judgePartitions,
   writeStates,
+  noWriteEvidence,
   type PartitionHealth,
 } from '../../../../src/engine/subjects/partitions/health.ts'
 import { nextMinIsr, type MinIsr } from '../../../../src/engine/subjects/partitions/min-isr.ts'
@@ -20,7 +21,16 @@ const verdicts: BrokerVerdicts = new Map<number, BrokerVerdict>([
 
 function judged(spec: readonly PartitionSpec[], minIsr = 1): PartitionHealth {
   const { partitions } = topology({ topics: { t: spec } })
-  return judgePartitions(partitions, reachOf(verdicts), minIsrs(partitions, minIsr), undefined, undefined, 1_000)
+  return judgePartitions(
+    {
+      partitions,
+      reachOf: reachOf(verdicts),
+      minIsr: minIsrs(partitions, minIsr),
+      hasIsr: true,
+      evidence: noWriteEvidence,
+    },
+    { before: undefined, rowsBefore: undefined, wallMs: 1_000 },
+  )
 }
 
 function minIsrs({ layout }: Topology['partitions'], value: number): MinIsr {
@@ -105,7 +115,17 @@ describe('the time since a partition entered its state', () => {
   const next = (before: PartitionHealth, topics: Record<string, PartitionSpec[]>, now: number): PartitionHealth => {
     const after = topology({ topics })
     const rows = mapRows(before.layout, after.partitions.layout)
-    return judgePartitions(after.partitions, reachOf(verdicts), minIsrs(after.partitions, 1), before, rows, now)
+    const { partitions } = after
+    return judgePartitions(
+      {
+        partitions,
+        reachOf: reachOf(verdicts),
+        minIsr: minIsrs(partitions, 1),
+        hasIsr: true,
+        evidence: noWriteEvidence,
+      },
+      { before, rowsBefore: rows, wallMs: now },
+    )
   }
 
   it.each<[why: string, from: number, to: number, since: number]>([

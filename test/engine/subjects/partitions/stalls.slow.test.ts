@@ -205,14 +205,8 @@ it('a leader that appends nothing makes all of its partitions unwritable', () =>
   if (known === undefined) throw new Error('no partitions')
   const failures = { ...noWriteEvidence, notWriting: new Map([[2, 700]]) }
   const health = judgePartitions(
-    known.partitions,
-    reachOf(brokers),
-    known.minIsr,
-    undefined,
-    undefined,
-    1_000,
-    true,
-    failures,
+    { partitions: known.partitions, reachOf: reachOf(brokers), minIsr: known.minIsr, hasIsr: true, evidence: failures },
+    { before: undefined, rowsBefore: undefined, wallMs: 1_000 },
   )
   expect([...health.unwritableSince]).toEqual([Number.NaN, 700])
 })
