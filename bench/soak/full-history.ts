@@ -3,9 +3,9 @@
  * its growth could not be told from a leak. The records are copies of one cycle of the soak's own faults.
  */
 import { readFileSync } from 'node:fs'
-import { kindOf } from '../../src/answers/incidents/describe.ts'
+import { incidentKindOf } from '../../src/answers/incidents/describe.ts'
 import { newId, type IncidentRecord } from '../../src/answers/incidents/record.ts'
-import { maxRecords } from '../../src/answers/incidents/recorder.ts'
+import { maxIncidentRecords } from '../../src/answers/incidents/recorder.ts'
 
 const recording = new URL('./incidents.json', import.meta.url)
 const intervalMs = 3_600_000
@@ -15,8 +15,8 @@ const minUnixMs = 1e12
 export function fullHistory(now: number): { version: 1; writtenAt: number; incidents: readonly IncidentRecord[] } {
   const cycle = JSON.parse(readFileSync(recording, 'utf8')) as IncidentRecord[]
   // The recorder drops minor incidents from the older half first, so in the long run that half has only outages.
-  const outages = cycle.filter((record) => kindOf(record, now) === 'outage')
-  const records = [...repeated(outages, maxRecords / 2), ...repeated(cycle, maxRecords / 2)]
+  const outages = cycle.filter((record) => incidentKindOf(record, now) === 'outage')
+  const records = [...repeated(outages, maxIncidentRecords / 2), ...repeated(cycle, maxIncidentRecords / 2)]
   const incidents = records.map((record, index) => movedTo(now - (records.length - index) * intervalMs, record))
   return { version: 1, writtenAt: now, incidents }
 }

@@ -1,8 +1,8 @@
 /** Judges the records of a soak: its findings, and whether heap, handles and state files are flat. */
 import { maxTopics } from '../../src/answers/incidents/availability.ts'
-import { maxRecords } from '../../src/answers/incidents/recorder.ts'
+import { maxIncidentRecords } from '../../src/answers/incidents/recorder.ts'
 import { maxSegments } from '../../src/answers/incidents/timeline.ts'
-import { maxRecords as maxFailovers } from '../../src/engine/tracking/failovers/failovers.ts'
+import { maxFailoverRecords as maxFailovers } from '../../src/engine/tracking/failovers/failovers.ts'
 import { mebibyte } from '../fleet/exporter.ts'
 import { hasExited, type Sample, type SoakRecord } from './records.ts'
 import { judgeTrends, resourceMeasures, type Measure, type Outcome } from './trends.ts'
@@ -14,7 +14,7 @@ type TimedSample = Sample & { readonly seconds: number }
  * for 30 days. It leaks if it passes its bound, or if its entries grow. Whatever is not listed here must be flat.
  */
 const histories = [
-  ['incidents', maxRecords],
+  ['incidents', maxIncidentRecords],
   ['failovers', maxFailovers],
   ['segments', maxSegments],
   ['topics', maxTopics],

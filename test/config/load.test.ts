@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { Config } from '../../src/config/config.ts'
 import { parseFlags } from '../../src/config/input/flags.ts'
 import { type Loaded, loadConfig } from '../../src/config/load.ts'
-import { defaultLimits } from '../../src/model/settings/group-limits.ts'
+import { defaultGroupLimits } from '../../src/model/settings/group-limits.ts'
 import { errorReport } from './error-report.ts'
 
 const KAFKA_EXPORTER_FLAGS = readFileSync(
@@ -53,7 +53,7 @@ describe('loadConfig', () => {
       canary: { topic: '', createsTopic: false, intervalMs: 1_000 },
       labels: {},
       topics: { filter: /.*/u, exclude: /^$/u },
-      groups: { filter: /.*/u, exclude: /^$/u, granularity: 'partition', members: false, limits: defaultLimits },
+      groups: { filter: /.*/u, exclude: /^$/u, granularity: 'partition', members: false, limits: defaultGroupLimits },
       sources: {
         liveness: true,
         topology: true,

@@ -9,7 +9,7 @@ import { sessionStateOf } from '../../engine/questions/brokers/presence.ts'
 import { obstaclesOf } from './cautions.ts'
 import { minIsrCautions } from './election-steps.ts'
 import { nextSteps } from './next-steps.ts'
-import { downBrokers, idsOf, startsBrokers } from './recovery.ts'
+import { downBrokerIds, idsOf, startsBrokers } from './recovery.ts'
 import { caution, cautionWithReason, textOf, type Caution } from './sentences.ts'
 import { keepDisks, possiblyRunning, runningBrokersText, withEachCautionOnce } from './shared-cautions.ts'
 import { restartsBroker } from './step-guards.ts'
@@ -77,7 +77,7 @@ const keepData: Row = {
   given: (situation) => {
     const { awaited, reachable } = situation.judgement
     const isKnown = reachable === true && awaited !== undefined && awaited.size > 0
-    const holders = isKnown ? [...awaited.keys()] : downBrokers(situation)
+    const holders = isKnown ? [...awaited.keys()] : downBrokerIds(situation)
     const replaced = nextSteps(situation).flatMap((step) => (step.action === 'replace_disk' ? idsOf(step) : []))
     const ids = holders.filter((id) => !replaced.includes(id) && sessionStateOf(situation, id).sessionAlive !== true)
     return ids.length === 0 ? [] : [keepDisks(ids)]

@@ -5,7 +5,7 @@ import { brokers, capitalize, count, list, truncate } from '../../model/text/tex
 import { offlinePartitions, type ForcedElection } from '../../engine/questions/data-loss/offline-partitions.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { tool } from './commands.ts'
-import { brokerStep, downBrokers, idsOf, recoverBrokers, type Step } from './recovery.ts'
+import { brokerStep, downBrokerIds, idsOf, recoverBrokers, type Step } from './recovery.ts'
 import { caution, cautionWithReason, withCommand, type Caution } from './sentences.ts'
 import { targetsText, type StepWords, type Words } from './step-words.ts'
 
@@ -53,7 +53,7 @@ export function forcedElectionSteps(situation: Situation): readonly Step[] {
   const targets = topics.map((name) => ({ id: name, name }))
   const action = isReady ? 'elect_leader' : 'reorder_replicas'
   // kafka-reassign-partitions.sh refuses a list of replicas that names a broker which is down.
-  const down = downBrokers(situation).filter((id) => !isReady && batch.some(({ replicas }) => replicas.includes(id)))
+  const down = downBrokerIds(situation).filter((id) => !isReady && batch.some(({ replicas }) => replicas.includes(id)))
   const step: Step = { action, kind: 'topic', targets, needed: targets.length, reason: 'no_eligible_leader' }
   if (batch.length > 0) return [...recoverBrokers(situation, down, 'down'), step]
   const manual = ascending(offlinePartitions(situation).forced.map(({ best }) => best))

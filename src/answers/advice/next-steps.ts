@@ -39,7 +39,7 @@ import { forService } from './managed-steps.ts'
 import { withMetadataFirst } from './metadata-steps.ts'
 import {
   brokerStep,
-  downBrokers,
+  downBrokerIds,
   idsOf,
   quorumToStart,
   recoverBrokers,
@@ -347,8 +347,8 @@ const startAwaited: Rule<unknown> = (situation) =>
  * the outage.
  */
 const startAllWithoutIsr: Rule<unknown> = (situation) =>
-  situation.judgement.awaited === undefined && downBrokers(situation).length > 0
-    ? [...quorumFirst(situation), ...recoverBrokers(situation, downBrokers(situation), 'down')]
+  situation.judgement.awaited === undefined && downBrokerIds(situation).length > 0
+    ? [...quorumFirst(situation), ...recoverBrokers(situation, downBrokerIds(situation), 'down')]
     : undefined
 
 /** Repairs the offline log directory that holds a partition's last in-sync replica. */
@@ -499,7 +499,7 @@ function minIsrRaised({ judgement }: Situation): readonly Step[] {
 
 function underMinIsr(situation: Situation): readonly Plan[] {
   const offline = offlineDirs(situation)
-  const brokers = downBrokers(situation).filter((id) => !isDegraded(situation, id))
+  const brokers = downBrokerIds(situation).filter((id) => !isDegraded(situation, id))
   const repairs = offline.flatMap(({ steps }) => steps)
   const returns =
     brokers.length > 0
@@ -568,7 +568,7 @@ const waitForIsrShrink: Rule<Brokers> = (situation, ids) => [failoverOf(situatio
  * yet, returns all brokers that are down.
  */
 function readyToStart(situation: Situation): readonly number[] {
-  const down = downBrokers(situation).filter((id) => !sessionAlive(situation, id))
+  const down = downBrokerIds(situation).filter((id) => !sessionAlive(situation, id))
   const ready = down.filter((id) => (sessionStateOf(situation, id).startBlockedSeconds ?? 0) === 0)
   return ready.length === 0 ? down : ready
 }
@@ -635,7 +635,7 @@ function catchingUp(
  */
 function withoutQuorum(situation: Situation, ids: readonly number[]): readonly Step[] {
   const voters = combinedVoters(situation)
-  const down = downBrokers(situation)
+  const down = downBrokerIds(situation)
   return [...quorumFirst(situation), ...recoverBrokers(situation, voters === undefined ? ids : down, 'no_failover')]
 }
 
@@ -652,7 +652,7 @@ function quorumFirst(situation: Situation): readonly Step[] {
  * unreachable from the exporter.
  */
 function networkCheckIfUnreachable(situation: Situation): readonly Step[] {
-  const down = downBrokers(situation)
+  const down = downBrokerIds(situation)
   const areUnreachable =
     down.length > 0 && down.every((id) => ['timeout', 'no_route'].includes(downReasonOf(situation.judgement, id) ?? ''))
   return areUnreachable ? [brokerStep('check_network', down, 'host_silent')] : []
@@ -663,7 +663,7 @@ function networkCheckIfUnreachable(situation: Situation): readonly Step[] {
  * rejecting the client certificate, although a proxy in front of dead brokers causes the same symptom.
  */
 function certificateCheckIfClosed(situation: Situation): readonly Step[] {
-  const down = downBrokers(situation)
+  const down = downBrokerIds(situation)
   const failures = down.map((id) => brokerFailure(situation, id))
   const isEach = down.length > 0 && failures.every((failure) => failure !== undefined && isClosedInHandshake(failure))
   return isEach ? [brokerStep('check_settings', down, 'certificate')] : []

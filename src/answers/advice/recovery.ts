@@ -392,7 +392,7 @@ function recoveryAction(reason: FailureReason | undefined): Action {
   return reason === 'timeout' || reason === 'no_route' ? 'bring_back' : 'start'
 }
 
-export function downBrokers({ judgement }: Situation): readonly number[] {
+export function downBrokerIds({ judgement }: Situation): readonly number[] {
   return [...judgement.brokers].flatMap(([id, verdict]) => (verdict.state === 'down' ? [id] : []))
 }
 
@@ -424,7 +424,7 @@ export function recoverQuorum(situation: Situation, quorum: QuorumKind): readonl
 const serverKinds = { kraft: 'controller', zookeeper: 'zookeeper' } as const
 
 function startVoters(situation: Situation, voters: readonly number[]): readonly Step[] {
-  const down = downBrokers(situation).filter((id) => voters.includes(id))
+  const down = downBrokerIds(situation).filter((id) => voters.includes(id))
   return recoverBrokers(situation, down, 'quorum')
 }
 

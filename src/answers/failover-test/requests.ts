@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto'
 import type { IncidentRecorder } from '../incidents/recorder.ts'
 import {
-  abandonedAfterMs,
+  testAbandonedAfterMs,
   defaultTestDeadline,
   maxTestMs,
   type FailoverTestStatus,
@@ -13,7 +13,7 @@ import {
 import type { Incident } from '../../model/records/incident.ts'
 import { parseDuration, wallOf } from '../../model/time/instant.ts'
 import { brokers, capitalize } from '../../model/text/text.ts'
-import { serversIn, serversText, type Stop } from '../../model/records/turns.ts'
+import { serversIn, serverListText, type Stop } from '../../model/records/turns.ts'
 import type { State, Store } from '../../engine/store.ts'
 import { decideStop } from '../may-stop/answers.ts'
 import type { Caller, TurnAnswer, TurnRequests } from '../may-stop/turn-requests.ts'
@@ -109,7 +109,7 @@ export class FailoverTests implements FailoverTestRequests {
     test.askedAt = at.mono
     // Both last only for a while, so they end by themselves if the caller dies.
     const intervalMs = Math.max(testIntervalMs, (judgement.brokers.size * 1_000) / maxWritesPerSecond)
-    this.#deps.shortenCanaryInterval(intervalMs, abandonedAfterMs)
+    this.#deps.shortenCanaryInterval(intervalMs, testAbandonedAfterMs)
     this.#store.alert()
     return this.#statusOf(test, false)
   }
@@ -129,7 +129,7 @@ export class FailoverTests implements FailoverTestRequests {
     const test = this.#test
     if (test === undefined || test.final !== undefined) return
     test.measurement.observe(state)
-    if (state.at.mono >= Math.min(test.deadline, test.askedAt + abandonedAfterMs)) this.#finish(test)
+    if (state.at.mono >= Math.min(test.deadline, test.askedAt + testAbandonedAfterMs)) this.#finish(test)
   }
 
   #finish(test: Test): FailoverTestStatus {
@@ -177,7 +177,8 @@ function obstacleTo(stop: Stop, state: State, maxUnavailableMs: number | undefin
       ? !isBrokerInSync(Number(server.id), state)
       : enterTurn(server, [], state).phase !== 'running',
   )
-  if (unhealthy.length > 0) return refusal(`${capitalize(serversText(unhealthy))} must be up and in sync first.`, true)
+  if (unhealthy.length > 0)
+    return refusal(`${capitalize(serverListText(unhealthy))} must be up and in sync first.`, true)
   if (!state.sources.has('canary')) {
     const text = `--max-unavailable needs an exporter with --canary.topic. Only the canary measures ${missingWithoutCanary}.`
     return maxUnavailableMs === undefined ? undefined : refusal(text, false)

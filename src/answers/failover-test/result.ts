@@ -1,7 +1,7 @@
 /** Judges a failover test, and puts its progress and its result into words. */
 import type { FailoverTestStatus } from '../../model/records/failover-test.ts'
 import { brokers, capitalize, list, records, thousands } from '../../model/text/text.ts'
-import { serversText } from '../../model/records/turns.ts'
+import { serverListText } from '../../model/records/turns.ts'
 import type { Measurement } from './measurement.ts'
 
 export interface Terms {
@@ -48,7 +48,7 @@ const rules: Readonly<Record<string, Rule>> = {
   faultArrived(test, { isPastDeadline }) {
     const missing = test.servers.filter(({ hasLeft }) => !hasLeft)
     if (missing.length === 0) return undefined
-    const names = serversText(missing)
+    const names = serverListText(missing)
     if (test.phase === 'failing_over') {
       const text = `The cluster has not failed over from ${names}.`
       return isPastDeadline && areWritesFailing(test) && !isDoubtful(test) ? failed(text) : unknown(text)
@@ -96,15 +96,15 @@ const damageTexts = {
 /** What the recovery is waiting for. undefined: only for its confirmation. */
 function obstacleText(test: Measurement): string | undefined {
   const down = test.servers.filter(({ isDown }) => isDown)
-  if (down.length > 0) return `${serversText(down)} ${down.length === 1 ? 'is' : 'are'} down`
+  if (down.length > 0) return `${serverListText(down)} ${down.length === 1 ? 'is' : 'are'} down`
   const behind = test.servers.filter(({ backAt }) => backAt === undefined)
-  if (behind.length > 0) return `${serversText(behind)} ${behind.length === 1 ? 'is' : 'are'} not in sync`
+  if (behind.length > 0) return `${serverListText(behind)} ${behind.length === 1 ? 'is' : 'are'} not in sync`
   if (test.remainingDamage !== undefined) return damageTexts[test.remainingDamage]
   return test.isStalled ? 'writes are stalled' : undefined
 }
 
 function progressText(test: Measurement): string {
-  const names = serversText(test.servers)
+  const names = serverListText(test.servers)
   const writes = writesText(test)
   switch (test.phase) {
     case 'preparing':
@@ -158,7 +158,7 @@ function figuresText(test: Measurement): readonly string[] {
     sentences.push(`${lost} of ${all} acknowledged records lost.`)
   }
   if (recoveryMs !== undefined) {
-    const subject = `${capitalize(serversText(servers))} ${servers.length === 1 ? 'was' : 'were'}`
+    const subject = `${capitalize(serverListText(servers))} ${servers.length === 1 ? 'was' : 'were'}`
     sentences.push(`${subject} in sync again after ${Math.round(recoveryMs / 1_000)} s.`)
   }
   // Partitions are also offline for a moment within an ordinary failover, which the stall already covers.

@@ -10,7 +10,7 @@ import { isOfCertificate, type Cause } from './cause-kinds.ts'
 import { evidenceRanks } from './cause-traits.ts'
 import { isConfirmed, isPlanned, isSucceededBy } from './episodes.ts'
 import { briefMs, lengthOf, type Loss, type Period, type RecordFacts } from './record.ts'
-import { togetherMs } from './story.ts'
+import { simultaneousWithinMs } from './story.ts'
 import { distinct, isOfDisk, suspectsOf, traitsOf, type Suspect } from './suspects.ts'
 
 export interface Diagnosis {
@@ -26,7 +26,7 @@ const shutdownMs = 30_000
 /** Disks and configs are polled rarely, so their faults show up to this long after their effects. */
 const slowPollMs = sources.disks.pace.calmMs + sources.disks.pace.deadlineMs
 /** A symptom sets the fast pace, so a failed disk that causes it shows within this time. */
-const fastPollMs = sources.disks.pace.alertMs + togetherMs
+const fastPollMs = sources.disks.pace.alertMs + simultaneousWithinMs
 
 export const diagnose = memoize(diagnosisOf)
 
@@ -97,7 +97,7 @@ function postdated(suspect: Suspect, all: readonly Suspect[]): Suspect {
       other.kind === 'link_broken' &&
       other.servers[1]?.id === suspect.degraded?.id &&
       lengthOf(other) >= briefMs &&
-      other.from < suspect.from + togetherMs &&
+      other.from < suspect.from + simultaneousWithinMs &&
       other.until > suspect.from &&
       other.until < suspect.until,
   )
@@ -130,7 +130,7 @@ function backdated(suspect: Suspect, all: readonly Suspect[], record: RecordFact
     if (
       other !== suspect &&
       isObserved(other) &&
-      (isEarlier(other) || other.from < Math.min(demotedAt, suspect.from) - togetherMs)
+      (isEarlier(other) || other.from < Math.min(demotedAt, suspect.from) - simultaneousWithinMs)
     )
       return true
     const isAtStart = other.from - record.from < (isStop(other) ? briefMs : minOutageMs)
@@ -147,7 +147,9 @@ function backdated(suspect: Suspect, all: readonly Suspect[], record: RecordFact
   const isOfStuckFollower = (at: number): boolean =>
     all.some(
       (other) =>
-        traitsOf(other).about === 'replication' && other.from < at - minOutageMs && other.until > at - togetherMs,
+        traitsOf(other).about === 'replication' &&
+        other.from < at - minOutageMs &&
+        other.until > at - simultaneousWithinMs,
     )
   const unexplained = demotions.filter((at) => !isOfStuckFollower(at))
   const signs = [...unexplained, ...symptoms.map(({ from }) => from), ...(isStartTaken ? [] : [record.from])]
@@ -155,7 +157,7 @@ function backdated(suspect: Suspect, all: readonly Suspect[], record: RecordFact
   const restart = all.findLast(
     (other) => other.loss !== undefined && shareServer(suspect, other) && other.from < suspect.from,
   )
-  const earliest = Math.max(suspect.from - slowPollMs, (restart?.until ?? -Infinity) + togetherMs)
+  const earliest = Math.max(suspect.from - slowPollMs, (restart?.until ?? -Infinity) + simultaneousWithinMs)
   return { ...suspect, from: Math.min(suspect.from, ...signs.filter((at) => at >= earliest)) }
 }
 
@@ -170,7 +172,8 @@ function explains(a: Suspect, b: Suspect, record: RecordFacts): boolean {
   if (b.loss !== undefined) return explainsLoss(a, b, record)
   if (isObserved(b) || (a.loss !== undefined && explainsLoss(b, a, record))) return false
   // A server that may only be out of the exporter's reach explains nothing that began while it still responded.
-  if (a.loss !== undefined && !isConfirmed(a.loss) && !a.loss.isFoundLost && b.from < a.from - togetherMs) return false
+  if (a.loss !== undefined && !isConfirmed(a.loss) && !a.loss.isFoundLost && b.from < a.from - simultaneousWithinMs)
+    return false
   if (wasOutOfReach(a, record) && traitsOf(b).about === 'replication') return false
   // A symptom that ended in the loss of its own broker did not come from a later stop.
   const isLostBetween = (loss: Loss): boolean =>
@@ -194,13 +197,18 @@ function precedesLoss(symptom: Suspect, loss: Suspect, record: RecordFacts): boo
 
 /** The server had a fault, and then died of it or was stopped because of it. */
 function explainsLoss(a: Suspect, b: Suspect, record: RecordFacts): boolean {
-  if (a.loss !== undefined || !shareServer(a, b) || a.from > b.from + togetherMs || a.until < b.from - briefMs)
+  if (
+    a.loss !== undefined ||
+    !shareServer(a, b) ||
+    a.from > b.from + simultaneousWithinMs ||
+    a.until < b.from - briefMs
+  )
     return false
   if (isOfDisk(a)) return true
   // A certificate makes a server fail its probes, and a restart renews it. It crashes no server.
   if (isOfCertificate(a)) return b.kind !== 'crash'
   // A broker that Kafka has dropped counts as lost, although it still answers.
-  if (a.kind === 'session_expired' && a.from <= b.from && a.until > b.from + togetherMs) return true
+  if (a.kind === 'session_expired' && a.from <= b.from && a.until > b.from + simultaneousWithinMs) return true
   const lastedMs = Math.min(a.until, b.from) - a.from
   if (!isStop(b)) return lastedMs >= briefMs && traitsOf(a).isSurvivable !== true
   // A broker that shuts down stops replicating too, but it has left the ISRs before.
@@ -246,7 +254,7 @@ function explainsSymptom(a: Suspect, b: Suspect): boolean {
   if (traitsOf(b).evidence === 'unspecific') return true
   // No ISR can change without a controller, so every broker that waits for one looks broken.
   if (a.kind === 'quorum_lost' || a.kind === 'controller_down')
-    return b.from <= a.until + togetherMs && b.until <= a.until + shutdownMs
+    return b.from <= a.until + simultaneousWithinMs && b.until <= a.until + shutdownMs
   // The servers connect to each other too.
   if (isOfCertificate(a)) return a.kind !== 'exporter_certificate' && a.servers.length > 0
   // Every start and stop leaves a broker unlisted for a moment.
@@ -292,7 +300,7 @@ export function causesOf(record: RecordFacts): readonly Cause[] {
       ([first, ...others], position) =>
         (first.kind === root.kind || (first.loss?.isFoundLost === true && root.loss?.isFoundLost === true)) &&
         isSameInput(first.manner, root.manner) &&
-        (root.from - first.from < togetherMs ||
+        (root.from - first.from < simultaneousWithinMs ||
           ((root.loss === undefined || position === groups.length - 1) &&
             [first, ...others].every((other) => haveSameServers(other, root)))),
     )
@@ -316,7 +324,7 @@ export function causesOf(record: RecordFacts): readonly Cause[] {
   })
   // A node's broker and its ZooKeeper server fail together, and clients notice the broker.
   const orderOf = ({ at, servers }: Cause): number =>
-    servers.some(({ kind }) => kind !== 'broker') ? at + togetherMs : at
+    servers.some(({ kind }) => kind !== 'broker') ? at + simultaneousWithinMs : at
   causes.sort((a, b) => orderOf(a) - orderOf(b))
   if (unexplainedFrom === undefined || causes.length === 0) return causes
   return [{ kind: 'unknown', at: unexplainedFrom, servers: [], text: 'writes stopped (cause not known)' }, ...causes]

@@ -6,7 +6,7 @@ import { nothingAffected, type AffectedByName, type OpenPeriod } from '../../eng
 import { isUnusable, isUnwritable, writeStates, type PartitionHealth } from '../../engine/subjects/partitions/health.ts'
 import type { PartitionTable } from '../../engine/subjects/partitions/table.ts'
 import { doubtedBrokers, type Doubt } from './confirmation.ts'
-import { isDown } from './episodes.ts'
+import { isStillLost } from './episodes.ts'
 import type { Loss } from './record.ts'
 import type { Observed, Sample } from './sample.ts'
 
@@ -26,7 +26,7 @@ export function certainImpactOf(doubt: Doubt, losses: readonly Loss[], sample: S
   const { health, partitions, stalls } = state.judgement
   if (health === undefined || partitions === undefined) return { unwritable: none, unreadable: none }
   const doubted = doubtedBrokers(doubt, losses)
-  const others = losses.filter((loss) => loss.kind === 'broker' && isDown(loss) && !doubted.has(Number(loss.id)))
+  const others = losses.filter((loss) => loss.kind === 'broker' && isStillLost(loss) && !doubted.has(Number(loss.id)))
   const lostAt = new Map(others.map((loss) => [Number(loss.id), loss.lostAt]))
   const stalled = stalls?.layout === health.layout && stalls.rows.length > 0 ? stalls : undefined
   return sharesOf(health, sample.unwritable, partitions.leader, partitions.isr, stalled, doubted, lostAt, doubt.from)

@@ -17,7 +17,7 @@ import {
   longestRuns,
   maxItems,
   ofClients,
-  severities,
+  worstStates,
   type ImpactPeriods,
   type ImpactRecord,
   type Period,
@@ -356,7 +356,7 @@ export class ClientImpact {
 
   /** `changes`: the dates of the states that the ledger keeps. The other states are those of servers. */
   #followRuns({ at, counts }: Sample, changes: Partial<Record<Run['severity'], Period>>, dating: Dating): void {
-    this.#latestRuns = severities.flatMap((severity) => {
+    this.#latestRuns = worstStates.flatMap((severity) => {
       const run = this.latestRun(severity)
       const count = counts[severity]
       const wasRunning = (this.#last?.counts[severity] ?? 0) > 0

@@ -4,10 +4,10 @@
  */
 import { listLength, listOf } from '../../model/helpers/int-lists.ts'
 import { writeStates } from '../../engine/subjects/partitions/health.ts'
-import { isDown } from './episodes.ts'
+import { isStillLost } from './episodes.ts'
 import type { Loss } from './record.ts'
 import type { Observed, Sample } from './sample.ts'
-import { togetherMs } from './story.ts'
+import { simultaneousWithinMs } from './story.ts'
 import { wasStillNeeded } from '../../engine/tracking/failovers/server-loss.ts'
 import { isMetadataCurrent } from '../../engine/history.ts'
 
@@ -34,7 +34,7 @@ const isOnlySilent = ({ hasEnded, lastReason }: Loss): boolean => !hasEnded && l
 /** A broker that exits or hangs says nothing about those that have only been silent since `from`, nor they about it. */
 export function isOwnFailure(loss: Loss, from: number, losses: readonly Loss[]): boolean {
   if (isOnlySilent(loss)) return false
-  const first = losses.filter(({ kind, lostAt }) => kind === 'broker' && Math.abs(lostAt - from) < togetherMs)
+  const first = losses.filter(({ kind, lostAt }) => kind === 'broker' && Math.abs(lostAt - from) < simultaneousWithinMs)
   return first.length > 0 && first.every(isOnlySilent)
 }
 
@@ -46,7 +46,7 @@ export function doubtedBrokers(doubt: Doubt, losses: readonly Loss[]): ReadonlyS
 }
 
 export function nextDoubt(doubt: Doubt, losses: readonly Loss[], state: Observed): Doubt {
-  const down = brokersOf(doubt, losses).filter(isDown)
+  const down = brokersOf(doubt, losses).filter(isStillLost)
   const isRunning = ({ id }: Loss): boolean => {
     const broker = state.judgement.brokers.get(Number(id))
     return broker?.state === 'down' && broker.presence === 'running'
@@ -61,14 +61,14 @@ export function confirmationOf(doubt: Doubt, losses: readonly Loss[], sample: Sa
   if (brokers.length > 0 && brokers.every(wasRunning)) return 'refuted'
   if (isNoticedByKafka(doubt, brokers, state)) return 'confirmed'
   const hasExited = !doubt.wasAlive && brokers.some(({ hasEnded }) => hasEnded)
-  if (!brokers.some(isDown) && isMetadataCurrent(state)) {
+  if (!brokers.some(isStillLost) && isMetadataCurrent(state)) {
     const hasRestarted = hasExited && brokers.some((loss) => loss.hasEnded && !hasKeptLeadership(loss, state))
     return hasRestarted ? 'confirmed' : 'refuted'
   }
   if (hasExited) return 'probable'
   // Without a quorum no session expires, so a failure stays unconfirmed for as long as it lasts.
   const isTooEarly = sample.at - doubt.from < confirmedWithinMs || sample.counts.quorum_lost > 0
-  const isFailing = brokers.some(isDown) && state.judgement.reachable === true
+  const isFailing = brokers.some(isStillLost) && state.judgement.reachable === true
   return isFailing && isTooEarly && !doubt.wasAlive ? 'probable' : 'improbable'
 }
 

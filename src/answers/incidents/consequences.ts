@@ -4,7 +4,7 @@ import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
 import { diagnose } from './causes.ts'
 import type { NamedServer } from './loss-text.ts'
 import { lengthOf, minImpactMs, type RecordFacts, type Run } from './record.ts'
-import { togetherMs, type Consequence } from './story.ts'
+import { simultaneousWithinMs, type Consequence } from './story.ts'
 
 const isBroker = ({ kind }: NamedServer): boolean => kind === 'broker'
 
@@ -42,7 +42,7 @@ function dated(
   record: RecordFacts,
 ): Consequence {
   const failing = diagnose(record)
-    .roots.filter(({ loss, until }) => (loss ? (loss.overAt ?? Infinity) : until) + togetherMs >= (at ?? 0))
+    .roots.filter(({ loss, until }) => (loss ? (loss.overAt ?? Infinity) : until) + simultaneousWithinMs >= (at ?? 0))
     .flatMap(({ servers }) => servers.filter(canCause))
   return { kind, at, involves: (server) => failing.some((other) => isSameServer(server, other)) }
 }

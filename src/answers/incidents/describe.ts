@@ -27,7 +27,7 @@ import {
   type Severity,
 } from './record.ts'
 import { hasOnlyRestarts, isCausedByTest, isMaintenance, showsIntent } from './rolling-restart.ts'
-import { tellStory, togetherMs, unionOf, type StoryFacts } from './story.ts'
+import { tellStory, simultaneousWithinMs, unionOf, type StoryFacts } from './story.ts'
 import {
   distinct,
   eventTextOf,
@@ -35,7 +35,7 @@ import {
   isOfDisk,
   isUnconfirmed,
   mayHaveBeenKilled,
-  serversText,
+  serversByKindText,
   serversWere,
   type Suspect,
 } from './suspects.ts'
@@ -58,7 +58,7 @@ export function describeIncident(
     periods.some((period) => period.from < doubted.from && period.until > doubted.from + lengthOf(doubted) / 2)
   const gaps = unionOf([...record.gaps, ...record.unconfirmed.filter((doubted) => !isCounted(doubted))])
   const worst = worstRun(impact)
-  const kind = kindOf(record, until ?? now)
+  const kind = incidentKindOf(record, until ?? now)
   const servers = [
     ...record.losses.map((loss) => lossEpisode(loss, record)),
     ...record.degraded.map((period) => degradedEpisode(period, record)),
@@ -114,7 +114,7 @@ export function describeIncident(
   }
 }
 
-export function kindOf(record: IncidentRecord, now: number): Incident['kind'] {
+export function incidentKindOf(record: IncidentRecord, now: number): Incident['kind'] {
   const { impact, dataLoss, unconfirmed, losses, degraded } = record
   // Kafka's clients connect only to brokers.
   if (record.faults?.some((fault) => isOfCertificate(fault) && fault.subject.startsWith('broker '))) return 'outage'
@@ -188,7 +188,7 @@ function lossEpisode(loss: Loss, record: IncidentRecord): ServerEpisode {
     (gap) =>
       lengthOf(gap) >= minOutageMs &&
       gap.from >= lostAt &&
-      gap.until + togetherMs < (loss.backAt ?? overAt ?? record.until ?? record.seenUntil ?? 0),
+      gap.until + simultaneousWithinMs < (loss.backAt ?? overAt ?? record.until ?? record.seenUntil ?? 0),
   )
   const events = [
     ...memberEvents({
@@ -248,7 +248,7 @@ function causesAndTitle(
   const causes = causesOf(record)
   if (isCausedByTest(record)) {
     const servers = diagnose(record).roots.flatMap((root) => root.servers)
-    return { causes, plannedTitle: `Failover test of ${serversText(servers)}` }
+    return { causes, plannedTitle: `Failover test of ${serversByKindText(servers)}` }
   }
   const [first] = causes
   if (first === undefined || !hasOnlyRestarts(record, now) || !showsIntent(record.losses)) return { causes }
@@ -256,7 +256,7 @@ function causesAndTitle(
   const planned = (what: string, done: string): Pick<StoryFacts, 'causes' | 'plannedTitle'> => {
     const servers = distinct(causes.flatMap((cause) => cause.servers))
     const cause: Cause = { ...first, servers, text: `${serversWere(losses)} ${done}` }
-    return { causes: [cause], plannedTitle: `${what} of ${serversText(losses)}` }
+    return { causes: [cause], plannedTitle: `${what} of ${serversByKindText(losses)}` }
   }
   if (kind === 'maintenance' && losses.every(({ isRemoved }) => isRemoved === true))
     return planned('Removal', 'stopped')

@@ -4,14 +4,14 @@
  */
 import { urgentParts } from '../../engine/tracking/faults/conditions.ts'
 import type { Event } from '../../model/records/incident.ts'
-import { serversText, type ServerName } from '../../model/records/turns.ts'
+import { serverListText, type ServerName } from '../../model/records/turns.ts'
 import { quorumEventsBetween } from '../../engine/tracking/failovers/quorum-events.ts'
 import { lossCheckOf } from '../../engine/tracking/failovers/recovery-proofs.ts'
 import { certainImpactOf } from './certain-impact.ts'
 import { ClientImpact, type Dating, type SavedImpact } from './client-impact.ts'
 import { confirmationOf, nextDoubt, type Confirmation, type Doubt } from './confirmation.ts'
 import { crashLoopStart } from './crash-loop.ts'
-import { isConfirmed, isDown, nextDegraded, nextFaults, nextLosses } from './episodes.ts'
+import { isConfirmed, isStillLost, nextDegraded, nextFaults, nextLosses } from './episodes.ts'
 import { dataLossBetween, dataLossEvents } from './events.ts'
 import { fingerprintOf } from './fingerprint.ts'
 import { OverlappingDoubt } from './overlapping-doubt.ts'
@@ -163,7 +163,7 @@ export class Draft {
   addTest(servers: readonly ServerName[], period: Period): void {
     this.change({ test: { ...period, servers: servers.map(serverKey) } })
     // Earlier releases know a test only by this note. A report shows it as an event.
-    this.addNote(`A failover test of ${serversText(servers)} was running.`)
+    this.addNote(`A failover test of ${serverListText(servers)} was running.`)
   }
 
   /** An empty text means that there is nothing to do any more. */
@@ -179,9 +179,10 @@ export class Draft {
   /** Whether this state shows a server's loss, or an impact on clients, that the previous one did not. */
   hasNewFault(sample: Sample, state: Observed): boolean {
     const isNewImpact = affectsClients(sample) && this.#last !== undefined && !affectsClients(this.#last)
-    const down = new Set(this.#facts.losses.filter(isDown).map(serverKey))
+    const down = new Set(this.#facts.losses.filter(isStillLost).map(serverKey))
     return (
-      isNewImpact || nextLosses(this.#facts.losses, state).some((loss) => isDown(loss) && !down.has(serverKey(loss)))
+      isNewImpact ||
+      nextLosses(this.#facts.losses, state).some((loss) => isStillLost(loss) && !down.has(serverKey(loss)))
     )
   }
 
@@ -376,7 +377,7 @@ export class Draft {
     const observedMs = now - from - gaps.reduce((sum, gap) => sum + lengthOf(gap), 0)
     const isLasting =
       this.#last?.hasSign !== false &&
-      (observedMs >= minSignMs || losses.some((loss) => isDown(loss) && now - loss.lostAt >= minSignMs))
+      (observedMs >= minSignMs || losses.some((loss) => isStillLost(loss) && now - loss.lostAt >= minSignMs))
     const { runs } = this.#impact
     const hasLostQuorum = runs.some((run) => run.severity === 'quorum_lost' && lengthOf(run) >= minOutageMs)
     // The counters include what a brief fault cost. Its last sample adds time, but no longer shows the fault.

@@ -7,8 +7,8 @@ import { isOfCertificate } from './cause-kinds.ts'
 import { diagnose } from './causes.ts'
 import { isPlanned } from './episodes.ts'
 import { briefMs, lengthOf, type Period, type RecordFacts } from './record.ts'
-import { maxFailoverMs, ongoing, togetherMs } from './story.ts'
-import { isUnconfirmed, serversText, serversWere, traitsOf, type Suspect } from './suspects.ts'
+import { maxFailoverMs, ongoing, simultaneousWithinMs } from './story.ts'
+import { isUnconfirmed, serversByKindText, serversWere, traitsOf, type Suspect } from './suspects.ts'
 
 type Change = Ending & { readonly at: number }
 
@@ -27,7 +27,7 @@ export function endingOf(record: RecordFacts, now: number, isRestart: boolean): 
   const at = period?.until ?? until ?? now
   // The changes that happen in a gap cannot be put in order.
   const gap = gaps.find(
-    (each) => each.from <= at && each.until >= at && (lengthOf(each) > togetherMs || each.until >= now),
+    (each) => each.from <= at && each.until >= at && (lengthOf(each) > simultaneousWithinMs || each.until >= now),
   )
   if (gap !== undefined) {
     const text = 'the exporter could not observe the cluster'
@@ -36,7 +36,7 @@ export function endingOf(record: RecordFacts, now: number, isRestart: boolean): 
   // The partitions of a broker that turns out to run are unknown from then on, which is no recovery.
   if (
     period !== undefined &&
-    record.unconfirmed.some((doubt) => doubt.from > period.from && Math.abs(doubt.until - at) < togetherMs)
+    record.unconfirmed.some((doubt) => doubt.from > period.from && Math.abs(doubt.until - at) < simultaneousWithinMs)
   ) {
     const text = 'the exporter could not reach all brokers'
     return until === undefined ? { ...ongoing, text } : { kind: 'unknown', at: undefined, text }
@@ -67,7 +67,7 @@ function recoveryOf(record: RecordFacts, at: number): Change | undefined {
   if (back.length === 0)
     return { kind: 'server_removed', at, text: `${serversWere(losses)} taken as removed from the cluster` }
   if (back.every((loss) => isUnconfirmed(loss, record)))
-    return { kind: 'server_back', at, text: `${serversText(back)} responded again` }
+    return { kind: 'server_back', at, text: `${serversByKindText(back)} responded again` }
   return {
     kind: 'server_back',
     at,
@@ -97,11 +97,11 @@ function reliefOf(record: RecordFacts, period: Period): Change | undefined {
     ({ until, loss }) => until <= period.until || !justBefore.some((other) => other.loss?.kind === loss?.kind),
   )
   const returnText = (at: number): string => {
-    const back = returned.filter(({ until }) => until <= Math.max(at, period.until) + togetherMs)
+    const back = returned.filter(({ until }) => until <= Math.max(at, period.until) + simultaneousWithinMs)
     const hadExited = back.every(({ loss }) => loss?.hasEnded === true)
     const servers = back.flatMap((suspect) => suspect.servers)
     if (servers.length === 0) return ''
-    return hadExited ? `${serversWere(servers)} running again` : `${serversText(servers)} responded again`
+    return hadExited ? `${serversWere(servers)} running again` : `${serversByKindText(servers)} responded again`
   }
 
   if (isNear(record.uncleanAt))
@@ -120,7 +120,7 @@ function reliefOf(record: RecordFacts, period: Period): Change | undefined {
   const isRoot = (suspect: Suspect): boolean => roots.some(({ loss }) => loss === suspect.loss)
   const dropped = losses.flatMap((suspect): readonly Change[] => {
     const { loss, servers, from, until } = suspect
-    if (loss?.kind !== 'broker' || until < period.until - togetherMs) return []
+    if (loss?.kind !== 'broker' || until < period.until - simultaneousWithinMs) return []
     const at = [
       loss.givenUpAt,
       isPlanned(loss) ? from : undefined,
@@ -132,15 +132,17 @@ function reliefOf(record: RecordFacts, period: Period): Change | undefined {
         {
           kind: 'server_stopped',
           at,
-          text: `${isPlanned(loss) ? `${serversWere(servers)} stopped` : `${serversText(servers)} exited`} and other brokers took over`,
+          text: `${isPlanned(loss) ? `${serversWere(servers)} stopped` : `${serversByKindText(servers)} exited`} and other brokers took over`,
         },
       ]
-    const together = losses.filter((other) => other.loss?.kind === 'broker' && Math.abs(other.from - from) < togetherMs)
+    const together = losses.filter(
+      (other) => other.loss?.kind === 'broker' && Math.abs(other.from - from) < simultaneousWithinMs,
+    )
     return [
       {
         kind: 'failover',
         at,
-        text: `Kafka failed over from ${serversText(together.flatMap((other) => other.servers))} to the rest of the cluster`,
+        text: `Kafka failed over from ${serversByKindText(together.flatMap((other) => other.servers))} to the rest of the cluster`,
       },
     ]
   })
@@ -166,18 +168,20 @@ function reliefOf(record: RecordFacts, period: Period): Change | undefined {
       servers[0]?.kind === 'broker' && from < period.until && until >= period.until - briefMs,
   )
   const demotedAt = record.demotions?.findLast(
-    (at) => isNear(at) && at <= period.until + togetherMs && at > period.from + togetherMs,
+    (at) => isNear(at) && at <= period.until + simultaneousWithinMs && at > period.from + simultaneousWithinMs,
   )
   // A stall that outlasts a server's return and ends with an ISR shrink did not wait for that server.
   const endsWithShrink =
-    faulty !== undefined && traitsOf(faulty).about === 'replication' && (demotedAt ?? 0) >= period.until - togetherMs
+    faulty !== undefined &&
+    traitsOf(faulty).about === 'replication' &&
+    (demotedAt ?? 0) >= period.until - simultaneousWithinMs
   const reachMs = endsWithShrink && byServer?.kind === 'server_back' ? minOutageMs : briefMs
   if (byServer !== undefined && distanceOf(byServer) <= reachMs) return byServer
   if (faulty !== undefined && demotedAt !== undefined) {
     const text =
       traitsOf(faulty).about === 'replication'
         ? 'Kafka removed the stuck replicas from the ISR'
-        : `the affected partitions continued without ${serversText(faulty.servers)}`
+        : `the affected partitions continued without ${serversByKindText(faulty.servers)}`
     return { kind: 'failover', at: demotedAt, text }
   }
   // The symptoms of a broker also disappear when it goes down.
@@ -196,6 +200,6 @@ function reliefOf(record: RecordFacts, period: Period): Change | undefined {
 function clearingOf(suspect: Suspect): Change | undefined {
   const { kind, servers, until } = suspect
   if (until === Infinity) return undefined
-  const text = traitsOf(suspect).ended(serversText(servers))
+  const text = traitsOf(suspect).ended(serversByKindText(servers))
   return { kind: kind === 'quorum_lost' ? 'quorum_back' : 'fault_cleared', at: until, text }
 }

@@ -12,7 +12,7 @@ import { combinedVoters, controllerIdAt } from '../../engine/questions/servers/c
 import { causeKinds } from './cause-kinds.ts'
 import { originKinds, originsOf, type Origin } from './origins.ts'
 import { briefMs, keepEnds, maxItems, type DegradedPeriod, type FaultPeriod, type Loss } from './record.ts'
-import { isPartOfBroker, type Observed } from './sample.ts'
+import { isControllerOfCombinedNode, type Observed } from './sample.ts'
 import { serverKey } from '../../engine/tracking/failovers/server-loss.ts'
 import type { LostMember } from '../../engine/records/failovers.ts'
 
@@ -42,7 +42,7 @@ export function nextLosses(before: readonly Loss[], state: Observed): readonly L
   })
   const followed = new Set(updated.filter(({ overAt }) => overAt === undefined).map(serverKey))
   const added = [...members.values()].filter(
-    (member) => isDown(member) && !followed.has(serverKey(member)) && !isPartOfBroker(member, state),
+    (member) => isStillLost(member) && !followed.has(serverKey(member)) && !isControllerOfCombinedNode(member, state),
   )
   return withoutExcess([...updated, ...added.map((member) => withTurn(newLoss(member, state)))])
 }
@@ -58,7 +58,7 @@ function newLoss(member: LostMember, state: Observed): Loss {
   return isSpare ? { ...member, isSpare } : member
 }
 
-export const isDown = ({ backAt, overAt }: LostMember): boolean => backAt === undefined && overAt === undefined
+export const isStillLost = ({ backAt, overAt }: LostMember): boolean => backAt === undefined && overAt === undefined
 
 function newestMembers({ failovers }: Observed): ReadonlyMap<string, LostMember> {
   const newest = new Map<string, LostMember>()
@@ -70,7 +70,7 @@ function newestMembers({ failovers }: Observed): ReadonlyMap<string, LostMember>
 }
 
 function isSameLoss(loss: Loss, member: LostMember): boolean {
-  return Math.abs(member.lostAt - loss.lostAt) < sameLossMs || (isDown(loss) && member.overAt === undefined)
+  return Math.abs(member.lostAt - loss.lostAt) < sameLossMs || (isStillLost(loss) && member.overAt === undefined)
 }
 
 /** Never drops a server that is still followed, because it would be added again as a new loss. */

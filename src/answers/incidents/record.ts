@@ -51,7 +51,7 @@ export interface Advice extends Event {
 }
 
 /** The states that can be an incident's worst moment, the gravest first. */
-export const severities = [
+export const worstStates = [
   'all_brokers_down',
   'unreadable',
   'unwritable',
@@ -61,7 +61,7 @@ export const severities = [
   'degraded',
   'under_replicated',
 ] as const
-export type Severity = (typeof severities)[number]
+export type Severity = (typeof worstStates)[number]
 
 /** The states in which clients are affected. */
 export const ofClients: ReadonlySet<Severity> = new Set([
@@ -226,7 +226,7 @@ export function byImpact(a: TopicImpact, b: TopicImpact): number {
 /** The longest run of each severity. */
 export function longestRuns(runs: readonly Run[]): readonly Run[] {
   const longestFirst = runs.toSorted((a, b) => lengthOf(b) - lengthOf(a))
-  return severities.flatMap((severity) => longestFirst.find((run) => run.severity === severity) ?? [])
+  return worstStates.flatMap((severity) => longestFirst.find((run) => run.severity === severity) ?? [])
 }
 
 /** The start in UTC, such as `20261226-031204`, with a suffix if another incident already has that id. */

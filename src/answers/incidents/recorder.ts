@@ -10,9 +10,9 @@ import { ClockFollower, time, type ClockStep, type WithClockSteps } from '../../
 import { AvailabilityRecorder } from './availability.ts'
 import { maxBridgedGapMs } from './client-impact.ts'
 import { recordsSince, unstableSince } from './crash-loop.ts'
-import { describeIncident, kindOf } from './describe.ts'
+import { describeIncident, incidentKindOf } from './describe.ts'
 import { Draft, isDataAtRisk, type SavedDraft } from './draft.ts'
-import { isDown } from './episodes.ts'
+import { isStillLost } from './episodes.ts'
 import { dataLossBetween } from './events.ts'
 import { alertNames, isAboutGroup } from '../../engine/tracking/faults/alerts.ts'
 import { chronicMs, maxBackdatingMs, maxJudgementGapMs } from '../../engine/tracking/ledger/ledger.ts'
@@ -24,7 +24,7 @@ import { readingsOf, Timeline, timelineMs, type StoredLane } from './timeline.ts
 
 export const retentionMs = 30 * 86_400_000
 /** These two bound the state file and the heap, however often the cluster fails. */
-export const maxRecords = 300
+export const maxIncidentRecords = 300
 const maxRecordBytes = 4 * 1024 * 1024
 
 /** A new sign within this time after the recovery continues the incident, so that a flapping fault is one entry. */
@@ -199,7 +199,7 @@ export class IncidentRecorder {
   }
 
   restore(finished: readonly IncidentRecord[], progress: SavedProgress | undefined, state?: Observed): void {
-    this.#finished = finished.slice(-maxRecords)
+    this.#finished = finished.slice(-maxIncidentRecords)
     this.#unstableSince = state === undefined ? Infinity : unstableSince(state)
     this.#resume(progress)
     this.#isRunning = false
@@ -311,7 +311,7 @@ export class IncidentRecorder {
   /** The first sign of the faults that this sample shows, and the start that it gives an incident. */
   #startOf({ at, unwritable }: Sample, { failovers, judgement }: Observed): { firstSign: number; from: number } {
     const signs = [
-      ...failovers.records.flatMap(({ members }) => members.filter(isDown)).map(({ lostAt }) => lostAt),
+      ...failovers.records.flatMap(({ members }) => members.filter(isStillLost)).map(({ lostAt }) => lostAt),
       ...[...(judgement.degradation?.brokers.values() ?? [])].map(({ since }) => since),
     ]
     let firstSign = Math.min(at, ...signs)
@@ -321,7 +321,7 @@ export class IncidentRecorder {
   }
 
   #open(sample: Sample, state: Observed, notes: readonly string[] = []): Draft {
-    const down = state.failovers.records.flatMap(({ members }) => members.filter(isDown))
+    const down = state.failovers.records.flatMap(({ members }) => members.filter(isStillLost))
     const { firstSign, from } = this.#startOf(sample, state)
     const observedSince = this.#observedSince ?? sample.at
     // A fault that shows in the first polls after a gap may be older, unless a server of a healthy cluster went down.
@@ -457,10 +457,10 @@ function withinLimits(
 ): readonly IncidentRecord[] {
   const kept = records.filter((record) => !isClockTrusted || !isExpired(record, now))
   let bytes = kept.reduce((sum, record) => sum + sizeOf(record).bytes, 0)
-  while (kept.length > 1 && (kept.length > maxRecords || bytes > maxRecordBytes)) {
+  while (kept.length > 1 && (kept.length > maxIncidentRecords || bytes > maxRecordBytes)) {
     const older = kept.slice(0, kept.length / 2)
     const minor = older.findIndex(
-      (record) => isExpired(record, now) || kindOf(record, record.until ?? now) !== 'outage',
+      (record) => isExpired(record, now) || incidentKindOf(record, record.until ?? now) !== 'outage',
     )
     const [dropped] = kept.splice(Math.max(0, minor), 1)
     bytes -= dropped === undefined ? 0 : sizeOf(dropped).bytes

@@ -17,7 +17,7 @@ import {
   type IncidentRecord,
   type Loss,
 } from './record.ts'
-import { maxFailoverMs, togetherMs } from './story.ts'
+import { maxFailoverMs, simultaneousWithinMs } from './story.ts'
 import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
 import { minOutageMs, serverKey } from '../../engine/tracking/failovers/server-loss.ts'
 
@@ -62,7 +62,7 @@ function isRestart(loss: Loss, all: readonly Loss[], now: number): boolean {
 function hasLostMajority({ losses, faults = [] }: Record, now: number): boolean {
   const voters = losses.filter((loss) => loss.kind !== 'broker' && !isPlanned(loss))
   const downAt = (at: number): number =>
-    voters.filter(({ lostAt, backAt = now }) => lostAt <= at + togetherMs && backAt > at).length
+    voters.filter(({ lostAt, backAt = now }) => lostAt <= at + simultaneousWithinMs && backAt > at).length
   return faults.some(({ kind, from }) => kind === 'quorum_lost' && downAt(from) > 1)
 }
 
@@ -84,7 +84,7 @@ export function isCausedByTest(record: Record): boolean {
   const isTested = ({ kind, id, nodeId = id }: NamedServer): boolean =>
     [id, nodeId].some((name) => test.servers.includes(serverKey({ kind, id: name })))
   // A loss is dated to the start of the probe that failed, which can precede the test.
-  const isInTime = (at: number): boolean => at >= test.from - togetherMs && at <= test.until
+  const isInTime = (at: number): boolean => at >= test.from - simultaneousWithinMs && at <= test.until
   return (
     unexplainedFrom === undefined &&
     roots.length > 0 &&

@@ -72,7 +72,7 @@ export function sampleOf(state: Observed, losses: readonly Loss[]): Sample {
   const isKnown = ledger.isKnown && (ledger.unwritable.count > 0 || !isOutageOutOfSight(state))
   const [unwritable, unreadable] = isKnown ? [unwritableOf(state, losses), ledger.unavailable] : []
   const groups = isKnown ? ledger.groups?.open : undefined
-  const servers = allServers(state).filter((server) => !isPartOfBroker(server, state))
+  const servers = allServers(state).filter((server) => !isControllerOfCombinedNode(server, state))
   const quorums = [...judgement.quorums].filter(([kind]) => decidesFailover(state, kind))
   const brokers = [...judgement.brokers.values()]
   const lost = failovers.records.flatMap(({ until, members }) => (until === undefined ? members : []))
@@ -83,7 +83,7 @@ export function sampleOf(state: Observed, losses: readonly Loss[]): Sample {
     quorum_lost: quorums.filter(([kind]) => isQuorumStillLost(state, kind)).length,
     stalled_groups: groups?.size ?? 0,
     servers_down: lost.filter(
-      (member) => (member.backAt ?? member.overAt) === undefined && !isPartOfBroker(member, state),
+      (member) => (member.backAt ?? member.overAt) === undefined && !isControllerOfCombinedNode(member, state),
     ).length,
     degraded: judgement.degradation?.brokers.size ?? 0,
     under_replicated: judgement.underReplicated ?? 0,
@@ -116,6 +116,6 @@ export function affectsClients({ counts }: Sample): boolean {
 }
 
 /** Whether this is the controller of a combined KRaft node. Such a node is recorded once, as a broker. */
-export function isPartOfBroker({ kind, id }: Pick<Server, 'kind' | 'id'>, state: Situation): boolean {
+export function isControllerOfCombinedNode({ kind, id }: Pick<Server, 'kind' | 'id'>, state: Situation): boolean {
   return kind === 'controller' && isCombinedController(state, id)
 }

@@ -130,10 +130,10 @@ function titleOf({ plannedTitle, causes, symptom, consequences = [] }: FactsWith
   return capitalize([...clauses, ...more, ...(isTotal ? [consequenceTexts.all_brokers_down] : [])].join('; '))
 }
 
-/** Polls cannot put faults in order that are closer than this. */
-export const togetherMs = 2_000
+/** Faults that are closer than this count as simultaneous, because polls cannot put them in order. */
+export const simultaneousWithinMs = 2_000
 
-const isTogether = (a: Cause, b: Cause): boolean => b.at - a.at < togetherMs
+const isTogether = (a: Cause, b: Cause): boolean => b.at - a.at < simultaneousWithinMs
 
 // What clients suffered
 
@@ -303,7 +303,7 @@ const consequenceTexts: Readonly<Record<ConsequenceKind, string>> = {
 function causeOf({ at, involves }: Consequence, causes: readonly Cause[]): Cause | undefined {
   const candidates = causes.filter(({ servers }) => servers.some(involves))
   if (at === undefined) return causes.length === 1 ? candidates[0] : undefined
-  return candidates.findLast((cause) => cause.at < at + togetherMs)
+  return candidates.findLast((cause) => cause.at < at + simultaneousWithinMs)
 }
 
 function consequencesText(lead: string, consequences: readonly Consequence[]): string {

@@ -41,7 +41,7 @@ export function distinct(servers: readonly NamedServer[]): readonly NamedServer[
 }
 
 /** `brokers 1 and 2`, or `broker 1 and ZooKeeper zk1:2181`. */
-export function serversText(servers: readonly NamedServer[]): string {
+export function serversByKindText(servers: readonly NamedServer[]): string {
   const all = distinct(servers)
   const ids = all.flatMap(({ kind, id }) => (kind === 'broker' ? [Number(id)] : [])).sort((a, b) => a - b)
   const others = (['zookeeper', 'controller'] as const).flatMap((kind) => {
@@ -57,7 +57,7 @@ export function serversText(servers: readonly NamedServer[]): string {
 const were = (servers: readonly NamedServer[]) => (distinct(servers).length > 1 ? 'were' : 'was')
 
 /** `broker 1 was`, `brokers 1 and 2 were`. */
-export const serversWere = (servers: readonly NamedServer[]): string => `${serversText(servers)} ${were(servers)}`
+export const serversWere = (servers: readonly NamedServer[]): string => `${serversByKindText(servers)} ${were(servers)}`
 
 /** The servers of a quorum become unreachable a little before or after the brokers, as their probes time out. */
 const probeTimeoutMs = 10_000
@@ -116,10 +116,12 @@ function ofLoss(loss: Loss, record: RecordFacts): Suspect {
   const { cause, verb } = howLost(loss, record)
   const isFound = isFoundDown(loss) && (cause === 'unknown' || cause === 'crash')
   const textFor: Suspect['textFor'] = (servers) => {
-    const how = isFound ? `${serversWere(servers)} found down` : `${serversText(servers)} ${verb}`
+    const how = isFound ? `${serversWere(servers)} found down` : `${serversByKindText(servers)} ${verb}`
     if (reason === undefined) return loss.isInTurn === true ? `${serversWere(servers)} stopped for maintenance` : how
     const later = isFound || loss.hasNeverServed === true ? '' : ' later'
-    const what = isFailedStart(reason, loss) ? `${how} and${later} could not start` : `${serversText(servers)} exited`
+    const what = isFailedStart(reason, loss)
+      ? `${how} and${later} could not start`
+      : `${serversByKindText(servers)} exited`
     return `${what} (${exitCauseText[reason](loss.startError)})`
   }
   const kind = reason === 'disk_failed' || reason === 'disk_full' ? reason : cause === 'unknown' ? 'down' : cause
@@ -149,7 +151,7 @@ function ofDegraded(degraded: DegradedPeriod, record: RecordFacts): Suspect {
 function ofFault(fault: FaultPeriod): Suspect {
   const { kind, subject, from, until = Infinity } = fault
   const { began, about } = originKinds[kind]
-  const textFor: Suspect['textFor'] = (servers) => began(serversText(servers), fault, were(servers))
+  const textFor: Suspect['textFor'] = (servers) => began(serversByKindText(servers), fault, were(servers))
   const suspect = { from, until, manner: [kind], textFor, fault }
   if (kind === 'voter_missing') return { ...suspect, kind: 'down', servers: [{ kind: 'controller', id: subject }] }
   if (isOfCertificate(fault)) {
@@ -179,5 +181,5 @@ export const isOfDisk = (suspect: Suspect): boolean => suspect.fault !== undefin
 export function eventTextOf(suspect: Suspect): string {
   const { servers, fault, textFor } = suspect
   if (!isOfDisk(suspect)) return textFor(servers)
-  return `${serversText(servers)} reported that a log directory is offline${inBrackets(fault?.subject ?? '')}`
+  return `${serversByKindText(servers)} reported that a log directory is offline${inBrackets(fault?.subject ?? '')}`
 }

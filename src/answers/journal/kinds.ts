@@ -351,7 +351,7 @@ export function pageTextOfLogLine(kind: KindName, facts: Readonly<Record<string,
  * Looks up the kind of journal entry by a log line's `msg`. Returns undefined if the line is not a journal entry, or if
  * its kind has no fixed `msg`.
  */
-export const kindOf = (message: string): KindName | undefined => byMessage.get(message)
+export const journalKindOf = (message: string): KindName | undefined => byMessage.get(message)
 
 /** Returns undefined if the page does not show this entry. */
 export function pageText({ kind, fields, pageFields }: Entry): string | undefined {

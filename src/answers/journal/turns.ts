@@ -2,7 +2,14 @@
  * Journal entries for three events: a turn expires, a turn completes, or a server stops during its turn. Taking and
  * releasing a turn are logged in may-stop/turn-requests.ts, which knows the caller.
  */
-import { isHeld, isPartOfBroker, isSameServer, isSameTurn, serversText, type Turn } from '../../model/records/turns.ts'
+import {
+  isHeld,
+  isPartOfBroker,
+  isSameServer,
+  isSameTurn,
+  serverListText,
+  type Turn,
+} from '../../model/records/turns.ts'
 import type { State } from '../../engine/store.ts'
 import { isInMaintenance } from '../../engine/tracking/turn-phases.ts'
 import { entry, type Entry } from './kinds.ts'
@@ -27,7 +34,7 @@ function exitEntries(previous: Turn, current: Turn): readonly Entry[] {
     const earlier = previous.servers.find((candidate) => isSameServer(candidate, server))
     if (server.phase !== 'down' || isPartOfBroker(server, current.servers)) return []
     if (earlier?.phase === 'down' && earlier.exit === server.exit) return []
-    const fields = { servers: serversText([server]), holder: current.holder }
+    const fields = { servers: serverListText([server]), holder: current.holder }
     if (isInMaintenance(current, server)) return [entry('maintenance_began', fields)]
     return server.exit === 'unclean' ? [entry('maintenance_failed', fields)] : []
   })
@@ -40,7 +47,7 @@ export function turnFields({
   until,
 }: Turn): { servers: string; holder: string } & Entry['fields'] {
   return {
-    servers: serversText(servers),
+    servers: serverListText(servers),
     holder,
     ...(reason !== undefined && { reason }),
     until: new Date(until.wall).toISOString(),

@@ -4,7 +4,7 @@
  */
 import { judgeStop, type Premise, type StopVerdict } from './may-stop.ts'
 import { planRestarts } from './restart-plan.ts'
-import { isEmpty, noServers } from '../../engine/questions/what-if/processes.ts'
+import { isEmptyStop, noServers } from '../../engine/questions/what-if/processes.ts'
 import {
   acceptableReasons,
   ruleOf,
@@ -103,7 +103,7 @@ export function decideStop(state: State, query: URLSearchParams, takenAt?: numbe
       false,
     )
   }
-  if (isEmpty(named)) return undefined
+  if (isEmptyStop(named)) return undefined
   const verdict = judgeStop(state, named, { accepted, takenAt, isByRack: query.has('rack') })
   const isForced = verdict.answer !== 'yes' && hasForce(query)
   const answer = isForced ? forcedAnswer(state, verdict) : plainAnswer(state, verdict, takenAt === undefined)

@@ -29,7 +29,7 @@ import { hasOfflineReplicas, noEffects, without, type Effects } from '../../engi
 import { withNewConnections } from '../../engine/questions/what-if/new-connections.ts'
 import {
   exceptServers,
-  isEmpty,
+  isEmptyStop,
   joiningNodes,
   noServers,
   leavingServers,
@@ -142,10 +142,10 @@ export function judgeStop(situation: GateSituation, named: Stop, request: StopRe
   const judge = (others: Stop): readonly Premise[] => judgePremises(situation, stop, others, request)
 
   const found = judge(noServers)
-  const restart = isEmpty(held) && objectionsOf(found).length > 0 ? advisedRestart(situation, stop) : undefined
+  const restart = isEmptyStop(held) && objectionsOf(found).length > 0 ? advisedRestart(situation, stop) : undefined
   const alone = restart !== undefined || mayNeedNewAddress(situation, stop) ? found.map(withOnlyCopy) : found
   // The leaving servers block the stop if their absence adds an objection that the caller has not accepted.
-  const isBlocked = !isEmpty(held) && !addedObjections(alone, judge(held)).every(isAccepted)
+  const isBlocked = !isEmptyStop(held) && !addedObjections(alone, judge(held)).every(isAccepted)
   const overlaps = isBlocked ? whyLeaving(situation, held) : []
   const unread: readonly Objection[] = arePodsCurrent(situation, request.takenAt) ? [] : [{ cause: 'pods_unread' }]
   const all: readonly Premise[] = [...alone, { name: 'turn', objections: [...overlaps, ...unread] }]
@@ -244,7 +244,7 @@ function whyLeaving(situation: Situation, leaving: Stop): readonly Objection[] {
   const pods = [...new Set(terminating.map(({ pod }) => podText(pod)))]
   const withTurn = exceptServers(leaving, withAllNames(situation, stopOf(terminating.map(({ server }) => server))))
   return [
-    ...(isEmpty(withTurn) ? [] : [{ cause: 'turn' as const, brokers: [...withTurn.brokers] }]),
+    ...(isEmptyStop(withTurn) ? [] : [{ cause: 'turn' as const, brokers: [...withTurn.brokers] }]),
     ...(pods.length === 0 ? [] : [{ cause: 'terminating' as const, pods }]),
   ]
 }

@@ -4,7 +4,7 @@
  */
 import { parseAddressText } from '../../model/helpers/address.ts'
 import { list, timeOfDay } from '../../model/text/text.ts'
-import { heldTurns, isPartOfBroker, serversIn, serversText } from '../../model/records/turns.ts'
+import { heldTurns, isPartOfBroker, serversIn, serverListText } from '../../model/records/turns.ts'
 import type { ServerName, Stop, Turn } from '../../model/records/turns.ts'
 import type { LeasedTurns } from '../turns/leased-turns.ts'
 import type { State } from '../../engine/store.ts'
@@ -148,7 +148,7 @@ function turnText({ servers, holder, until }: Turn, own: Holdings, other: Holdin
   const cluster = `${other.isRemoved ? 'the removed or renamed cluster' : 'the cluster'} ${other.name}`.trim()
   const shared = hasSameId(own, other) ? 'cluster ID' : 'ZooKeeper ensemble'
   const expiry = timeOfDay(new Date(until.wall).toISOString())
-  return `for ${serversText(servers)} (${holder}, until ${expiry} UTC) in ${cluster}, which has the same ${shared}`
+  return `for ${serverListText(servers)} (${holder}, until ${expiry} UTC) in ${cluster}, which has the same ${shared}`
 }
 
 /** Turns a yes into a no, or into a forced yes that names its cost. */

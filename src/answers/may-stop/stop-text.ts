@@ -15,7 +15,7 @@ import {
   type StopReason,
 } from '../../engine/questions/what-if/objections.ts'
 import { listHas } from '../../model/helpers/int-lists.ts'
-import { heldTurns, isSameServer, serversText, type Turn, type TurnServer } from '../../model/records/turns.ts'
+import { heldTurns, isSameServer, serverListText, type Turn, type TurnServer } from '../../model/records/turns.ts'
 import {
   brokers,
   count,
@@ -352,7 +352,7 @@ function holders({ turns }: State): string {
 
 function turnText({ servers, holder, reason, until }: Turn): string {
   const why = reason === undefined ? '' : ` (${withoutControlCharacters(truncate(reason, 100))})`
-  return `${serversText(servers)} by ${withoutControlCharacters(truncate(holder, 60))}${why} until ${instantText(until.wall)}`
+  return `${serverListText(servers)} by ${withoutControlCharacters(truncate(holder, 60))}${why} until ${instantText(until.wall)}`
 }
 
 /**

@@ -6,7 +6,7 @@ import { turnFields } from '../journal/turns.ts'
 import { parseDuration } from '../../model/time/instant.ts'
 import type { LeaseResult } from '../../model/records/lease.ts'
 import { sharedReadMs } from '../../model/refresh.ts'
-import { maxTextLength, defaultTurnMs, maxTurnMs, serversIn, serversText } from '../../model/records/turns.ts'
+import { maxTextLength, defaultTurnMs, maxTurnMs, serversIn, serverListText } from '../../model/records/turns.ts'
 import type { ServerName, Turn, TurnEviction } from '../../model/records/turns.ts'
 import { list, truncate, withoutControlCharacters } from '../../model/text/text.ts'
 import type { LeasedTurns, TurnChange } from '../turns/leased-turns.ts'
@@ -261,7 +261,7 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
       }
       const released = [...own, ...(otherTurns?.release(servers, holder) ?? [])]
       if (released.length === 0)
-        return { answer: 'none', text: `No turn to release for ${serversText(servers)}.`, released: [] }
+        return { answer: 'none', text: `No turn to release for ${serverListText(servers)}.`, released: [] }
       await recordRelease(released, sanitized(caller.name) ?? 'unknown')
       const still = remaining.length === 0 ? '' : ` Still held: ${turnsText(remaining)}.`
       return {
@@ -350,5 +350,5 @@ function takenEntry(turn: Turn, { reasons, isRenewed = false }: TurnAnswer): Ent
 }
 
 function turnsText(turns: readonly Turn[]): string {
-  return list(turns.map(({ servers, holder }) => `${serversText(servers)} (${holder})`))
+  return list(turns.map(({ servers, holder }) => `${serverListText(servers)} (${holder})`))
 }

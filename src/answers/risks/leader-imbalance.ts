@@ -12,7 +12,7 @@ export interface ImbalanceNote {
   readonly command: string | undefined
 }
 
-export function leaderImbalance(state: State): ImbalanceNote | undefined {
+export function imbalanceNoteOf(state: State): ImbalanceNote | undefined {
   const found = riskDetail(state, 'broker leader_imbalance')
   if (found === undefined) return undefined
   const note = { broker: found.broker, text: imbalanceText(found) }

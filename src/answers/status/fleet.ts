@@ -44,7 +44,7 @@ export function fleetStatusOf(summaries: readonly ClusterSummary[], version: str
   )
   return {
     level: clusters[0]?.level ?? 'unknown',
-    summary: headlineOf(clusters),
+    summary: fleetHeadlineOf(clusters),
     time: new Date(now).toISOString(),
     version,
     clusters,
@@ -53,7 +53,7 @@ export function fleetStatusOf(summaries: readonly ClusterSummary[], version: str
 
 const levelTexts = { critical: 'critical', warning: 'with a warning', unknown: 'unknown', ok: 'OK' } as const
 
-export function headlineOf(clusters: readonly Pick<ClusterSummary, 'level'>[]): string {
+export function fleetHeadlineOf(clusters: readonly Pick<ClusterSummary, 'level'>[]): string {
   if (clusters.length === 0) return 'No cluster is configured.'
   const tallies = levelOrder
     .map((level) => ({ level, number: clusters.filter((cluster) => cluster.level === level).length }))

@@ -4,7 +4,7 @@ import type { State } from '../../engine/store.ts'
 import { groupGaps, judgeGroups } from '../../engine/questions/groups/states.ts'
 import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
 import { diagnosisLabels, diagnosisText } from './group-diagnosis.ts'
-import { sampleOf, trendOf, type LagSamples, type LagUnit, type Trend } from './lag-history.ts'
+import { lagSampleOf, trendOf, type LagSamples, type LagUnit, type Trend } from './lag-history.ts'
 
 // The web views must not import from the engine.
 export { exceeds } from '../../engine/questions/groups/breaches.ts'
@@ -93,6 +93,6 @@ export function lagOverTime(
   { at }: State,
   unit: LagUnit = 'records',
 ): LagOverTime {
-  const samples = [...history.of(id, at.mono, unit).slice(0, -1), sampleOf(lag, unit)]
+  const samples = [...history.of(id, at.mono, unit).slice(0, -1), lagSampleOf(lag, unit)]
   return { samples, trend: trendOf(samples) }
 }

@@ -13,7 +13,7 @@ const units = ['records', 'seconds'] as const
 export type LagUnit = (typeof units)[number]
 
 /** NaN unless the lag of every partition is known. */
-export function sampleOf(lag: Lag, unit: LagUnit): number {
+export function lagSampleOf(lag: Lag, unit: LagUnit): number {
   return ((unit === 'records' ? lag.isPartial : lag.isAgePartial) ? undefined : lag[unit]) ?? Number.NaN
 }
 
@@ -50,7 +50,7 @@ export class LagHistory implements LagSamples {
       const ring = this.#rings.get(id) ?? emptyRing()
       for (const unit of units) {
         for (let back = 1; back < passed; back++) ring[indexOf(interval - back, unit)] = Number.NaN
-        ring[indexOf(interval, unit)] = sampleOf(lag, unit)
+        ring[indexOf(interval, unit)] = lagSampleOf(lag, unit)
       }
       rings.set(id, ring)
     }

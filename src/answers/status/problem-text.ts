@@ -6,7 +6,7 @@ import { certificateProblemText } from '../advice/certificate-text.ts'
 import { rejectedCertificates } from '../../engine/questions/servers/certificates.ts'
 import { offlinePartitions } from '../../engine/questions/data-loss/offline-partitions.ts'
 import { cautionsOfProblem, type Problem, type ProblemKind } from '../advice/next-steps.ts'
-import { downBrokers, idsOf, type Step } from '../advice/recovery.ts'
+import { downBrokerIds, idsOf, type Step } from '../advice/recovery.ts'
 import { awaitingCatchUp } from '../../engine/tracking/faults/min-isr-recovery.ts'
 import { degradedAdvice, maxNamedFaults } from '../advice/replication-faults.ts'
 import { canaryFailures } from '../../engine/questions/partitions/stalled-writes.ts'
@@ -15,7 +15,7 @@ import { sessionAliveClause } from '../advice/failover-text.ts'
 import { textOf } from '../advice/sentences.ts'
 import { adviceOf, runningText } from '../advice/step-text.ts'
 import { asFlag, type OptionName } from '../../model/text/option-names.ts'
-import { serversIn, serversText } from '../../model/records/turns.ts'
+import { serversIn, serverListText } from '../../model/records/turns.ts'
 import { brokers, bytesText, count, list, records, capitalize, truncate, durationText } from '../../model/text/text.ts'
 import { usageSentences } from '../advice/room-text.ts'
 import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
@@ -281,7 +281,7 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     return { text }
   },
   maintenance: (situation, { steps, serves }) => {
-    const servers = serversText(serversIn(serversInMaintenance(situation)))
+    const servers = serverListText(serversIn(serversInMaintenance(situation)))
     const are = steps.flatMap(({ targets }) => targets).length === 1 ? 'is' : 'are'
     if (!serves) return { text: `${capitalize(servers)} ${are} in maintenance.`, advice: '' }
     const text = `Serving, with ${servers} in maintenance.${replicaLagSuffix(situation)}${marginSuffix(situation)}`
@@ -316,7 +316,7 @@ export function partitionsIn(
 
 /** The first step is to start the brokers that are down, which alone would suggest that every partition waits for them. */
 function catchUpSentences(situation: Situation, steps: readonly Step[]): readonly string[] {
-  if (downBrokers(situation).length === 0) return []
+  if (downBrokerIds(situation).length === 0) return []
   const { partitions, followers } = awaitingCatchUp(situation)
   const awaited = steps.filter(({ action, kind }) => action === 'wait' && kind === 'broker').flatMap(idsOf)
   if (partitions === 0 || !followers.every((id) => awaited.includes(id))) return []

@@ -11,7 +11,7 @@ import {
 } from '../../engine/questions/risks/details.ts'
 import { worstFailures } from '../../engine/questions/what-if/worst-failures.ts'
 import type { TypedFinding } from './finding.ts'
-import { leaderImbalance } from '../risks/leader-imbalance.ts'
+import { imbalanceNoteOf } from '../risks/leader-imbalance.ts'
 import { toolsFor } from '../advice/commands.ts'
 import { leftoversOf } from '../risks/leftovers.ts'
 import { areRegistrationsHidden } from '../../engine/questions/risks/leftovers.ts'
@@ -45,7 +45,7 @@ function reassignments({ judgement: { moves } }: State): readonly TypedFinding[]
 }
 
 function unbalancedLeaders(state: State): readonly TypedFinding[] {
-  const found = leaderImbalance(state)
+  const found = imbalanceNoteOf(state)
   if (found === undefined) return []
   return [note(found.text, found.command === undefined ? found.advice : `${found.advice} ${code(found.command)}.`)]
 }

@@ -5,7 +5,7 @@ import * as z from 'zod'
 import { arrayOf } from '../../model/helpers/array-schema.ts'
 import type { LeaseContent } from '../../model/records/lease.ts'
 import { truncate } from '../../model/text/text.ts'
-import { isHeld, serversText } from '../../model/records/turns.ts'
+import { isHeld, serverListText } from '../../model/records/turns.ts'
 import { savedTurn } from './saved-turns.ts'
 
 /** A turn as in the state file, except that `until` is on the API server's clock. */
@@ -42,7 +42,7 @@ export function contentOf(document: LeaseDocument): LeaseContent {
   const held = heldIn(document.turns)
   return {
     text: full.length <= comfortableLength ? full : JSON.stringify(document, withoutSamples),
-    holder: held.length === 0 ? undefined : truncate(serversText(held), 200),
+    holder: held.length === 0 ? undefined : truncate(serverListText(held), 200),
   }
 }
 

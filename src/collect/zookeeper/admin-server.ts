@@ -11,7 +11,7 @@ import { lookupOptions } from '../net/lookup.ts'
 import { networkFailure } from '../net/network-failure.ts'
 import type { EnsembleMember, Membership } from '../../model/facts/zookeeper.ts'
 import { type NumbersOptions, reportOfPairs, type ServerReport } from './server-report.ts'
-import { clientAddress, parseAddress } from './membership.ts'
+import { clientAddress, parseMemberAddress } from './membership.ts'
 
 export type AdminCommand = 'monitor' | 'configuration' | 'voting_view' | 'srvr' | 'dump' | 'connections'
 
@@ -137,7 +137,7 @@ function memberOf(id: number, member: unknown): readonly EnsembleMember[] {
   if (!isFields(member) || !Number.isSafeInteger(id)) return []
   const addresses: unknown = member['server_addresses']
   const first: unknown = Array.isArray(addresses) ? addresses[0] : undefined
-  const host = typeof first === 'string' ? parseAddress(first)?.host : undefined
+  const host = typeof first === 'string' ? parseMemberAddress(first)?.host : undefined
   if (host === undefined) return []
   const client = member['client_address']
   const role = member['learner_type'] === 'observer' ? 'observer' : 'participant'

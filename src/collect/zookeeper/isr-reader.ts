@@ -7,7 +7,7 @@ import type { Clock } from '../../model/time/instant.ts'
 import type { Registration, StoredIsrs, StoredTopic } from '../../model/facts/znodes.ts'
 import { chrootPrefix } from './dump.ts'
 import { getData } from './protocol.ts'
-import { fieldsOf, isId, type SendQuery } from './znodes.ts'
+import { jsonFieldsOf, isId, type SendQuery } from './znodes.ts'
 
 export interface IsrLimits {
   /** The maximum number of znodes in one scan. Topics beyond this limit are left out. */
@@ -156,7 +156,7 @@ class Scan {
       const take = (state: Buffer | undefined): void => {
         // A partition without a state znode has never had a leader, so it has no records.
         if (state === undefined) return
-        const isr = idsOf(fieldsOf(state)['isr'])
+        const isr = idsOf(jsonFieldsOf(state)['isr'])
         if (isr === undefined) this.#leaveOut(topic)
         else draft.partitions.push({ replicas, isr })
       }
@@ -167,7 +167,7 @@ class Scan {
 
 /** Parses `{"version":3,"partitions":{"0":[1,2]},...}` into partition -> replicas. */
 function parseAssignment(data: Buffer): ReadonlyMap<string, readonly number[]> | undefined {
-  const { partitions } = fieldsOf(data)
+  const { partitions } = jsonFieldsOf(data)
   if (typeof partitions !== 'object' || partitions === null) return undefined
   const assignment = new Map<string, readonly number[]>()
   for (const [partition, value] of Object.entries(partitions)) {
@@ -182,7 +182,7 @@ function parseAssignment(data: Buffer): ReadonlyMap<string, readonly number[]> |
  * Parses `{"config":{"unclean.leader.election.enable":"true"}}`. Like Kafka, it ignores case and spaces in the value.
  */
 function parseUncleanElection(data: Buffer): boolean | undefined {
-  const config = Object(fieldsOf(data)['config']) as Readonly<Record<string, unknown>>
+  const config = Object(jsonFieldsOf(data)['config']) as Readonly<Record<string, unknown>>
   const value = config['unclean.leader.election.enable']
   return typeof value === 'string' ? value.trim().toLowerCase() === 'true' : undefined
 }

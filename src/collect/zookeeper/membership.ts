@@ -72,7 +72,7 @@ function parseMember(id: number, text: string): EnsembleMember | undefined {
   const [peers = '', client = ''] = text.split(';')
   const [, address, role] = /^(.*?)(?::(participant|observer))?$/i.exec(peers.trim()) ?? []
   const first = address?.split('|')[0] ?? ''
-  const host = parseAddress(first)?.host
+  const host = parseMemberAddress(first)?.host
   if (host === undefined) return undefined
   return {
     id,
@@ -84,7 +84,7 @@ function parseMember(id: number, text: string): EnsembleMember | undefined {
 
 /** Parses `host:2181` or `2181`. If the server listens on all interfaces, `peerHost` is used as the host. */
 export function clientAddress(text: string, peerHost: string): EnsembleMember['client'] {
-  const given = parseAddress(
+  const given = parseMemberAddress(
     /^\d+$/.test(text) ? `${peerHost.includes(':') ? `[${peerHost}]` : peerHost}:${text}` : text,
   )
   if (given === undefined) return undefined
@@ -92,7 +92,7 @@ export function clientAddress(text: string, peerHost: string): EnsembleMember['c
 }
 
 /** Parses `host:port` or `host:port:port` into the host and the first port. */
-export function parseAddress(text: string): { readonly host: string; readonly port: number } | undefined {
+export function parseMemberAddress(text: string): { readonly host: string; readonly port: number } | undefined {
   const [, bracketed, plain, digits] = /^(?:\[([^\]]+)\]|([^:[\]\s]+)):(\d{1,5})(?::\d{1,5})?$/.exec(text.trim()) ?? []
   const host = bracketed ?? plain
   const port = Number(digits)

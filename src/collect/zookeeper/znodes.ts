@@ -156,7 +156,7 @@ export function readController(send: SendQuery, path: string): Promise<Result<Zn
 /** The ZooKeeper security migration tool can leave the znode empty, which stalls a migration. */
 export function readMigration(send: SendQuery, path: string): Promise<Result<MigrationZnode>> {
   const parse = (data: Buffer): MigrationZnode => {
-    const { kraft_metadata_offset: offset, kraft_controller_epoch: kraftEpoch } = fieldsOf(data)
+    const { kraft_metadata_offset: offset, kraft_controller_epoch: kraftEpoch } = jsonFieldsOf(data)
     const isValid = typeof offset === 'number' && (kraftEpoch === -1 || isId(kraftEpoch))
     return isValid ? { state: 'present', offset, kraftEpoch } : { state: 'malformed' }
   }
@@ -209,7 +209,7 @@ export function clusterIdPath(root: string): string {
 
 /** Parses `{"version":"1","id":"mGjyZSgLQ0yUCu3mRlLQ8w"}`. */
 function parseClusterId(data: Buffer): string | undefined {
-  const { id } = fieldsOf(data)
+  const { id } = jsonFieldsOf(data)
   return typeof id === 'string' ? id : undefined
 }
 
@@ -227,7 +227,7 @@ export async function readMembership(send: SendQuery, path: string): Promise<Res
  * 0 or more, instead of -1 or absent.
  */
 export function parseController(data: Buffer): { readonly id: number; readonly kraft: boolean } | undefined {
-  const { brokerid: id, kraftControllerEpoch: epoch } = fieldsOf(data)
+  const { brokerid: id, kraftControllerEpoch: epoch } = jsonFieldsOf(data)
   return isId(id) ? { id, kraft: isId(epoch) } : undefined
 }
 
@@ -242,7 +242,7 @@ export function isId(value: unknown): value is number {
 }
 
 /** Returns the fields of a JSON object, or no fields if the data is not valid JSON. */
-export function fieldsOf(data: Buffer): Readonly<Record<string, unknown>> {
+export function jsonFieldsOf(data: Buffer): Readonly<Record<string, unknown>> {
   try {
     return Object(JSON.parse(data.toString('utf8'))) as Record<string, unknown>
   } catch {

@@ -35,7 +35,7 @@ export function logClockOf(zone: TimeZone, from = 0, until = from): LogClock {
 }
 
 /** `812 bytes`, `1.4 kB`, `0.2 MB`. */
-export function bytesText(bytes: number): string {
+export function decimalBytesText(bytes: number): string {
   if (bytes < 1000) return count(bytes, 'byte')
   return bytes < 100_000 ? `${(bytes / 1e3).toFixed(1)} kB` : `${(bytes / 1e6).toFixed(1)} MB`
 }

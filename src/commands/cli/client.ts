@@ -38,7 +38,7 @@ const connectionOptions = {
 } as const
 
 /** Parses a subcommand's flags together with the connection flags. Throws an error that is fit to show to the user. */
-export function parseFlags<Options extends NonNullable<ParseArgsConfig['options']>>(
+export function parseCommandFlags<Options extends NonNullable<ParseArgsConfig['options']>>(
   argv: readonly string[],
   commandOptions: Options,
 ) {
@@ -62,7 +62,7 @@ export interface Connection {
   readonly tls: RequestOptions
 }
 
-type Flags = ReturnType<typeof parseFlags<{ help: { type: 'boolean' } }>>['values']
+type Flags = ReturnType<typeof parseCommandFlags<{ help: { type: 'boolean' } }>>['values']
 
 /** Throws an error that is fit to show to the user. */
 export function connectionOf(values: Flags, env: Readonly<Record<string, string | undefined>>): Connection {

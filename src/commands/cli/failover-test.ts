@@ -4,13 +4,13 @@
  */
 import type { StartAnswer } from '../../answers/failover-test/requests.ts'
 import {
-  abandonedAfterMs,
+  testAbandonedAfterMs,
   defaultTestDeadline,
   maxTestMs,
   type FailoverTestStatus,
 } from '../../model/records/failover-test.ts'
 import { withoutControlCharacters } from '../../model/text/text.ts'
-import { connectionHelp, connectionOf, defaultUrl, messageOf, parseFlags, PermanentFailure } from './client.ts'
+import { connectionHelp, connectionOf, defaultUrl, messageOf, parseCommandFlags, PermanentFailure } from './client.ts'
 import { Exporters } from './exporters.ts'
 import { startCommand, type CommandState, type StartCommand } from './fault-command.ts'
 import {
@@ -145,7 +145,7 @@ interface Plan {
 
 /** Throws an error that is fit to show to the user. */
 function planOf(argv: readonly string[], command: readonly string[] | undefined, env: Io['env']): Plan | 'help' {
-  const { values, positionals: servers } = parseFlags(argv, options)
+  const { values, positionals: servers } = parseCommandFlags(argv, options)
   if (values.help === true) return 'help'
   if (servers.length === 0) throw new Error('specify a broker, as in: kafka-ha-exporter failover-test 2; see --help')
   if (servers.some((word) => word.includes('://'))) throw new Error("pass the exporter's address as --url=URL")
@@ -288,7 +288,7 @@ class Run {
   }
 
   #isOver({ isOver }: FailoverTestStatus): boolean {
-    return isOver || this.#isInterrupted || this.#elapsedMs > this.#plan.deadlineMs + abandonedAfterMs
+    return isOver || this.#isInterrupted || this.#elapsedMs > this.#plan.deadlineMs + testAbandonedAfterMs
   }
 
   /** The fault may also cut this machine off from the exporter for a while. */
@@ -299,7 +299,7 @@ class Run {
       try {
         return await this.#ask('GET', id)
       } catch (error) {
-        const hasTime = this.#timer.now() - since < abandonedAfterMs
+        const hasTime = this.#timer.now() - since < testAbandonedAfterMs
         if (error instanceof PermanentFailure || !hasTime || this.#isInterrupted) throw error
         this.#print(messageOf(error))
       }

@@ -33,7 +33,7 @@ export async function combinedStatus(targets: readonly Target[]): Promise<Status
     throw new Error(all.flatMap((answer) => ('error' in answer ? messageOf(answer.error) : [])).join('; '))
   if (first.status !== undefined && others.length === 0) return first.status
   // Loaded only here, because it brings the code that judges a cluster, and `status` must start quickly.
-  const { fleetStatusOf, headlineOf, levelOrder } = await import('../../answers/status/fleet.ts')
+  const { fleetStatusOf, fleetHeadlineOf, levelOrder } = await import('../../answers/status/fleet.ts')
   const worstFirst = answers
     .flatMap(reportsOf)
     .sort((a, b) => levelOrder.indexOf(a.level) - levelOrder.indexOf(b.level))
@@ -42,7 +42,7 @@ export async function combinedStatus(targets: readonly Target[]): Promise<Status
   const failed = answers.filter(({ status }) => status === undefined).length
   const summary = [
     ...(failed > 0 ? [`No status from ${failed} of ${count(answers.length, 'exporter')}.`] : []),
-    ...(clusters.length > 0 ? [headlineOf(clusters)] : []),
+    ...(clusters.length > 0 ? [fleetHeadlineOf(clusters)] : []),
   ].join(' ')
   return { ...fleetStatusOf(answers.flatMap(rowsOf), buildInfo.version, Date.now()), summary }
 }

@@ -1,7 +1,7 @@
 /** The `may-stop` command: parses its flags, waits for a yes, releases a turn, or prints the restart plan. */
 import { hostname, userInfo } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { connectionHelp, connectionOf, defaultUrl, messageOf, parseFlags } from './client.ts'
+import { connectionHelp, connectionOf, defaultUrl, messageOf, parseCommandFlags } from './client.ts'
 import { Exporters, type ExportersAnswer } from './exporters.ts'
 import { Target } from './target.ts'
 import type { RestartPlan, StopAnswer } from '../../answers/may-stop/answers.ts'
@@ -97,13 +97,13 @@ const options = {
   plan: flag,
 }
 
-type Values = ReturnType<typeof parseFlags<typeof options>>['values']
+type Values = ReturnType<typeof parseCommandFlags<typeof options>>['values']
 
 async function mayStop(argv: readonly string[], { write, warn = write, env, timer = realTimer }: Io): Promise<number> {
   const words = argv.flatMap((word) =>
     word.startsWith('--release=') ? ['--release', word.slice('--release='.length)] : [word],
   )
-  const { values, positionals } = parseFlags(words, options)
+  const { values, positionals } = parseCommandFlags(words, options)
   const print = (line: string): void => write(`${withoutControlCharacters(line)}\n`)
   const note = (line: string | undefined): void => {
     if (line !== undefined) warn(`${withoutControlCharacters(line)}\n`)

@@ -6,7 +6,7 @@ import { parseDuration } from '../../model/time/instant.ts'
 import { fullList } from '../../model/text/text.ts'
 import { allAlerts } from '../../outputs/rules/groups.ts'
 import type { Resource } from '../../outputs/rules/rule-file.ts'
-import { defaultSettings, reservedLabels, type Matcher, type Settings } from '../../outputs/rules/settings.ts'
+import { defaultSettings, labelsUsedByAlerts, type Matcher, type Settings } from '../../outputs/rules/settings.ts'
 
 export const rulesHelp = `usage: kafka-ha-exporter rules [<flags>]
 
@@ -166,7 +166,7 @@ function didYouMean(word: string, known: readonly string[]): string {
 
 function checkLabel(name: string): string {
   if (!labelName.test(name)) refuse(`${JSON.stringify(name)} is not a label name`)
-  if (reservedLabels.includes(name)) refuse(`the rules use the label ${name} themselves`)
+  if (labelsUsedByAlerts.includes(name)) refuse(`the rules use the label ${name} themselves`)
   return name
 }
 

@@ -3,7 +3,7 @@
  * the first line.
  */
 import type { Writable } from 'node:stream'
-import { connectionHelp, connectionOf, defaultUrl, messageOf, parseFlags } from './client.ts'
+import { connectionHelp, connectionOf, defaultUrl, messageOf, parseCommandFlags } from './client.ts'
 import { combinedStatus, fleetText } from './fleet-status.ts'
 import { jsonText, print } from './output.ts'
 import { Target } from './target.ts'
@@ -37,7 +37,7 @@ export async function runStatus(argv: readonly string[], { out, env }: Io): Prom
   // Look for --json before parsing the flags, so that a usage error is also printed as JSON.
   const isJson = argv.includes('--json')
   try {
-    const { values, positionals } = parseFlags(argv, {
+    const { values, positionals } = parseCommandFlags(argv, {
       url: { type: 'string', multiple: true },
       json: { type: 'boolean' },
     })

@@ -1,6 +1,11 @@
 /** Parses the entries of `group.limits`, and checks them against the other options of their cluster. */
 import { clusterLabels, replicaLabels } from '../../model/settings/alerts.ts'
-import { defaultLimits, isExactName, type GroupLimit, type GroupLimits } from '../../model/settings/group-limits.ts'
+import {
+  defaultGroupLimits,
+  isExactName,
+  type GroupLimit,
+  type GroupLimits,
+} from '../../model/settings/group-limits.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import { selectorOf } from '../../model/settings/name-filter.ts'
 import { invisibleIn, isInvalid, show, showName, type Invalid } from './invalid.ts'
@@ -238,7 +243,7 @@ export function groupLimitsConfig({ settings, problem, warn }: Validator): Group
   if (entries.length > 0 && !settings['source.groups']) warn('group.limits', 'is not applied: --source.groups is off')
   return {
     entries: entries.map((entry) => limitOf(entry, maxLagMs)),
-    byDefault: { ...defaultLimits.byDefault, maxLagMs },
+    byDefault: { ...defaultGroupLimits.byDefault, maxLagMs },
   }
 }
 

@@ -4,7 +4,7 @@ export const defaultTestDeadline = '10m'
 /** A test makes the canary write more often, so it must not last for days. */
 export const maxTestMs = 3_600_000
 /** A test ends if its caller has not asked for progress for this long. */
-export const abandonedAfterMs = 60_000
+export const testAbandonedAfterMs = 60_000
 
 export type TestPhase =
   /** The canary has not yet written to every partition at the shorter interval. */

@@ -57,7 +57,7 @@ export function serverText({ kind, id }: ServerName): string {
 }
 
 /** `broker 1, broker 2 and controller 3000`. A combined KRaft node is named once, as a broker. */
-export function serversText(servers: readonly ServerName[]): string {
+export function serverListText(servers: readonly ServerName[]): string {
   return list(servers.filter((server) => !isPartOfBroker(server, servers)).map(serverText))
 }
 

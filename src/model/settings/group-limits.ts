@@ -27,7 +27,7 @@ export interface GroupLimits {
 /** Two hours, so that an hourly batch consumer never alerts. */
 export const defaultMaxLagMs = 7_200_000
 
-export const defaultLimits: GroupLimits = {
+export const defaultGroupLimits: GroupLimits = {
   entries: [],
   byDefault: { entry: 0, groups: [], topics: [], maxLagMs: defaultMaxLagMs, labels: {}, isIgnored: false },
 }

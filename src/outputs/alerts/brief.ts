@@ -4,7 +4,7 @@
  */
 import { cautionsOfAlert, cautionsOfAlerts } from '../../answers/advice/alert-cautions.ts'
 import { steadyAdviceOf } from '../../answers/advice/full-advice.ts'
-import { downBrokers } from '../../answers/advice/recovery.ts'
+import { downBrokerIds } from '../../answers/advice/recovery.ts'
 import { textOf, withoutReason, type Caution } from '../../answers/advice/sentences.ts'
 import type { Alert } from '../../engine/tracking/alert-lifecycle/alerts.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
@@ -43,7 +43,7 @@ const firstStepsOf = memoize((state: State): string => {
 /** A page is about partitions or the quorum. The alerts about the brokers behind it go to the chat. */
 function downBrokersText(state: State): string {
   const { reachable, brokers } = state.judgement
-  const down = downBrokers(state).length
+  const down = downBrokerIds(state).length
   if (reachable !== true || down === 0) return ''
   return `${down} of ${brokers.size} brokers ${down === 1 ? 'does' : 'do'} not answer.`
 }

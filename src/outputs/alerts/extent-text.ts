@@ -1,5 +1,5 @@
 /** Where a fault is and how large it is, for the alerts whose first sentence would not say so. A pager may show no more. */
-import { downBrokers } from '../../answers/advice/recovery.ts'
+import { downBrokerIds } from '../../answers/advice/recovery.ts'
 import type { Labels } from '../../engine/tracking/alert-lifecycle/conditions.ts'
 import { exitCauseText } from '../../answers/incidents/exit-cause-text.ts'
 import type { FailureReason } from '../../model/helpers/result.ts'
@@ -37,7 +37,7 @@ function whyDown({ judgement }: Situation, id: number): string | undefined {
 const extents: Readonly<Partial<Record<AlertName, Extent>>> = {
   KafkaBrokerDown: (situation, { broker }) => whyDown(situation, Number(broker)),
   KafkaHaClusterUnreachable: (situation) => {
-    const ids = downBrokers(situation)
+    const ids = downBrokerIds(situation)
     if (ids.length === 0) return undefined
     const [why, ...others] = new Set(ids.map((id) => whyDown(situation, id)))
     return why === undefined || others.length > 0 ? brokers(ids) : `${brokers(ids)}: ${why}`

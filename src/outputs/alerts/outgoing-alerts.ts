@@ -5,7 +5,7 @@
 import { cautionsOfAlert } from '../../answers/advice/alert-cautions.ts'
 import { textOf } from '../../answers/advice/sentences.ts'
 import { briefAdviceOf, cautionsBeside } from '../../answers/advice/full-advice.ts'
-import { downBrokers } from '../../answers/advice/recovery.ts'
+import { downBrokerIds } from '../../answers/advice/recovery.ts'
 import type { Labels } from '../../engine/tracking/alert-lifecycle/conditions.ts'
 import type { Alert } from '../../engine/tracking/alert-lifecycle/alerts.ts'
 import { alertRules, severityOf, type AlertRule, type AlertSubject } from '../../engine/tracking/faults/alerts.ts'
@@ -166,7 +166,7 @@ const clusterTextsOf = memoize((state: State): Omit<StatusSummary, 'downBrokers'
 })
 
 export function statusSummaryOf(state: State, maintenance: Stop = serversInMaintenance(state)): StatusSummary {
-  return { ...clusterTextsOf(state), downBrokers: downBrokers(state).filter((id) => !maintenance.brokers.has(id)) }
+  return { ...clusterTextsOf(state), downBrokers: downBrokerIds(state).filter((id) => !maintenance.brokers.has(id)) }
 }
 
 export function labelsOf(alert: AlertSubject, common: Labels): Labels {

@@ -128,12 +128,12 @@ function table(id: string, header: readonly string[], rows: readonly (readonly H
   const tableOf = (some: typeof rows): Html =>
     markup`<table${amounts.length > 1 && markup` class="ir-wide"`}>${head}<tbody>\n${some.map(rowHtml)}</tbody></table>`
   const rest = rows.slice(maxOpenRows)
-  const fold = rest.length > 0 && foldOut(id, `${rest.length} more`, tableOf(rest))
+  const fold = rest.length > 0 && reportFoldOut(id, `${rest.length} more`, tableOf(rest))
   return markup`${tableOf(rows.slice(0, maxOpenRows))}${fold}`
 }
 
 /** A refresh of the page keeps a fold-out open by its id. */
-export function foldOut(id: string | undefined, summary: string, content: Html): Html {
+export function reportFoldOut(id: string | undefined, summary: string, content: Html): Html {
   return markup`<details class="ir-fold"${id !== undefined && markup` id="${id}"`}><summary>${summary}</summary>${content}</details>`
 }
 
@@ -141,7 +141,8 @@ export function foldOut(id: string | undefined, summary: string, content: Html):
 export function evidenceOf(evidence: readonly Evidence[] = []): Part {
   const lines = evidence.map(({ file, line, text }) => markup`<b>${file}:${line}</b> ${text}`)
   return (
-    lines.length > 0 && foldOut(undefined, count(lines.length, 'log line'), markup`<pre>${joinHtml(lines, '\n')}</pre>`)
+    lines.length > 0 &&
+    reportFoldOut(undefined, count(lines.length, 'log line'), markup`<pre>${joinHtml(lines, '\n')}</pre>`)
   )
 }
 
@@ -184,7 +185,7 @@ function chronologyHtml(context: Context): Part {
   const all = chronologyOf(incident, zone)
   const brief = all.filter(({ isBrief }) => isBrief)
   const lasting = entryList(all.filter(({ isBrief }) => !isBrief))
-  const folded = brief.length > 0 && foldOut(`brief-${incident.id}`, briefText(brief.length), entryList(brief))
+  const folded = brief.length > 0 && reportFoldOut(`brief-${incident.id}`, briefText(brief.length), entryList(brief))
   return all.length > 0 && card(context, `What happened (${zoneText(incident.from, zone)})`, [lasting, folded])
 }
 

@@ -4,7 +4,7 @@ import { groupBy } from '../../model/helpers/group-by.ts'
 import { alertNames, alertRules, isAboutGroup } from '../../engine/tracking/faults/alerts.ts'
 import { dataLossAlerts, outageWorsened, stepsChanged, urgentOutages } from './follow-ups.ts'
 import { namingLabels } from './placeholders.ts'
-import { receiversOf } from './receivers.ts'
+import { receiversYaml } from './receivers.ts'
 import { printOptions } from './rule-file.ts'
 import type { Settings } from './settings.ts'
 
@@ -100,6 +100,6 @@ route:
 
 inhibit_rules:
 ${inhibitRulesOf(settings).map(inhibitRuleText).join('')}
-${receiversOf(`or ${names.join(' ')} "Kafka"`)}  - name: kafka-follow-ups
+${receiversYaml(`or ${names.join(' ')} "Kafka"`)}  - name: kafka-follow-ups
 `
 }

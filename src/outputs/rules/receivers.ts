@@ -20,7 +20,7 @@ const allHaveEnded = 'An alert still fires. Check the current state.'
 const firstAlert = '{{ $a := (index (or .Alerts.Firing .Alerts) 0).Annotations }}'
 
 /** `name` is a template for the cluster's name. */
-export function receiversOf(name: string): string {
+export function receiversYaml(name: string): string {
   return `# Each alert that has not "ended" prints its "problem", or else its description.
 # The newest "first_steps" are printed once, unless an alert has resolved since.
 receivers:

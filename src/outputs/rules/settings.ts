@@ -30,7 +30,7 @@ export const defaultSettings: Settings = {
 }
 
 /** The labels that the alerts and their series already use. As a setting, one of them would merge or hide alerts. */
-export const reservedLabels: readonly string[] = [
+export const labelsUsedByAlerts: readonly string[] = [
   ...['alertname', 'alertstate', 'severity', 'component', 'instance', 'scope', 'agreement', 'trouble', 'routing_id'],
   ...['broker', 'kind', 'log_dir', 'topic', 'partition', 'address', 'problem', 'source', 'consumergroup'],
 ]

@@ -10,8 +10,8 @@ import { exitCauseText } from '../../answers/incidents/exit-cause-text.ts'
 import { degradedLabels } from '../../answers/incidents/loss-text.ts'
 import { completed } from '../../answers/incidents/older-records.ts'
 import { originKinds } from '../../answers/incidents/origins.ts'
-import { lossCheckObstacles, severities, type IncidentRecord } from '../../answers/incidents/record.ts'
-import { maxRecords, type IncidentRecorder, type SavedProgress } from '../../answers/incidents/recorder.ts'
+import { lossCheckObstacles, worstStates, type IncidentRecord } from '../../answers/incidents/record.ts'
+import { maxIncidentRecords, type IncidentRecorder, type SavedProgress } from '../../answers/incidents/recorder.ts'
 import type { FailureReason } from '../../model/helpers/result.ts'
 import type { Section } from './file.ts'
 import { savedTime as time } from './schemas.ts'
@@ -30,7 +30,7 @@ const amount = z.number().min(0)
 const id = z.string().regex(/^[\d-]{1,32}$/)
 const period = z.object({ from: time, until: time })
 const event = z.object({ at: time, text: z.string() })
-const run = period.extend({ severity: z.enum(severities), min: amount, max: amount })
+const run = period.extend({ severity: z.enum(worstStates), min: amount, max: amount })
 const lossCheck = z.enum([...lossCheckObstacles, 'passed'])
 
 const loss = z.object({
@@ -225,7 +225,7 @@ export function incidentSection(recorder: IncidentRecorder, store: Store): Secti
     },
     read({ incidents, incidentProgress }) {
       const rows: readonly unknown[] = Array.isArray(incidents)
-        ? incidents.slice(-maxRecords)
+        ? incidents.slice(-maxIncidentRecords)
         : recordsOfFailovers(store.state.failovers.records)
       const saved: unknown = Array.isArray(incidentProgress) ? incidentProgress[0] : undefined
       recorder.restore(

@@ -103,7 +103,7 @@ export interface WebLimits {
   readonly responseTimeoutMs: number
 }
 
-export const defaultLimits: WebLimits = { maxScrapes: 40, responseTimeoutMs: 30_000 }
+export const defaultWebLimits: WebLimits = { maxScrapes: 40, responseTimeoutMs: 30_000 }
 
 /** In a fleet. Enough for several Prometheus servers, while 100 clusters together cannot use up the connections. */
 export const maxScrapesOfCluster = 8

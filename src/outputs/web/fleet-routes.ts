@@ -2,7 +2,7 @@
 import type { Express, Request, RequestHandler, Response } from 'express'
 import { list } from '../../model/text/text.ts'
 import { clusterPath } from '../../model/settings/fleet.ts'
-import { defaultLimits, maxScrapesOfCluster } from './contract.ts'
+import { defaultWebLimits, maxScrapesOfCluster } from './contract.ts'
 import type { FleetCluster, FleetDeps } from './fleet-contract.ts'
 import { fleetPages } from './pages/fleet/pages.ts'
 import { refusal } from './api/may-stop.ts'
@@ -59,7 +59,7 @@ const allMethods = ['GET', 'HEAD', 'POST', 'DELETE']
 
 function rootTable(deps: FleetDeps): readonly Page[] {
   return withoutShadowed([
-    { path: deps.telemetryPath, handler: scrapeHandler(deps, { ...defaultLimits, ...deps.limits }) },
+    { path: deps.telemetryPath, handler: scrapeHandler(deps, { ...defaultWebLimits, ...deps.limits }) },
     ...healthPages,
     { path: '/-/ready', handler: readiness(deps), isPublic: true },
     reloadPage(deps.reload),

@@ -3,7 +3,7 @@ import type { Express, RequestHandler } from 'express'
 import { incidentListJson } from '../report/json.ts'
 import { groupsJsonOf } from '../../answers/status/groups-json.ts'
 import { whyForbidden } from './http/access.ts'
-import { defaultLimits, type FailoverList, type WebDeps } from './contract.ts'
+import { defaultWebLimits, type FailoverList, type WebDeps } from './contract.ts'
 import { failoverTestReply } from './api/failover-test.ts'
 import { mayStopReply } from './api/may-stop.ts'
 import {
@@ -23,7 +23,7 @@ import { scrapeHandler } from './api/scrape.ts'
 /** If `--web.telemetry-path` collides with another path, the metrics win. */
 export function clusterPages(deps: WebDeps): readonly Page[] {
   return withoutShadowed([
-    { path: deps.telemetryPath, handler: scrapeHandler(deps, { ...defaultLimits, ...deps.limits }) },
+    { path: deps.telemetryPath, handler: scrapeHandler(deps, { ...defaultWebLimits, ...deps.limits }) },
     ...healthPages,
     { path: '/-/ready', handler: readiness(deps), isPublic: true },
     { path: '/api/v1/status', handler: json(() => withFailedReload(deps.status(), deps)) },

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { unwritableSecondsOf } from '../../../src/engine/tracking/ledger/ledger.ts'
 import { describeIncident } from '../../../src/answers/incidents/describe.ts'
-import { IncidentRecorder, maxRecords, retentionMs } from '../../../src/answers/incidents/recorder.ts'
+import { IncidentRecorder, maxIncidentRecords, retentionMs } from '../../../src/answers/incidents/recorder.ts'
 import type { Incident } from '../../../src/model/records/incident.ts'
 import { takeTurn } from '../../../src/answers/turns/turns.ts'
 import { stopOf } from '../../../src/model/records/turns.ts'
@@ -517,7 +517,7 @@ describe('retention', () => {
     const [outage, restart] = recorder.finished
     if (outage === undefined || restart === undefined) throw new Error('two incidents expected')
     const old = { ...outage, id: 'old', from: outage.from - retentionMs - 1, until: outage.from - retentionMs }
-    const restarts = Array.from({ length: maxRecords - 1 }, (_, i) => ({ ...restart, id: `${i}` }))
+    const restarts = Array.from({ length: maxIncidentRecords - 1 }, (_, i) => ({ ...restart, id: `${i}` }))
     recorder.restore([old, ...restarts], { recordedSince: 0, sampledAt: cluster.store.now.wall, lanes: [] })
     expect(recorder.recordedSince).toBe(old.until)
     crash(cluster.pass(10), 3).pass(130)
@@ -546,11 +546,11 @@ describe('retention', () => {
     const [outage, restart] = recorder.finished
     if (outage === undefined || restart === undefined) throw new Error('two incidents expected')
     recorder.restore(
-      [outage, ...Array.from({ length: maxRecords - 1 }, (_, i) => ({ ...restart, id: `${i}` }))],
+      [outage, ...Array.from({ length: maxIncidentRecords - 1 }, (_, i) => ({ ...restart, id: `${i}` }))],
       recorder.save(),
     )
     crash(cluster.pass(10), 3).pass(130)
-    expect([recorder.finished.length, recorder.finished[0]]).toEqual([maxRecords, outage])
+    expect([recorder.finished.length, recorder.finished[0]]).toEqual([maxIncidentRecords, outage])
     expect(recorder.recordedSince).toBe(restart.until)
   })
 

@@ -5,7 +5,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { maxItems } from '../../../src/answers/incidents/record.ts'
-import { IncidentRecorder, maxRecords, retentionMs } from '../../../src/answers/incidents/recorder.ts'
+import { IncidentRecorder, maxIncidentRecords, retentionMs } from '../../../src/answers/incidents/recorder.ts'
 import type { Incident, Span } from '../../../src/model/records/incident.ts'
 import { incidentHtml } from '../../../src/outputs/report/html.ts'
 import { incidentMarkdown } from '../../../src/outputs/report/markdown.ts'
@@ -115,7 +115,7 @@ it('the records stay within their number and size, and the list claims to be com
   if (outage === undefined) throw new Error('an incident expected')
   const { state } = crashed.store.store
   const now = state.at.wall
-  const ages = fc.array(fc.integer({ min: 1, max: 1.2 * retentionMs }), { maxLength: maxRecords, size: 'max' })
+  const ages = fc.array(fc.integer({ min: 1, max: 1.2 * retentionMs }), { maxLength: maxIncidentRecords, size: 'max' })
   const property = fc.property(ages, fc.nat(40_000), (agesMs, noteBytes) => {
     const notes = ['x'.repeat(noteBytes)]
     const records = agesMs

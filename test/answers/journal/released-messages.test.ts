@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, it, onTestFinished } from 'vitest'
 import { loadConfig } from '../../../src/config/load.ts'
-import { kindOf } from '../../../src/answers/journal/kinds.ts'
+import { journalKindOf } from '../../../src/answers/journal/kinds.ts'
 import type { Logger } from '../../../src/answers/journal/logger.ts'
 import { logStartupMessage } from '../../../src/answers/journal/released-wording.ts'
 import { listenError } from '../../../src/outputs/web/http/server.ts'
@@ -60,7 +60,7 @@ function logged(text: string): { readonly msg: string; readonly detail?: string 
 }
 
 it('the journal has every released message', () => {
-  expect(released.journal.filter((message) => kindOf(message) === undefined)).toEqual([])
+  expect(released.journal.filter((message) => journalKindOf(message) === undefined)).toEqual([])
 })
 
 it('every other fixed message is still a string literal in src/', () => {

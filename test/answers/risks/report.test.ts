@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { leaderImbalance } from '../../../src/answers/risks/leader-imbalance.ts'
+import { imbalanceNoteOf } from '../../../src/answers/risks/leader-imbalance.ts'
 import { highRiskSentence } from '../../../src/answers/risks/risk-text.ts'
 import { riskReportOf } from '../../../src/answers/risks/report.ts'
 import { riskKinds } from '../../../src/engine/questions/risks/kinds.ts'
@@ -76,7 +76,7 @@ describe('leader imbalance', () => {
     ['a few partitions', ledBy((preferred, i) => (i < 6 ? 1 : preferred))],
     ['the preferred leaders are out of sync', ledBy(() => 1, [1])],
   ])('is not reported: %s', (_, partitions) => {
-    expect(leaderImbalance(running(partitions).state)).toBeUndefined()
+    expect(imbalanceNoteOf(running(partitions).state)).toBeUndefined()
   })
 
   it('recommends no election while a broker is down', () => {
@@ -85,6 +85,6 @@ describe('leader imbalance', () => {
       [1, 2],
       ledBy(() => 1, [1, 2]),
     )
-    expect(leaderImbalance(store.state)).toMatchObject({ broker: 1, command: undefined })
+    expect(imbalanceNoteOf(store.state)).toMatchObject({ broker: 1, command: undefined })
   })
 })

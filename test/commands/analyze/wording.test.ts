@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { scratch } from './scratch.ts'
 import { analyzeHelp } from '../../../src/commands/analyze/analyze.ts'
 import { count } from '../../../src/model/text/text.ts'
-import { bytesText } from '../../../src/commands/analyze/wording.ts'
+import { decimalBytesText } from '../../../src/commands/analyze/wording.ts'
 import { allRules } from '../../../src/collect/logs/rules/all.ts'
 import { run } from '../../../testbed/exporter/analyze.ts'
 
@@ -19,7 +19,7 @@ it.each([
   [213_000, '0.2 MB'],
   [5_600_000, '5.6 MB'],
 ])('%d bytes are formatted as %s', (bytes, text) => {
-  expect(bytesText(bytes)).toBe(text)
+  expect(decimalBytesText(bytes)).toBe(text)
 })
 it('a count of one is singular', () => {
   expect([0, 1, 2].map((lines) => count(lines, 'line'))).toEqual(['0 lines', '1 line', '2 lines'])

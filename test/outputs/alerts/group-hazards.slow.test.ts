@@ -4,7 +4,7 @@ import { AlertsForRules } from '../../../src/outputs/alerts/for-rules.ts'
 import { alertTextOf } from '../../../src/outputs/alerts/alert-text.ts'
 import { isFiring, nextAlerts, withInherited, type Alert } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import { alertFamilies } from '../../../src/outputs/metrics/alerts.ts'
-import { defaultLimits } from '../../../src/model/settings/group-limits.ts'
+import { defaultGroupLimits } from '../../../src/model/settings/group-limits.ts'
 import { defaultSettings } from '../../../src/outputs/rules/settings.ts'
 import { alertRules, type AlertName } from '../../../src/engine/tracking/faults/alerts.ts'
 import { groupsOf, type GroupSpec, type OffsetSpec } from '../../../testbed/scenes/consumer-groups.ts'
@@ -28,13 +28,13 @@ class Exporter {
   constructor(name: AlertName) {
     this.#name = name
     const entry = {
-      ...defaultLimits.byDefault,
+      ...defaultGroupLimits.byDefault,
       entry: 1,
       labels: { team: 'a' },
       severity: 'critical' as const,
       waitMs: 0,
     }
-    const groupLimits = { ...defaultLimits, entries: [entry] }
+    const groupLimits = { ...defaultGroupLimits, entries: [entry] }
     this.store.store.reconfigure({ bootstrapServers: [], brokerRetentionMs: 0, groupLimits })
   }
 

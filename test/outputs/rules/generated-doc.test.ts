@@ -5,7 +5,7 @@ import { replicaLabels } from '../../../src/model/settings/alerts.ts'
 import { allAlerts, canarySloGroups, mainGroups } from '../../../src/outputs/rules/groups.ts'
 import { plainGroups } from '../../../src/outputs/rules/plain.ts'
 import { printOptions, templateOf } from '../../../src/outputs/rules/rule-file.ts'
-import { defaultSettings, reservedLabels } from '../../../src/outputs/rules/settings.ts'
+import { defaultSettings, labelsUsedByAlerts } from '../../../src/outputs/rules/settings.ts'
 import { printedRules } from './rules.ts'
 
 it.each([
@@ -21,7 +21,7 @@ it("the chart's table of rules is current", async () => {
   const { runbookUrl, clusterLabels, interval, canaryObjective } = defaultSettings
   const table = {
     defaults: { runbookUrl, clusterLabels, interval, canaryObjective },
-    reservedLabels,
+    reservedLabels: labelsUsedByAlerts,
     replicaLabels,
     alerts: allAlerts.map(({ alert }) => alert),
     groups: {

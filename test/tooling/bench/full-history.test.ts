@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { fullHistory } from '../../../bench/soak/full-history.ts'
-import { IncidentRecorder, maxRecords, retentionMs } from '../../../src/answers/incidents/recorder.ts'
+import { IncidentRecorder, maxIncidentRecords, retentionMs } from '../../../src/answers/incidents/recorder.ts'
 import { incidentSection } from '../../../src/outputs/state-file/incidents-section.ts'
 import { Store } from '../../../src/engine/store.ts'
 
@@ -10,7 +10,7 @@ it('fills the list with distinct incidents that have ended and not expired', () 
   const store = new Store({ clock: () => ({ wall: now, mono: 0 }), bootstrapServers: [], brokerRetentionMs: 0 })
   incidentSection(recorder, store).read(fullHistory(now), now)
 
-  expect(new Set(recorder.incidents().map(({ id }) => id)).size).toBe(maxRecords)
+  expect(new Set(recorder.incidents().map(({ id }) => id)).size).toBe(maxIncidentRecords)
   const times = [now - retentionMs, ...recorder.finished.flatMap(({ from, until = Infinity }) => [from, until]), now]
   expect(times).toEqual(times.toSorted((a, b) => a - b))
 })

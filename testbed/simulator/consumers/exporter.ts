@@ -11,7 +11,7 @@ import {
 } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import type { ConnectionOptions } from '../../../src/collect/kafka/connection.ts'
 import { notOffered, Pool } from '../../../src/collect/kafka/pool.ts'
-import { defaultLimits, type GroupLimits } from '../../../src/model/settings/group-limits.ts'
+import { defaultGroupLimits, type GroupLimits } from '../../../src/model/settings/group-limits.ts'
 import type { Clock } from '../../../src/model/time/instant.ts'
 import { failed } from '../../../src/model/helpers/result.ts'
 import { sources, type FactName, type Facts } from '../../../src/model/sources.ts'
@@ -129,14 +129,14 @@ function isIterable(part: unknown): part is Iterable<unknown> {
 
 function settingsOf(stories: readonly Story[]) {
   const entries = stories.map(({ name, limit }, i) => ({
-    ...defaultLimits.byDefault,
+    ...defaultGroupLimits.byDefault,
     ...(limit.selects === 'name' ? { groups: [name] } : { topics: [`${name}.*`] }),
     entry: i + 1,
     maxLagMs: 1_000 * limit.maxLag,
     maxRecords: limit.maxRecords,
     waitMs: 1_000 * limit.wait,
   }))
-  const groupLimits: GroupLimits = { ...defaultLimits, entries }
+  const groupLimits: GroupLimits = { ...defaultGroupLimits, entries }
   return { bootstrapServers: [textOf(1)], brokerRetentionMs: 86_400_000, groupLimits }
 }
 

@@ -1,12 +1,12 @@
 /** Finds what ended the impact on clients or, if there was none, the incident. */
-import { ongoing, togetherMs, unionOf } from '../../../answers/incidents/story.ts'
+import { ongoing, simultaneousWithinMs, unionOf } from '../../../answers/incidents/story.ts'
 import type { Ending, Span } from '../../../model/records/incident.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
 import { followMs, openEnd } from '../timeline/timing.ts'
 import type { Loss, PhaseName } from '../timeline/types.ts'
 import { named } from '../wording.ts'
 import type { IncidentParts } from './grouping.ts'
-import { kindOf, serverLossesOf, serversText } from './servers.ts'
+import { serverKindOf, serverLossesOf, lostServersText } from './servers.ts'
 
 interface Facts {
   readonly parts: IncidentParts
@@ -33,13 +33,14 @@ const isNear = (a: number, b: number): boolean => Math.abs(a - b) <= followMs
 /** After a server or the quorum is back, elections and catching up take up to this long. */
 const recoveryMs = 60_000
 
-const isJustBefore = (at: number, time = openEnd): boolean => time >= at - recoveryMs && time <= at + togetherMs
+const isJustBefore = (at: number, time = openEnd): boolean =>
+  time >= at - recoveryMs && time <= at + simultaneousWithinMs
 
 const brokerLossesOf = ({ parts, brokers }: Facts): Loss[] =>
-  parts.failovers.flatMap(serverLossesOf).filter(({ actor }) => kindOf(actor, brokers) === 'broker')
+  parts.failovers.flatMap(serverLossesOf).filter(({ actor }) => serverKindOf(actor, brokers) === 'broker')
 
 const backOf = (losses: readonly Loss[], { brokers }: Facts): ReturnType<Rule> =>
-  losses.length === 0 ? undefined : { kind: 'server_back', text: `${serversText(losses, brokers)} came back` }
+  losses.length === 0 ? undefined : { kind: 'server_back', text: `${lostServersText(losses, brokers)} came back` }
 
 const allBack: Rule = (_, facts) =>
   backOf(
@@ -50,7 +51,9 @@ const allBack: Rule = (_, facts) =>
 const brokerBack: Rule = (at, facts) => {
   const since = unionOf([...facts.parts.unavailable, ...facts.parts.totalOutages]).at(-1)?.from ?? at
   return backOf(
-    brokerLossesOf(facts).filter(({ backAt = openEnd }) => backAt >= since - togetherMs && isJustBefore(at, backAt)),
+    brokerLossesOf(facts).filter(
+      ({ backAt = openEnd }) => backAt >= since - simultaneousWithinMs && isJustBefore(at, backAt),
+    ),
     facts,
   )
 }
@@ -94,15 +97,15 @@ const failover: Rule = (at, facts) => {
   // A failover that had to wait for the return of a broker or the quorum is the effect of that return.
   const hasWaited =
     parts.totalOutages.some(({ until }) => isJustBefore(at, until)) ||
-    losses.some(({ backAt = openEnd }) => Math.abs(backAt - at) <= togetherMs) ||
+    losses.some(({ backAt = openEnd }) => Math.abs(backAt - at) <= simultaneousWithinMs) ||
     quorumBack(at, facts) !== undefined
   if (removed.length === 0 || hasWaited) return undefined
   if (down.length > 1 && isMinIsrUnknown)
     return {
       kind: 'unknown',
-      text: `partitions may have stayed under min ISR while ${serversText(down, brokers)} were down`,
+      text: `partitions may have stayed under min ISR while ${lostServersText(down, brokers)} were down`,
     }
-  const servers = serversText(removed, brokers)
+  const servers = lostServersText(removed, brokers)
   const isRepair = removed.every(({ actor }) => parts.directoryFailures.some(({ broker }) => broker === actor.id))
   return isRepair
     ? { kind: 'server_stopped', text: `${servers} stopped` }

@@ -1,7 +1,7 @@
 /** Finds what caused an incident, the first cause first, and leaves out consequences and repairs. */
 import type { Cause } from '../../../answers/incidents/cause-kinds.ts'
 import { degradedLabels } from '../../../answers/incidents/loss-text.ts'
-import { togetherMs, type StoryFacts } from '../../../answers/incidents/story.ts'
+import { simultaneousWithinMs, type StoryFacts } from '../../../answers/incidents/story.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { capitalize, truncate } from '../../../model/text/text.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
@@ -11,7 +11,7 @@ import { followMs, openEnd } from '../timeline/timing.ts'
 import type { DirectoryFailure, Failover, Loss, PhaseName, QuorumLoss } from '../timeline/types.ts'
 import { named } from '../wording.ts'
 import { isMaintenance, recoveryOf, type IncidentParts } from './grouping.ts'
-import { causes as lossKinds, kindOf, serverLossesOf, serversText } from './servers.ts'
+import { causes as lossKinds, serverKindOf, serverLossesOf, lostServersText } from './servers.ts'
 
 export const systemOf = ({ system }: QuorumLoss): string => (system === 'kraft' ? 'KRaft' : 'ZooKeeper')
 
@@ -33,7 +33,7 @@ export function causesOf(
   const faults = [...failovers.filter(({ how }) => how !== 'stop'), ...parts.directoryFailures]
   const isExplained =
     faults.some(({ from }) => from <= symptom.at + detectionMs) ||
-    failovers.some(({ from }) => from <= symptom.at + togetherMs)
+    failovers.some(({ from }) => from <= symptom.at + simultaneousWithinMs)
   const harmful = new Set(failovers.filter((failover) => failover.how === 'stop' && hasAddedHarm(failover, parts)))
   const isCause = (failover: Failover): boolean =>
     failover.how !== 'stop' || (isExplained && (faults.length + harmful.size === 0 || harmful.has(failover)))
@@ -157,7 +157,7 @@ function togetherIn(failovers: readonly Failover[]): Failover[][] {
   const groups: Failover[][] = []
   for (const failover of failovers) {
     const last = groups.at(-1)
-    if (last?.[0] !== undefined && failover.from - last[0].from < togetherMs) last.push(failover)
+    if (last?.[0] !== undefined && failover.from - last[0].from < simultaneousWithinMs) last.push(failover)
     else groups.push([failover])
   }
   return groups
@@ -174,8 +174,8 @@ function lossCauses(failovers: readonly Failover[], brokers: readonly number[]):
   return [...groupBy(losses, ({ verb }) => verb)].map(([verb, same]) => ({
     kind: lossKinds[same[0]?.how ?? 'unknown'].kind,
     at: Math.min(...same.map(({ from }) => from)),
-    servers: same.map(({ actor }) => ({ kind: kindOf(actor, brokers), id: String(actor.id ?? actor.name) })),
-    text: `${serversText(same, brokers)} ${same.length > 1 ? verb.replace(/^was /, 'were ') : verb}`,
+    servers: same.map(({ actor }) => ({ kind: serverKindOf(actor, brokers), id: String(actor.id ?? actor.name) })),
+    text: `${lostServersText(same, brokers)} ${same.length > 1 ? verb.replace(/^was /, 'were ') : verb}`,
     isStartUnseen: same.every(({ isStartUnseen }) => isStartUnseen),
   }))
 }
@@ -203,7 +203,7 @@ function joined(causes: Cause[]): Cause[] {
 
 function plannedTitleOf(parts: IncidentParts, brokers: readonly number[]): string | undefined {
   const { failovers } = parts
-  const servers = serversText(failovers.flatMap(serverLossesOf), brokers)
+  const servers = lostServersText(failovers.flatMap(serverLossesOf), brokers)
   const isOnlyBroker = parts.totalOutages.length > 0 && brokers.length === 1
   if (isOnlyBroker && parts.directoryFailures.length === 0 && failovers.every(({ how }) => how === 'stop'))
     return `${capitalize(servers)} stopped cleanly, and these logs show no other broker to serve clients`

@@ -5,7 +5,7 @@ import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { Event, Incident, Span } from '../../../model/records/incident.ts'
 import { allOf, capitalize, count, list } from '../../../model/text/text.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
-import { isRejection } from '../timeline/availability.ts'
+import { isRejectedWrite } from '../timeline/availability.ts'
 import { between } from '../timeline/by-time.ts'
 import { isOf } from '../timeline/exporter.ts'
 import { topicOf } from '../timeline/leadership.ts'
@@ -18,7 +18,7 @@ import { causesOf, systemOf } from './first-cause.ts'
 import { isMaintenance, partsOfIncidents, type IncidentParts } from './grouping.ts'
 import { longestOf, topicImpactsOf } from './impact.ts'
 import { lanesOf } from './lanes.ts'
-import { clusterEventsOf, episodesOf, directoryEpisodeOf, notesOf } from './servers.ts'
+import { clusterEventsOf, episodesOf, directoryEpisodeOf, failoverNotesOf } from './servers.ts'
 import { allStretchesOf, peakMsOf, worstRunOf } from './worst-run.ts'
 
 /** An incident, with what the terminal shows besides the shared form. */
@@ -159,7 +159,7 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
     lanes: [],
     notes: [
       ...limits,
-      ...new Set(failovers.flatMap((failover) => notesOf(failover, context))),
+      ...new Set(failovers.flatMap((failover) => failoverNotesOf(failover, context))),
       'Logs name only the partitions whose leader or ISR changed, or that rejected a write. They show neither stalled consumer groups nor alerts.',
     ],
   }
@@ -321,7 +321,7 @@ function stallEventOf(stalls: readonly FetchStall[], { cite }: Context): Event[]
 }
 
 function rejectionsIn(lines: readonly TimedEvent[], { cite, isInternal }: Context): Event | undefined {
-  const rejections = lines.filter(isRejection)
+  const rejections = lines.filter(isRejectedWrite)
   const [first] = rejections
   if (first === undefined) return undefined
   const writesIn = (some: readonly TimedEvent[]): number => some.reduce((sum, { repeats }) => sum + 1 + repeats, 0)

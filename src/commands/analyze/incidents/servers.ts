@@ -24,7 +24,7 @@ export const causes: Readonly<
 
 export const serverLossesOf = ({ losses }: Failover): Loss[] => losses.filter(({ actor }) => actor.role !== 'client')
 
-export function kindOf({ role, id }: Actor, brokers: readonly number[]): ServerEpisode['kind'] {
+export function serverKindOf({ role, id }: Actor, brokers: readonly number[]): ServerEpisode['kind'] {
   if (role === 'zookeeper') return 'zookeeper'
   return role === 'broker' || (id !== undefined && brokers.includes(id)) ? 'broker' : 'controller'
 }
@@ -33,7 +33,7 @@ const nouns = { broker: 'broker', controller: 'controller', zookeeper: 'ZooKeepe
 
 /** A combined KRaft node is called a broker, as in the running exporter. */
 export const serverName = (actor: Actor, brokers: readonly number[]): string =>
-  actor.id === undefined ? actorName(actor) : `${nouns[kindOf(actor, brokers)]} ${actor.id}`
+  actor.id === undefined ? actorName(actor) : `${nouns[serverKindOf(actor, brokers)]} ${actor.id}`
 
 /** The timeline calls every KRaft process a node. An incident has one name for each server, that of `serverName`. */
 export function withServerNames(text: string, { losses }: Failover, brokers: readonly number[]): string {
@@ -49,8 +49,8 @@ export function withServerNames(text: string, { losses }: Failover, brokers: rea
 }
 
 /** What the logs cannot show about a failover, with the servers that this applies to. */
-export function notesOf(failover: Failover, { timeline: { brokers } }: Context): string[] {
-  return failover.notes.map((note) => `${capitalize(serversText(serverLossesOf(failover), brokers))}: ${note}.`)
+export function failoverNotesOf(failover: Failover, { timeline: { brokers } }: Context): string[] {
+  return failover.notes.map((note) => `${capitalize(lostServersText(serverLossesOf(failover), brokers))}: ${note}.`)
 }
 
 /** The incident's events have these for every lost quorum, whether or not a server was lost. */
@@ -92,7 +92,7 @@ export function episodesOf(failover: Failover, context: Context): ServerEpisode[
   const lastAt = phases.reduce((last, { until }) => Math.max(last, until), failover.from)
   const summary = durations === '' ? [] : [{ at: lastAt, text: `In summary: ${durations}` }]
   return losses.map((loss) => ({
-    kind: kindOf(loss.actor, brokers),
+    kind: serverKindOf(loss.actor, brokers),
     id: String(loss.actor.id ?? loss.actor.name),
     name: serverName(loss.actor, brokers),
     from: loss.from,
@@ -108,10 +108,10 @@ export function episodesOf(failover: Failover, context: Context): ServerEpisode[
 }
 
 /** `brokers 1 and 2 and ZooKeeper server 1` */
-export function serversText(losses: readonly Loss[], brokers: readonly number[]): string {
+export function lostServersText(losses: readonly Loss[], brokers: readonly number[]): string {
   const byKind = groupBy(
     losses.filter(({ actor }) => actor.id !== undefined),
-    ({ actor }) => kindOf(actor, brokers),
+    ({ actor }) => serverKindOf(actor, brokers),
   )
   const parts = [...byKind].map(([kind, ofKind]) => {
     const ids = [...new Set(ofKind.map(({ actor }) => String(actor.id)))]

@@ -2,7 +2,7 @@
  * Parses the exporter's own log, in logfmt or JSON. It relies on `msg` and field names, which stay the same across
  * releases.
  */
-import { kindOf, type KindName } from '../../../answers/journal/kinds.ts'
+import { journalKindOf, type KindName } from '../../../answers/journal/kinds.ts'
 import { printable } from '../../../collect/logs/parse/owned.ts'
 import type { LogRecord } from '../../../collect/logs/parse/records.ts'
 import { clusterNamesText } from '../../../model/settings/fleet.ts'
@@ -23,7 +23,7 @@ const maxFactLength = 1_000
 export function exporterEvent(record: LogRecord): Omit<LogEvent, 'file' | 'line'> | undefined {
   const { time = '', level = '', msg = '', ...facts } = fieldsOf(record)
   if (!timePattern.test(time) || !levelPattern.test(level)) return undefined
-  const kind = msg === 'listening' ? msg : (kindOf(msg) ?? 'other')
+  const kind = msg === 'listening' ? msg : (journalKindOf(msg) ?? 'other')
   const pairs = Object.entries(facts).map(([name, value]) => ` ${name}=${value}`)
   return {
     at: Date.parse(time),

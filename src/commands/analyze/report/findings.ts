@@ -2,7 +2,7 @@
 import { count } from '../../../model/text/text.ts'
 import { isOfServer } from '../incidents/grouping.ts'
 import type { Proof } from '../timeline/types.ts'
-import { bytesText } from '../wording.ts'
+import { decimalBytesText } from '../wording.ts'
 import { ownerOf, type Report } from './report.ts'
 
 export interface Finding {
@@ -44,9 +44,9 @@ export function fileRowsOf({ timeline, names, clock }: Report): string[][] {
 }
 
 export const inputText = ({ range, timeline, reading }: Report): string =>
-  `${range}, from ${count(timeline.files.length, 'log file')}, ${bytesText(reading.bytes)}`
+  `${range}, from ${count(timeline.files.length, 'log file')}, ${decimalBytesText(reading.bytes)}`
 
-export const notesOf = ({ timeline, names, readingNotes }: Report): string[] => [
+export const reportNotesOf = ({ timeline, names, readingNotes }: Report): string[] => [
   ...timeline.notes.map((note) => names.in(note)),
   ...readingNotes,
 ]

@@ -5,11 +5,11 @@
  */
 import { joinHtml, markup, trustedHtml, type Html, type HtmlValue } from '../../../model/text/html.ts'
 import { count } from '../../../model/text/text.ts'
-import { badgesOf, evidenceOf, foldOut, incidentHtml } from '../../../outputs/report/html.ts'
+import { badgesOf, evidenceOf, reportFoldOut, incidentHtml } from '../../../outputs/report/html.ts'
 import { colourCss, reportCss } from '../../../outputs/report/style.ts'
 import { timelineSvg } from '../../../outputs/report/timeline.ts'
 import { maxCharts } from '../incidents/incidents.ts'
-import { fileColumns, fileRowsOf, inputText, moreFindingsOf, notesOf, otherFindingsOf } from './findings.ts'
+import { fileColumns, fileRowsOf, inputText, moreFindingsOf, reportNotesOf, otherFindingsOf } from './findings.ts'
 import { periodListsOf, type PeriodList } from './periods.ts'
 import type { Report } from './report.ts'
 import { errorSummaryOf, tallyText } from './summary.ts'
@@ -63,7 +63,7 @@ function* pageOf(report: Report): Generator<Html> {
   yield* filesOf(report)
   yield* card(
     'Notes',
-    itemsOf(notesOf(report), (note) => note),
+    itemsOf(reportNotesOf(report), (note) => note),
   )
   yield markup`</div>\n</main>\n</body>\n</html>\n`
 }
@@ -82,7 +82,9 @@ function foldedItemsOf<T>(items: readonly T[], render: (item: T) => HtmlValue): 
   const folded = items.slice(maxOpenItems)
   return [
     ...itemsOf(items.slice(0, maxOpenItems), render),
-    ...(folded.length === 0 ? [] : [foldOut(undefined, `${folded.length} more`, markup`${itemsOf(folded, render)}`)]),
+    ...(folded.length === 0
+      ? []
+      : [reportFoldOut(undefined, `${folded.length} more`, markup`${itemsOf(folded, render)}`)]),
   ]
 }
 

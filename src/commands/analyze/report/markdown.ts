@@ -2,7 +2,7 @@
 import { count } from '../../../model/text/text.ts'
 import { codeBlock, markdownTable, markdownText } from '../../../outputs/report/markdown-text.ts'
 import { incidentMarkdown } from '../../../outputs/report/markdown.ts'
-import { fileColumns, fileRowsOf, inputText, moreFindingsOf, notesOf, otherFindingsOf } from './findings.ts'
+import { fileColumns, fileRowsOf, inputText, moreFindingsOf, reportNotesOf, otherFindingsOf } from './findings.ts'
 import { periodListsOf } from './periods.ts'
 import type { Report } from './report.ts'
 import { entryOf, errorSummaryOf, tallyText } from './summary.ts'
@@ -39,7 +39,7 @@ function* blocksOf(report: Report): Generator<string> {
   yield '## Log files'
   if (names.directory !== '') yield markdownText(`In ${names.directory}`)
   yield markdownTable(fileColumns, fileRowsOf(report))
-  const notes = notesOf(report)
+  const notes = reportNotesOf(report)
   if (notes.length > 0) yield* ['## Notes', bulletsOf(notes)]
 }
 

@@ -4,7 +4,7 @@ import type { Incident } from '../../../model/records/incident.ts'
 import { count, truncate } from '../../../model/text/text.ts'
 import { categories, lengthText, measuredText, openingOf } from '../../../outputs/report/summary.ts'
 import type { LogIncident } from '../incidents/incidents.ts'
-import { bytesText } from '../wording.ts'
+import { decimalBytesText } from '../wording.ts'
 import type { Report } from './report.ts'
 import { errorCountText } from './unknown-errors.ts'
 
@@ -56,7 +56,7 @@ export function summaryLinesOf(report: Report): string[] {
   const { timeline, reading, range, requestedRange, warnings, verdict, omissions, incidents } = report
   const incomplete = omissions === undefined ? '' : ` (INCOMPLETE: ${omissions.summary})`
   const top = [
-    `${count(timeline.files.length, 'log file')}, ${bytesText(reading.bytes)}, ${range}`,
+    `${count(timeline.files.length, 'log file')}, ${decimalBytesText(reading.bytes)}, ${range}`,
     ...(requestedRange === undefined ? [] : [requestedRange]),
     '',
     ...warnings.slice(0, maxWarnings).map(warningLine).map(shortened),

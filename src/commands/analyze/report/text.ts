@@ -3,7 +3,7 @@ import type { TopicImpact } from '../../../model/records/incident.ts'
 import { measuredText, openingOf, statementsOf, timesOf } from '../../../outputs/report/summary.ts'
 import type { LogIncident } from '../incidents/incidents.ts'
 import { withServerNames } from '../incidents/servers.ts'
-import { notesOf } from './findings.ts'
+import { reportNotesOf } from './findings.ts'
 import type { Failover, Phase, Proof } from '../timeline/types.ts'
 import { count, withoutControlCharacters } from '../../../model/text/text.ts'
 import { afterText, isLong, named, spanText, type LogClock } from '../wording.ts'
@@ -125,7 +125,7 @@ function* filesOf(report: Report): Generator<string> {
         : `, ${clock.seconds(file.firstAt)} to ${clock.seconds(file.lastAt)}`
     yield `  ${names.of(file.file).padEnd(width)}  ${ownerOf(file)}, ${file.version ?? 'version unknown'}, ${count(file.lines, 'line')}${times}`
   }
-  const notes = notesOf(report)
+  const notes = reportNotesOf(report)
   if (notes.length > 0) yield* ['', 'NOTES', ...notes.map((note) => `  - ${note}`)]
 }
 

@@ -51,7 +51,7 @@ interface Faults extends Pick<PartitionFacts, 'downtime' | 'directoryFailures'> 
   readonly fetchStalls: readonly FetchStall[]
 }
 
-export const isRejection = ({ event }: TimedEvent): boolean => event === 'kafka_not_enough_replicas'
+export const isRejectedWrite = ({ event }: TimedEvent): boolean => event === 'kafka_not_enough_replicas'
 
 export function availabilityOf(
   events: readonly TimedEvent[],
@@ -63,7 +63,7 @@ export function availabilityOf(
     ({ leader }): number | undefined => leader,
   )
   const logged = groupBy(leadership.leaderless, ({ partition }) => partition)
-  const rejected = groupBy(events.filter(isRejection), ({ fields }) => fields.partition ?? '')
+  const rejected = groupBy(events.filter(isRejectedWrite), ({ fields }) => fields.partition ?? '')
   const unavailable: Unavailability[] = []
   const leaderless: LeaderlessTime[] = []
   const singleReplicas: SingleReplicaTime[] = []

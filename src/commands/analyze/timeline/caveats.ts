@@ -27,7 +27,7 @@ export function warningsOf({ files, events }: ParsedLogs): string[] {
 }
 
 /** Notes on what the given files cannot show. */
-export function notesOf(record: ParsedLogs, actors: Actors): string[] {
+export function caveatsOf(record: ParsedLogs, actors: Actors): string[] {
   const notes: string[] = []
   const unidentified = record.files.filter(
     ({ node, myid, lines, roles }) =>

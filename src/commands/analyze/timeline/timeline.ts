@@ -30,7 +30,7 @@ import { withOutages } from './outages.ts'
 import { ownLogsOf } from './own-log.ts'
 import { retryMs } from './pauses.ts'
 import { phasesOf, type FailoverFacts } from './phases.ts'
-import { notesOf, warningsOf } from './caveats.ts'
+import { caveatsOf, warningsOf } from './caveats.ts'
 import { causeTextOf, exitTextOf, orderOf, howOf, scopeOf, titleOf } from './titles.ts'
 import { resourceErrorsIn } from './resource-errors.ts'
 import type { How, Failover, Loss, QuorumLoss, Timeline, ZookeeperLoss } from './types.ts'
@@ -123,7 +123,7 @@ export function timelineOf(record: ParsedLogs): Timeline {
         ? ['too many partitions were unavailable too often, so topics are missing. Use --from and --to']
         : []),
     ],
-    notes: notesOf(record, actors),
+    notes: caveatsOf(record, actors),
   }
 }
 

@@ -2,7 +2,7 @@
  * Finds the groups that Kafka keeps from working while their lag cannot show it: the lag is unknown, or does not grow
  * because the producers are blocked too. The time of the blockage then counts against the group's limit.
  */
-import { defaultLimits, type GroupLimit } from '../../../model/settings/group-limits.ts'
+import { defaultGroupLimits, type GroupLimit } from '../../../model/settings/group-limits.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { findRow, topicsByName } from '../../../model/facts/topology.ts'
 import { isUnusable, isUnwritable, type PartitionHealth } from '../../subjects/partitions/health.ts'
@@ -24,7 +24,7 @@ export type Blockage = { readonly limit: GroupLimit; readonly durationMs: number
 export function mayBeBlockedTooLong({ at, view, history, judgement }: Situation): readonly string[] {
   const { health, stalledGroups = [] } = judgement
   if (health === undefined) return []
-  const limits = view.groupLimits ?? defaultLimits
+  const limits = view.groupLimits ?? defaultGroupLimits
   const outageMs = at.wall - Math.min(offlineSince(health), stalledGroups[0]?.since ?? Infinity)
   if (!isBlockedTooLong(outageMs, strictestOf(limits))) return []
   const ids = new Set([...history.groupUses.byId.keys(), ...stalledGroups.map(({ id }) => id)])
@@ -44,7 +44,7 @@ export function blockagesOf({ at, view, judgement }: Situation, verdict: GroupVe
   const { health, reachable } = judgement
   if (health === undefined || reachable !== true || verdict.isRetired) return []
   const { id, use, diagnosis, expectedBy } = verdict
-  const limitOf = limitsOfGroup(view.groupLimits ?? defaultLimits, id)
+  const limitOf = limitsOfGroup(view.groupLimits ?? defaultGroupLimits, id)
   const found: Blockage[] = []
   const addStall = (limit: GroupLimit): void => {
     if (diagnosis.kind === 'stalled') found.push({ ...diagnosis, limit, durationMs: at.wall - diagnosis.stall.since })

@@ -14,7 +14,7 @@ import {
   type GroupVerdict,
   type TopicVerdict,
 } from '../../subjects/groups/verdict.ts'
-import { isAbsent } from '../../subjects/groups/history.ts'
+import { isGroupAbsent } from '../../subjects/groups/history.ts'
 import { isUnsettled } from '../../../model/facts/groups.ts'
 
 export interface Breach {
@@ -155,5 +155,5 @@ export function holdsFor(situation: Situation, id: string, holds: (verdict: Grou
   if (groups === undefined) return false
   const verdict = verdictOnGroup(situation, id)
   if (verdict !== undefined) return holds(verdict)
-  return isAbsent(groups, id) && (id !== '' || groups.knownIds.length === groups.groups.length)
+  return isGroupAbsent(groups, id) && (id !== '' || groups.knownIds.length === groups.groups.length)
 }

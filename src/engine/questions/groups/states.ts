@@ -1,6 +1,6 @@
 /** Judges all consumer groups. The page, the JSON, the series, `status` and the alerts read these verdicts. */
 import { groupBy } from '../../../model/helpers/group-by.ts'
-import { defaultLimits, type GroupLimit, type GroupLimits } from '../../../model/settings/group-limits.ts'
+import { defaultGroupLimits, type GroupLimit, type GroupLimits } from '../../../model/settings/group-limits.ts'
 import type { Groups } from '../../../model/facts/groups.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { mapRows } from '../../../model/facts/topology.ts'
@@ -13,7 +13,7 @@ import { expectedGroups, limitsOfAll, limitsOfGroup, strictestOf, type LimitOf }
 import type { StalledGroup } from '../../subjects/groups/stalled-groups.ts'
 import { neverUsed, type GroupUses } from '../../subjects/groups/use.ts'
 import { isSuspect, judgeGroup, type GroupVerdict } from '../../subjects/groups/verdict.ts'
-import { isAbsent, setOf } from '../../subjects/groups/history.ts'
+import { isGroupAbsent, setOf } from '../../subjects/groups/history.ts'
 
 interface Poll extends PollFacts {
   readonly groups: Groups
@@ -71,7 +71,7 @@ const verdictsOf = memoize((situation: Situation): Verdicts | undefined => {
   const poll = pollFactsOf(situation)
   const stalled = judgement.stalledGroups ?? []
   if (poll === undefined && stalled.length === 0) return undefined
-  return verdictsFor(history.groupUses, poll, view.groupLimits ?? defaultLimits, stalled)
+  return verdictsFor(history.groupUses, poll, view.groupLimits ?? defaultGroupLimits, stalled)
 })
 
 const verdictsFor = memoize(
@@ -161,7 +161,7 @@ class Verdicts {
     const facts = {
       id,
       group: group !== undefined && current?.down.has(group.coordinator) === false ? group : undefined,
-      isAbsent: group === undefined && current !== undefined && isAbsent(current.groups, id),
+      isAbsent: group === undefined && current !== undefined && isGroupAbsent(current.groups, id),
       use: this.#uses.byId.get(id) ?? neverUsed,
       stall: this.#stalls.get(id),
       expectedBy: this.#expected.get(id),

@@ -44,7 +44,7 @@ export function exceptServers(stop: Stop, others: Stop): Stop {
   }
 }
 
-export function isEmpty({ brokers, controllers, zookeepers }: Stop): boolean {
+export function isEmptyStop({ brokers, controllers, zookeepers }: Stop): boolean {
   return brokers.size + controllers.size + zookeepers.size === 0
 }
 

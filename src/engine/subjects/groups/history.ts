@@ -3,7 +3,7 @@
  * Only the group's deletion ends it.
  */
 import type { Configs } from '../../../model/facts/configs.ts'
-import { defaultLimits, type GroupLimits } from '../../../model/settings/group-limits.ts'
+import { defaultGroupLimits, type GroupLimits } from '../../../model/settings/group-limits.ts'
 import { isUnsettled, type Group, type Groups } from '../../../model/facts/groups.ts'
 import type { Observed, View } from '../../../model/view.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
@@ -80,7 +80,7 @@ function afterPoll(
     offsets: view.offsets?.value,
     configs: view.configs?.value,
     offsetsRetentionMs: offsetsRetentionOf(view),
-    limits: view.groupLimits ?? defaultLimits,
+    limits: view.groupLimits ?? defaultGroupLimits,
     stalled: new Set(stalled.map(({ id }) => id)),
     nowMs,
   }
@@ -103,7 +103,7 @@ function afterPoll(
   let expiredGroups = 0
   before.byId.forEach((use, id) => {
     if (byId.has(id)) return
-    if (!isAbsent(groups, id)) {
+    if (!isGroupAbsent(groups, id)) {
       byId.set(id, inGap(use))
       return
     }
@@ -293,7 +293,10 @@ function offsetsRetentionOf({ configs }: View): number {
 }
 
 /** Whether every coordinator has listed its groups, and none has this one. */
-export function isAbsent({ knownIds, unlistedPartitions = [], isListPartial = false }: Groups, id: string): boolean {
+export function isGroupAbsent(
+  { knownIds, unlistedPartitions = [], isListPartial = false }: Groups,
+  id: string,
+): boolean {
   return unlistedPartitions.length === 0 && !isListPartial && !setOf(knownIds).has(id)
 }
 

@@ -15,7 +15,7 @@ export const keepSkippedMs = 3_600_000
 /** A dropped topic, or a loss that no longer grows, is shown until a working day has passed. */
 export const newsMs = 86_400_000
 /** A group that has been idle for longer than a weekend starts no alert. */
-export const abandonedAfterMs = 3 * 86_400_000
+export const groupAbandonedAfterMs = 3 * 86_400_000
 /** Bounds the memory of groups whose offsets have expired, and that never return. */
 export const keepExpiredMs = 30 * 86_400_000
 

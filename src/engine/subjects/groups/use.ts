@@ -6,7 +6,7 @@ import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import type { Commits, GroupType } from '../../../model/facts/groups.ts'
 import type { LagMarks } from './lag-trend.ts'
 import type { Skip } from './skips.ts'
-import { abandonedAfterMs, brieflyMs, isLaterThan, pausedMs, pollMs } from './times.ts'
+import { groupAbandonedAfterMs, brieflyMs, isLaterThan, pausedMs, pollMs } from './times.ts'
 import type { TopicUse } from './topic-use.ts'
 
 /** A run of skips in one topic. `partition` and `at` are those of the last one. */
@@ -114,7 +114,7 @@ export const isRetired = (id: string, use: GroupUse): boolean => use.successor !
 export function isInUse(id: string, use: GroupUse, limit: GroupLimit, nowMs: number): boolean {
   const { usedAt = -Infinity } = use
   if (!use.isIdle) return true
-  if (isRetired(id, use) || nowMs - usedAt > abandonedAfterMs + limit.maxLagMs) return false
+  if (isRetired(id, use) || nowMs - usedAt > groupAbandonedAfterMs + limit.maxLagMs) return false
   return (!use.hadMembers && nowMs - usedAt < pausedMs) || isRegular(use, limit)
 }
 

@@ -18,7 +18,7 @@ import type { Situation } from '../../situation.ts'
 import { clusterMsOf } from '../ledger/account.ts'
 import { chronicMs, maxJudgementGapMs, passedMs, type Ledger } from '../ledger/ledger.ts'
 import {
-  causesOf,
+  lossCausesOf,
   minOutageMs,
   followMember,
   isQuorumLost,
@@ -92,7 +92,7 @@ export const noFailovers: FailoverHistory = {
   },
 }
 
-export const maxRecords = 50
+export const maxFailoverRecords = 50
 const maxGroups = 20
 const maxLossTopics = 20
 /**
@@ -103,7 +103,7 @@ const lossFoundWithinMs = 120_000
 /** An estimate of unwritten records is attributed to a failover if it arrives within this time after the failover. */
 const estimatedWithinMs = 600_000
 /** Servers that are lost within this time of each other, as on one host or in one rack, share a failover record. */
-const togetherMs = 10_000
+const sameFailoverWithinMs = 10_000
 /** A server that fails again this soon is in a crash loop. Kubernetes waits up to five minutes between restarts. */
 const crashLoopMs = 360_000
 /**
@@ -189,7 +189,7 @@ function advanceRecords(
 
 /** Limits the number of finished records. Open records are always kept. */
 function withoutOldest(records: readonly Failover[]): readonly Failover[] {
-  const kept = new Set(records.filter((record) => !isOpen(record)).slice(-maxRecords))
+  const kept = new Set(records.filter((record) => !isOpen(record)).slice(-maxFailoverRecords))
   return records.filter((record) => isOpen(record) || kept.has(record))
 }
 
@@ -311,7 +311,7 @@ function withLoss(
       ...member,
       lostAt: Math.max(now, earlier.backAt ?? now),
       losses: earlier.losses + 1,
-      earlierCauses: causesOf(earlier),
+      earlierCauses: lossCausesOf(earlier),
       ...(hasNotServedSince(earlier, current) && { hasNeverServed: true }),
     })
     // The controller of a combined node came up and exited, while its broker stayed down.
@@ -328,7 +328,7 @@ function withLoss(
     ({ until, members }) =>
       until === undefined &&
       members.every(({ backAt }) => backAt === undefined) &&
-      members.some(({ lostAt }) => now - lostAt <= togetherMs),
+      members.some(({ lostAt }) => now - lostAt <= sameFailoverWithinMs),
   )
   if (together === undefined) return [...records, { from: now, members: [member], quorumLostMs: 0, cost: noCost }]
   return records.map((record) => (record === together ? { ...record, members: [...record.members, member] } : record))
@@ -496,7 +496,7 @@ function joinRepeats(records: readonly Failover[]): readonly Failover[] {
   const members = last.members.map((member) => {
     const earlier = first.members.find((other) => serverKey(other) === serverKey(member))
     if (earlier === undefined) return member
-    return { ...member, losses: member.losses + earlier.losses, earlierCauses: causesOf(earlier, member) }
+    return { ...member, losses: member.losses + earlier.losses, earlierCauses: lossCausesOf(earlier, member) }
   })
   const loadMs = (first.coordinatorLoadMs ?? 0) + (last.coordinatorLoadMs ?? 0)
   const joined = {

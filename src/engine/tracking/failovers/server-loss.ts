@@ -413,6 +413,6 @@ export function withFailedStart(member: LostMember, at: number): LostMember {
   return { ...member, reason: member.reason ?? 'start_failed', failedStartAt: at, failedStartSeenAt: at }
 }
 
-export function causesOf(...members: readonly LostMember[]): readonly LossCause[] {
+export function lossCausesOf(...members: readonly LostMember[]): readonly LossCause[] {
   return [...new Set(members.flatMap(({ cause, earlierCauses = [] }) => [...earlierCauses, cause]))]
 }

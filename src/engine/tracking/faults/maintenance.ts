@@ -10,12 +10,13 @@ import type { Stop } from '../../../model/records/turns.ts'
 import { groupStallCauses, isSameCondition } from './conditions.ts'
 import { faultKinds } from './kinds.ts'
 import { oldest } from './readings.ts'
-import { isEmpty, stoppedSmallQuorums } from './redundancy.ts'
+import { stoppedSmallQuorums } from './redundancy.ts'
 import { health as states } from '../../subjects/partitions/health.ts'
 import { neededInSync } from '../../subjects/partitions/min-isr.ts'
 import { countMissing } from '../../subjects/partitions/reassignments.ts'
 import type { Situation } from '../../situation.ts'
 import type { ConditionName, ConditionState } from '../../records/faults.ts'
+import { isEmptyStop } from '../../questions/what-if/processes.ts'
 
 type Facts = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
 
@@ -37,7 +38,7 @@ export function withMaintenance(
 ): readonly ConditionState[] {
   const now = facts.at.mono
   const recent = before.filter(({ plannedAt }) => plannedAt !== undefined && now - plannedAt < handbackMs)
-  if (isEmpty(maintenance) && recent.length === 0) return conditions
+  if (isEmptyStop(maintenance) && recent.length === 0) return conditions
   const isOtherBrokerDown = conditions.some(
     ({ condition, broker, holds }) =>
       condition === 'broker_down' && holds === true && !maintenance.brokers.has(Number(broker)),

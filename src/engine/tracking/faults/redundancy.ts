@@ -13,6 +13,7 @@ import type { Situation, Watched } from '../../situation.ts'
 import { present, presentIf, type Context, type Detection } from './fault.ts'
 import { minLoopFailures } from '../failovers/failure-runs.ts'
 import { isQuorumNeeded } from '../../questions/migration/phase.ts'
+import { isEmptyStop } from '../../questions/what-if/processes.ts'
 import type { FailureRun } from '../../records/failovers.ts'
 
 type Facts = Pick<Situation, 'view' | 'history' | 'judgement'>
@@ -80,7 +81,7 @@ function neededQuorums(situation: Situation) {
 
 /** Servers were shut down cleanly during a turn or with their pod, and have not caught up yet. */
 export function inMaintenance(_: Situation, { maintenance }: Context): readonly Detection[] {
-  return isEmpty(maintenance) ? [] : [{ ...present, brokers: [...maintenance.brokers] }]
+  return isEmptyStop(maintenance) ? [] : [{ ...present, brokers: [...maintenance.brokers] }]
 }
 
 export function unneededQuorumLost(situation: Situation): readonly OfQuorum[] {
@@ -134,8 +135,4 @@ function lacksOnlyStoppedVoters({ view, history, judgement }: Facts, kind: Quoru
   const combined = (history.quorums.kraft?.voters ?? []).filter((id) => maintenance.brokers.has(id))
   const stopped = new Set([...maintenance.controllers, ...combined.map(String)])
   return stopped.size > 0 && absent <= stopped.size
-}
-
-export function isEmpty({ brokers, controllers, zookeepers }: Stop): boolean {
-  return brokers.size + controllers.size + zookeepers.size === 0
 }

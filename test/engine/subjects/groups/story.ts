@@ -1,5 +1,5 @@
 /** Plays polls of one consumer group through the store. A test changes the fields between polls. */
-import { defaultLimits, type GroupLimit } from '../../../../src/model/settings/group-limits.ts'
+import { defaultGroupLimits, type GroupLimit } from '../../../../src/model/settings/group-limits.ts'
 import type { Group } from '../../../../src/model/facts/groups.ts'
 import { groupSection } from '../../../../src/outputs/state-file/groups-section.ts'
 import { isWithinLimits, lagBreaches, lossBreaches } from '../../../../src/engine/questions/groups/breaches.ts'
@@ -28,13 +28,13 @@ export class Story {
   readonly #entries: readonly GroupLimit[]
 
   constructor(...entries: Partial<GroupLimit>[]) {
-    this.#entries = entries.map((entry, i) => ({ ...defaultLimits.byDefault, entry: i + 1, ...entry }))
+    this.#entries = entries.map((entry, i) => ({ ...defaultGroupLimits.byDefault, entry: i + 1, ...entry }))
     this.#exporter = this.#start()
   }
 
   #start() {
     const store = new TestStore()
-    const groupLimits = { ...defaultLimits, entries: this.#entries }
+    const groupLimits = { ...defaultGroupLimits, entries: this.#entries }
     store.store.reconfigure({ bootstrapServers: [], brokerRetentionMs: 0, groupLimits })
     const section = groupSection(store.store, () => store.now)
     return { store, section }

@@ -1,7 +1,7 @@
 /** A group's alert on the overview and in `status`, from pending to resolved. */
 import { expect, it } from 'vitest'
 import { AlertsForRules } from '../../../../src/outputs/alerts/for-rules.ts'
-import { defaultLimits } from '../../../../src/model/settings/group-limits.ts'
+import { defaultGroupLimits } from '../../../../src/model/settings/group-limits.ts'
 import { statusOf } from '../../../../src/answers/status/status.ts'
 import { statusText } from '../../../../src/answers/status/text.ts'
 import { overviewView } from '../../../../src/outputs/web/pages/overview/view.ts'
@@ -12,7 +12,7 @@ import { find, watched } from '../../alerts/watched.ts'
 it('shows a group first for as long as it alerts, and keeps the level of the cluster', () => {
   const { store } = watched(['--alert.webhook=http://127.0.0.1:1/'])
   const entry = {
-    ...defaultLimits.byDefault,
+    ...defaultGroupLimits.byDefault,
     entry: 1,
     groups: ['pay*'],
     waitMs: 60_000,
@@ -22,7 +22,7 @@ it('shows a group first for as long as it alerts, and keeps the level of the clu
   store.store.reconfigure({
     bootstrapServers,
     brokerRetentionMs: 60_000,
-    groupLimits: { ...defaultLimits, entries: [entry] },
+    groupLimits: { ...defaultGroupLimits, entries: [entry] },
   })
   const forRules = new AlertsForRules('salt')
   const after = (seconds: number, offset: OffsetSpec) => {
