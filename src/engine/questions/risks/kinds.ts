@@ -40,8 +40,10 @@ type Rows = { readonly [Scope in RiskScope as `${Scope} ${string}`]: ConfigRiskR
 
 /** The key is the scope and the public name of the risk. Within one severity, risks are listed in this order. */
 export const riskKinds = {
+  // Before the config risks, because it is the first risk of its severity.
   'topic internal_topic_unusable': { severity: 'medium', on: anywhere, inState: misconfiguredTopics },
   ...configRiskKinds,
+
   'cluster certificate_expiring': { severity: 'high', on: anywhere, inState: certificateRisk },
   'cluster zookeeper_quorum_small': { severity: 'high', on: anywhere, inState: smallQuorum('zookeeper') },
   'cluster kraft_quorum_small': { severity: 'high', on: anywhere, inState: smallQuorum('kraft') },

@@ -149,7 +149,7 @@ export type AlertRule<Name extends string = string> = Firing<Name> & Ending
  */
 export type BlockedStops = 'any' | 'failover' | 'reliance' | 'reliance_unless_repair'
 
-/** What a kind of fault means for may-stop. what-if/open-faults.ts applies it. */
+/** What a kind of fault means for may-stop. open-faults.ts applies it. */
 export type ForStop =
   /**
    * This premise judges the same facts, and objects if they matter for the stop.
