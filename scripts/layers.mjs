@@ -1,6 +1,6 @@
 // The ESLint rule for the layers of src/: data flows one way, so a layer imports only from earlier layers. Finer rules
-// narrow that for each folder. The rule resolves paths, so it also covers `import()` and subfolders. It also keeps test/
-// and bench/ apart: what both need is in testbed/.
+// narrow that for each folder, and order the floors of the engine. The rule resolves paths, so it also covers `import()`
+// and subfolders. It also keeps test/ and bench/ apart: what both need is in testbed/.
 import { dirname, join, relative, resolve, sep } from 'node:path'
 
 const root = join(import.meta.dirname, '..')
@@ -17,6 +17,26 @@ const order = [
   'app.ts',
   'commands/',
   'main.ts',
+]
+
+/**
+ * The floors of engine/, lowest first. Each imports only from itself and from lower floors, types included. A subject
+ * therefore cannot name `History`, `Judgement` or `Situation`, and its signature has to say what it reads.
+ */
+const engineFloors = [
+  'subjects/',
+  'history.ts',
+  'update/',
+  'judgement.ts',
+  'records/',
+  'situation.ts',
+  'questions/',
+  'tracking/',
+  'clock-steps.ts',
+  'time-shift.ts',
+  'pace.ts',
+  'steady.ts',
+  'store.ts',
 ]
 
 const net = 'collect/net/'
@@ -176,13 +196,21 @@ export function importProblem(file, specifier) {
   if (key === undefined) return `src/${path} is in no layer: add its folder to scripts/layers.mjs`
   if (!specifier.startsWith('.')) return undefined
   const target = inSource(resolve(dirname(file), specifier))
-  return orderProblem(path, target) ?? folderProblem(key, target)
+  return orderProblem(path, target) ?? floorProblem(path, target) ?? folderProblem(key, target)
 }
 
 function orderProblem(path, target) {
   const [from, to] = [path, target].map((each) => order.findIndex((layer) => each.startsWith(layer)))
   if (to !== -1 && to <= from) return undefined
   return `${order[from]} must not import ${target}: the layers are ${order.join(', ')} (scripts/layers.mjs)`
+}
+
+function floorProblem(path, target) {
+  if (!path.startsWith('engine/')) return undefined
+  const [from, to] = [path, target].map((each) => engineFloors.findIndex((floor) => each.startsWith(`engine/${floor}`)))
+  if (from === -1) return `src/${path} is on no floor of the engine: add it to scripts/layers.mjs`
+  if (to <= from) return undefined
+  return `engine/${engineFloors[from]} must not import ${target}: the floors are ${engineFloors.join(', ')} (scripts/layers.mjs)`
 }
 
 function folderProblem(key, target) {
@@ -203,6 +231,7 @@ export const layers = {
     return {
       ImportDeclaration: check,
       ImportExpression: check,
+      TSImportType: check,
       ExportAllDeclaration: check,
       ExportNamedDeclaration: check,
     }
