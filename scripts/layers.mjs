@@ -52,10 +52,14 @@ const status = 'answers/status/'
 const journal = 'answers/journal/'
 const turns = 'answers/turns/'
 const failoverTest = 'answers/failover-test/'
+const incidentLog = 'answers/incidents/incident-log.ts'
 const stateFile = 'outputs/state-file/'
 
-/** Parts of the engine that are not pure verdicts. A folder may import them only if its row names them. */
-const byNameOnly = [store, lifecycle]
+/** These hold state, or wire the other files of their folder. A row must name them, even a row of the same folder. */
+const byNameOnly = [
+  ...[store, 'engine/clock-steps.ts', lifecycle, incidentLog],
+  ...['server/create-sources.ts', 'server/cluster.ts', 'server/fleet.ts', 'server/reload/'],
+]
 
 /** By folder or file, what it may import besides itself and model/. The longest matching key applies. */
 const mayImport = {
@@ -73,13 +77,13 @@ const mayImport = {
 
   'engine/': [],
   [lifecycle]: verdicts,
-  [store]: [...verdicts, sources],
+  [store]: [...verdicts, 'engine/clock-steps.ts', sources],
 
   // Options name alerts, and those are columns of the table of faults.
   'config/': [`${faults}alerts.ts`],
 
   'answers/incidents/': [...verdicts, lifecycle],
-  'answers/incidents/incident-log.ts': [...judged, store],
+  [incidentLog]: [...judged, store],
   'answers/advice/': verdicts,
   [turns]: [...verdicts, store, net],
   [journal]: [...judged, store],
@@ -97,7 +101,7 @@ const mayImport = {
   // The state file reuses the log follower's atomic file replacement, and net/'s deadlines for a slow disk.
   [stateFile]: [...judged, store, turns, 'collect/logs/follow/', net],
   'outputs/metrics/': [...judged, store, 'answers/may-stop/may-stop.ts', `${status}verdict.ts`, 'outputs/alerts/'],
-  'outputs/alerts/': [...judged, store, stateFile, status, 'config/', net],
+  'outputs/alerts/': [...judged, store, incidentLog, stateFile, status, 'config/', net],
   'outputs/rules/': [faults, `${lifecycle}held.ts`, 'answers/advice/alert-cautions.ts', 'outputs/alerts/alert-text.ts'],
   // Renders model/records/incident.ts for both the web server and analyze, so it depends on neither.
   'outputs/report/': [],
@@ -116,12 +120,13 @@ const mayImport = {
   'outputs/web/contract.ts': ['outputs/web/', ...decisions, status, failoverTest, store],
 
   'server/': [...verdicts, store, 'config/', net, 'collect/kubernetes/', sources, turns],
+  'server/running-sources.ts': [...verdicts, store, 'config/', net, sources, 'server/', 'server/create-sources.ts'],
   // Only this file maps the configuration to sources. The sources themselves do not depend on config/.
   'server/create-sources.ts': [sources, ...protocols, 'config/'],
   'server/cluster.ts': [
     ...judged,
     ...decisions,
-    ...[store, turns, journal, status, failoverTest],
+    ...[store, incidentLog, turns, journal, status, failoverTest],
     ...['server/', 'config/', sources, `${net}disk-slots.ts`],
     ...[stateFile, 'outputs/metrics/', 'outputs/alerts/', 'outputs/web/contract.ts'],
   ],

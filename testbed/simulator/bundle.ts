@@ -1,47 +1,39 @@
 /**
  * Bundles the simulator with the exporter, because a loader's indirection for each import slows the stories down.
  *
- * SIMULATOR_SRC names the src/ of another checkout to test. If its exports differ, SIMULATOR_ADAPTER names a copy of
- * exporter.ts that fits it.
+ * SIMULATOR_SRC names the src/ of another checkout to test, through that checkout's exporter.ts. If that file does not
+ * fit today's stories, SIMULATOR_ADAPTER names a copy that does.
  */
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
+import { dirname, join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build, type Plugin } from 'esbuild'
 
 const here = dirname(fileURLToPath(import.meta.url))
 
-/** The number of names at the end of two paths that are the same. */
-function sharedEnd(path: string, other: string): number {
-  const [names, others] = [path.split('/').reverse(), other.split('/').reverse()]
-  const first = names.findIndex((name, i) => name !== others[i])
-  return first === -1 ? names.length : first
-}
+const adapters = /simulator[/\\](consumers[/\\])?exporter\.ts$/
 
-/** Files have moved between releases, so each import goes to the file whose path ends most like it. */
-function importingFrom(src: string, text: string): string {
-  const files = readdirSync(src, { recursive: true, encoding: 'utf8' })
-  return text.replaceAll(/'(?:\.\.\/)+src\/([^']+)'/g, (_, path: string) => {
-    const [best = path] = files.toSorted((a, b) => sharedEnd(path, b) - sharedEnd(path, a))
-    return `'${resolve(src, sharedEnd(path, best) > 0 ? best : path)}'`
-  })
-}
-
-const otherSource = (src: string | undefined, adapter: string | undefined): Plugin => ({
+/** Each checkout has the adapters that fit its own layout. */
+const otherSource = (src: string | undefined, copy: string | undefined): Plugin => ({
   name: 'other-source',
   setup(bundler) {
-    bundler.onLoad({ filter: /simulator[/\\]exporter\.ts$/ }, ({ path }) => {
-      const text = readFileSync(adapter ?? path, 'utf8')
-      return { contents: src === undefined ? text : importingFrom(src, text), loader: 'ts' }
-    })
-    bundler.onLoad({ filter: /consumers[/\\]exporter\.ts$/ }, ({ path }) => {
-      if (src === undefined) return undefined
-      return { contents: importingFrom(src, readFileSync(path, 'utf8')), loader: 'ts' }
+    bundler.onLoad({ filter: adapters }, ({ path }) => {
+      if (copy !== undefined && path === join(here, 'exporter.ts')) {
+        const text = readFileSync(copy, 'utf8')
+        return { contents: src === undefined ? text : importingFrom(src, text), loader: 'ts' }
+      }
+      if (src === undefined || !path.startsWith(here + sep)) return undefined
+      const theirs = resolve(src, '../testbed/simulator', relative(here, path))
+      return { contents: readFileSync(theirs, 'utf8'), resolveDir: dirname(theirs), loader: 'ts' }
     })
   },
 })
+
+function importingFrom(src: string, text: string): string {
+  return text.replaceAll(/'(?:\.\.\/)+src\//g, `'${resolve(src)}/`)
+}
 
 /** Writes the bundle of `entry` to `outfile`. A relative entry is in this folder. */
 export async function bundle(entry: string, outfile: string): Promise<void> {

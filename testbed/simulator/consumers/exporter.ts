@@ -1,6 +1,6 @@
 /**
  * One exporter process in a story of consumers: the real source `groups`, store, alerts and section of the state file.
- * SIMULATOR_SRC redirects this file's imports.
+ * SIMULATOR_SRC replaces this file with that of another checkout.
  */
 import {
   isFiring,

@@ -97,7 +97,7 @@ export function nextMigration(before: MigrationMemory, view: View, arrived: Fact
     changedAt: signature === before.signature ? before.changedAt : nowMs,
     seenAt: isAnyReady || hasAdvanced ? nowMs : before.seenAt,
     written,
-    hadLeftover: view.hasKraftTakenOver ? before.hadLeftover : hasLeftover(view, written),
+    hadLeftover: view.hasKraftTakenOver ? before.hadLeftover : hasTopicsAndWrittenZnode(view, written),
     isEnabling: !view.hasKraftTakenOver && nextEnabling(before, brokers),
     ...nextTopicLoss(before, view, hasAdvanced),
     ...(isKraftActive(view, brokers) ? outcomeUnderKraft(before, view) : outcomeUnderZookeeper(before, view, brokers)),
@@ -149,7 +149,7 @@ function signatureOf(view: View, brokers: MigrationMemory['brokers'], responding
 }
 
 /** Whether ZooKeeper has topics, and a `/migration` to which a KRaft controller has written. */
-function hasLeftover({ znodes }: View, written: MigrationMemory['written']): boolean {
+function hasTopicsAndWrittenZnode({ znodes }: View, written: MigrationMemory['written']): boolean {
   return (written?.offset ?? -1) >= 0 && (znodes?.value.topics?.size ?? 0) > 0
 }
 
