@@ -207,7 +207,7 @@ export function importProblem(file, specifier) {
 function orderProblem(path, target) {
   const [from, to] = [path, target].map((each) => order.findIndex((layer) => each.startsWith(layer)))
   if (to !== -1 && to <= from) return undefined
-  return `${order[from]} must not import ${target}: the layers are ${order.join(', ')} (scripts/layers.mjs)`
+  return `${order[from]} must not import ${target}. Each layer imports only from those before it: ${order.join(', ')} (scripts/layers.mjs)`
 }
 
 function floorProblem(path, target) {
@@ -215,7 +215,7 @@ function floorProblem(path, target) {
   const [from, to] = [path, target].map((each) => engineFloors.findIndex((floor) => each.startsWith(`engine/${floor}`)))
   if (from === -1) return `src/${path} is on no floor of the engine: add it to scripts/layers.mjs`
   if (to <= from) return undefined
-  return `engine/${engineFloors[from]} must not import ${target}: the floors are ${engineFloors.join(', ')} (scripts/layers.mjs)`
+  return `engine/${engineFloors[from]} must not import ${target}. Take what you read as a parameter. Each part imports only from those before it: ${engineFloors.join(', ')} (scripts/layers.mjs)`
 }
 
 function folderProblem(key, target) {
