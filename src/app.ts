@@ -23,7 +23,7 @@ import { applicable, clustersOf } from './server/reload/restart-only.ts'
 import { portRules, rolesText, type Access } from './outputs/web/http/access.ts'
 import { basicAuth } from './outputs/web/http/basic-auth.ts'
 import { startComparer } from './outputs/web/http/bcrypt.ts'
-import type { Authenticate, WebDeps } from './outputs/web/contract.ts'
+import type { Authenticate, RenderOptions, WebDeps } from './outputs/web/contract.ts'
 import { onlyVerifiedCallers } from './outputs/web/evictions/eviction-callers.ts'
 import { evictionWebhook, fleetEvictionWebhook, type WebhookDeps } from './outputs/web/evictions/evictions.ts'
 import { fleetRoutes } from './outputs/web/fleet-routes.ts'
@@ -159,8 +159,8 @@ export function webServers(
     renderProcessMetrics: processMetrics(config.labels),
   },
 ): WebServers {
-  async function* render() {
-    yield* cluster.render()
+  async function* render({ client }: RenderOptions = {}) {
+    yield* cluster.render({ client })
     yield await renderProcessMetrics()
   }
   return listeners(config, logger, {

@@ -68,6 +68,8 @@ export type Change =
 interface SourceRecord<Fact> {
   readonly pace: Pace
   readonly triggeredBy: readonly Change[]
+  /** Users turn its values into rates, so a poll precedes each regular scrape (collect/sources/scrape-rhythm.ts). */
+  readonly precedesScrapes?: true
   /**
    * What the source reads from. --help lists the source under this heading. ZooKeeper sources are off if no ZooKeeper
    * address is configured, the log source if no log path is configured, and the canary if no topic is configured.
@@ -106,6 +108,7 @@ export const sources = {
   offsets: source<Offsets>({
     pace: { calmMs: 5_000, alertMs: 2_000, deadlineMs: 3_000, maxAgeMs: 15_000, isBulk: true },
     triggeredBy: ['liveness', 'topology'],
+    precedesScrapes: true,
     readsFrom: 'Kafka',
     help: "Read each partition's oldest and newest offset, and detect stalled partitions.",
   }),
@@ -114,6 +117,7 @@ export const sources = {
     pace: { calmMs: 15_000, alertMs: 2_000, deadlineMs: 12_000, maxAgeMs: 45_000, busyShare: 20, isBulk: true },
     // A new leader of a partition of __consumer_offsets is the new coordinator of its groups.
     triggeredBy: ['topology'],
+    precedesScrapes: true,
     readsFrom: 'Kafka',
     help: 'Read committed offsets and consumer lag.',
   }),

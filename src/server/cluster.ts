@@ -125,9 +125,10 @@ export interface ClusterDeps extends Pick<RunningSourcesDeps, 'onOtherCluster'> 
 }
 
 /**
- * Creates the cluster's components. Data normally flows from the sources to the store, which holds the state. Three
+ * Creates the cluster's components. Data normally flows from the sources to the store, which holds the state. Four
  * things flow back to the sources:
  * - the pace
+ * - the times of scrapes
  * - requests to poll immediately
  * - whether ZooKeeper has lost its quorum
  */
@@ -223,6 +224,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     otherTurns,
     lease,
     shortenCanaryInterval: (intervalMs, durationMs) => running.canary?.shortenInterval(intervalMs, durationMs),
+    noteScrape: (client) => running.noteScrape(client),
     doubt() {
       if (clock().mono - failedAt < distrustMs) return 'error'
       if (isStopped) return 'stopping'
@@ -335,9 +337,12 @@ export function familiesOf(
   })
 }
 
-/** The side effects of turns and failover tests. */
+/** The side effects of turns, failover tests and scrapes. */
 type Effects = TurnEffects &
-  Pick<FailoverTestDeps, 'shortenCanaryInterval'> & { readonly pods?: PodQuestions | undefined }
+  Pick<FailoverTestDeps, 'shortenCanaryInterval'> & {
+    readonly pods?: PodQuestions | undefined
+    readonly noteScrape?: (client: string) => void
+  }
 
 /** No-op versions of the side effects, for use without sources, a journal or a state file. */
 const noEffects: Effects = {
@@ -422,6 +427,7 @@ export function viewOf(
   const turns = turnRequests(store, effects)
   return {
     render(options) {
+      if (options?.client !== undefined) effects.noteScrape?.(options.client)
       const state = trustedState()
       const { labels, kafkaExporterLabels } = currentConfig()
       const families = [...currentFamilies(), ...withoutCollisions(mntrFamilies(state), labels)]

@@ -13,6 +13,7 @@ import { sliceToJudge } from '../collect/sources/capacity.ts'
 import { Access, creators, settingsOf, type Creators, type SourceDeps } from './create-sources.ts'
 import { refresh, type Refreshable } from '../collect/sources/refresh.ts'
 import { Runner, type Report } from '../collect/sources/runner.ts'
+import { PollsBeforeScrapes, ScrapeRhythms } from '../collect/sources/scrape-rhythm.ts'
 import type { SourceCounters } from '../collect/sources/source-status.ts'
 import { isZookeeperQuorumLost, type State, type Store } from '../engine/store.ts'
 import { triggered } from '../engine/pace.ts'
@@ -38,6 +39,7 @@ export class RunningSources {
   readonly #runners = new Map<FactName, AnyRunner>()
   /** They outlive a restart of their source. */
   readonly #counters = new Map<FactName, SourceCounters>()
+  readonly #rhythms = new ScrapeRhythms()
   #config: Config
   #canary: CanarySource | undefined
   #handover: ProbeHandover | undefined
@@ -75,6 +77,11 @@ export class RunningSources {
 
   trigger(name: FactName): void {
     this.#runners.get(name)?.trigger()
+  }
+
+  /** Notes a scrape. It causes no poll, but a regular scraper's later visits are preceded by one. */
+  noteScrape(client: string): void {
+    this.#rhythms.visit(client, performance.now())
   }
 
   /** Polls the sources whose facts a change has probably outdated. */
@@ -147,6 +154,7 @@ export class RunningSources {
       mode: () => this.#mode(),
       sliceToReport: () => (this.#config.name === undefined ? undefined : sliceToJudge(name, store.state.view)),
       isScraped,
+      beforeScrapes: sources[name].precedesScrapes && new PollsBeforeScrapes(this.#rhythms),
       takeBusyMs: () => counters.takeBusyMs(),
       report: (report) => {
         const current = handover()

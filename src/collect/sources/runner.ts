@@ -7,6 +7,7 @@ import type { Clock, Instant } from '../../model/time/instant.ts'
 import type { PollFailure } from '../../model/source-status.ts'
 import type { View } from '../../model/view.ts'
 import { deadline } from '../net/deadline.ts'
+import type { PollsBeforeScrapes } from './scrape-rhythm.ts'
 import type { Poll, Source } from './source.ts'
 
 /** The result of one poll. */
@@ -26,6 +27,8 @@ export interface RunnerDeps<Fact> {
   readonly takeBusyMs: () => number
   /** Whether the process is writing a scrape. */
   readonly isScraped?: () => boolean
+  /** Set for a source whose values users turn into rates. */
+  readonly beforeScrapes?: PollsBeforeScrapes | undefined
   /** Returns a promise if the report has to wait for a slice. */
   readonly sliceToReport?: () => Promise<void> | undefined
   readonly report: (report: Report<Fact>) => void
@@ -259,7 +262,13 @@ export class Runner<Fact> {
     const beat = this.#wasAlert && calmMs >= longBeatMs ? longBeatMs : beatMs
     this.#wasAlert = this.#deps.mode() === 'alert'
     const affordableMs = Math.min(this.#bulkCostMs * bulkShare, calmMs)
-    if (this.#wasAlert) return Math.max(this.#startedAt + Math.max(alertMs, affordableMs), cooledDownAt)
+    const intervalMs = this.#wasAlert ? Math.max(alertMs, affordableMs) : calmMs
+    // An interval that the cost has set leaves no time for a further poll before a scrape.
+    const isSetByCost = intervalMs !== alertMs && intervalMs !== calmMs
+    const usual = { lastStartedAt: this.#startedAt, intervalMs, cooledDownAt }
+    const beforeScrapeAt = this.#deps.beforeScrapes?.next(usual, performance.now())
+    if (beforeScrapeAt !== undefined && !isSetByCost) return beforeScrapeAt
+    if (this.#wasAlert) return Math.max(this.#startedAt + intervalMs, cooledDownAt)
     const dueAt = this.#startedAt + calmMs
     const beats = Math.floor((dueAt + timerSlackMs - this.#firstBeatAt) / beat)
     return Math.max(calmMs < beatMs ? dueAt : this.#firstBeatAt + beats * beat, cooledDownAt)

@@ -20,6 +20,8 @@ export type Chunks = Iterable<string | Buffer> | AsyncIterable<string | Buffer>
 export interface RenderOptions {
   /** Leaves the constant label `kafka_cluster` out, because the scraper adds it as a target label. */
   readonly omitsClusterLabel?: boolean
+  /** Distinguishes the scrapers, so that polls can be timed for the regular ones. */
+  readonly client?: string | undefined
 }
 
 /** The web server's dependencies. The server itself has no access to Kafka, the sources or the configuration. */

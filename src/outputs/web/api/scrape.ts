@@ -47,8 +47,8 @@ async function stream(deps: ScrapeDeps, request: Request, response: Response, ti
   const timer = setTimeout(() => controller.abort(timeoutError), timeoutMs)
   let chunks: AsyncGenerator<string | Buffer> | undefined
   try {
-    const omitted = queryOf(request).getAll(omitParameter)
-    chunks = inSlices(deps.render({ omitsClusterLabel: omitted.includes('kafka_cluster') }), deps, controller.signal)
+    const omitsClusterLabel = queryOf(request).getAll(omitParameter).includes('kafka_cluster')
+    chunks = inSlices(deps.render({ omitsClusterLabel, client: clientOf(request) }), deps, controller.signal)
     // Send no headers before the first chunk, so that an early error can still become a 500.
     const first = await Promise.race([chunks.next(), once(controller.signal, 'abort')])
     if (Array.isArray(first)) throw controller.signal.reason as Error
@@ -69,6 +69,11 @@ async function stream(deps: ScrapeDeps, request: Request, response: Response, ti
     // Not awaited, because `return` never resolves if the rendering hangs.
     void chunks?.return(undefined).catch(() => undefined)
   }
+}
+
+/** Not the port, which changes with each connection. The user agent distinguishes Prometheus from a curl on its host. */
+function clientOf(request: Request): string {
+  return `${request.socket.remoteAddress ?? ''} ${request.get('User-Agent')?.slice(0, 100) ?? ''}`
 }
 
 function failed(deps: ScrapeDeps, response: Response, error: unknown): void {

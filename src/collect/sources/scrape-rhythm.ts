@@ -1,0 +1,136 @@
+/**
+ * Times the polls of offsets and groups so that one begins a fixed time before each visit of a regular scraper. The
+ * scraper then gets fresh values, and values that are equally old, which is what keeps `rate` and `irate` steady.
+ *
+ * A request never causes a poll. Only a rhythm does, so the load on Kafka is bounded by `maxRhythms` and `minPeriodMs`.
+ * All times are on the clock of `performance.now`.
+ */
+
+/** A pair of Prometheus servers. Those that were recognized first keep their places. */
+const maxRhythms = 2
+/** A faster scraper gets what the usual pace provides. */
+const minPeriodMs = 5_000
+/** This many visits at equal distances make a rhythm. */
+const visitsToRecognize = 4
+/** Scrape intervals are multiples of this, and the distances between the visits of a new rhythm round to the same one. */
+const periodStepMs = 500
+/** A known scraper's visit may be this far from its expected time. A scraper that misses one has to be recognized anew. */
+const toleranceMs = 750
+/** Visits are kept for this many clients. A client that has not come for the longest time is dropped first. */
+const maxClients = 64
+
+interface Rhythm {
+  readonly client: string
+  readonly periodMs: number
+  /** When the last visit would have come without delays. */
+  lastAt: number
+}
+
+export class ScrapeRhythms {
+  #rhythms: Rhythm[] = []
+  /** By client, its newest visits that belong to no rhythm. */
+  readonly #unexplained = new Map<string, readonly number[]>()
+
+  /** `client` distinguishes scrapers as far as possible. Two behind one proxy may have the same. */
+  visit(client: string, at: number): void {
+    this.#forgetMissed(at)
+    const known = this.#rhythms.find(
+      (rhythm) => rhythm.client === client && Math.abs(at - rhythm.lastAt - rhythm.periodMs) <= toleranceMs,
+    )
+    if (known === undefined) {
+      this.#learn(client, at)
+      return
+    }
+    // A request can only be delayed. So an early visit shows the true time, and a late one is mostly noise.
+    const lateMs = at - known.lastAt - known.periodMs
+    known.lastAt += known.periodMs + (lateMs < 0 ? lateMs : lateMs / 8)
+  }
+
+  /** The first time after `earliest` that is `leadMs` before an expected scrape. Undefined without a regular scraper. */
+  nextPollAfter(earliest: number, leadMs: number, now: number): number | undefined {
+    this.#forgetMissed(now)
+    const starts = this.#rhythms.flatMap((rhythm) => {
+      const start = visitAfter(rhythm, earliest + leadMs) - leadMs
+      // A poll that runs during another scraper's visit would reach that scraper only sometimes. Both share its poll.
+      const isShared = this.#rhythms.some((other) => other !== rhythm && visitAfter(other, start) < start + leadMs - 1)
+      return isShared ? [] : [start]
+    })
+    return starts.length === 0 ? undefined : Math.min(...starts)
+  }
+
+  #forgetMissed(now: number): void {
+    this.#rhythms = this.#rhythms.filter(({ lastAt, periodMs }) => now <= lastAt + periodMs + toleranceMs)
+  }
+
+  #learn(client: string, at: number): void {
+    let visits = [...(this.#unexplained.get(client) ?? []), at].slice(-visitsToRecognize * maxRhythms)
+    // The visits of a pair behind one proxy alternate.
+    for (let stride = 1; stride <= maxRhythms && this.#rhythms.length < maxRhythms; stride++) {
+      const own = visits.filter((_, i) => (visits.length - 1 - i) % stride === 0).slice(-visitsToRecognize)
+      const periodMs = periodOf(own)
+      if (periodMs === undefined) continue
+      const lastAt = Math.min(...own.map((visit, i) => visit + (own.length - 1 - i) * periodMs))
+      this.#rhythms.push({ client, periodMs, lastAt })
+      visits = visits.filter((visit) => !own.includes(visit))
+      break
+    }
+    this.#unexplained.delete(client)
+    this.#unexplained.set(client, visits)
+    const [oldest] = this.#unexplained.keys()
+    if (this.#unexplained.size > maxClients && oldest !== undefined) this.#unexplained.delete(oldest)
+  }
+}
+
+function periodOf(visits: readonly number[]): number | undefined {
+  const gaps = visits.slice(1).map((at, i) => Math.round((at - (visits[i] ?? at)) / periodStepMs) * periodStepMs)
+  const [periodMs = 0] = gaps
+  const isRegular = visits.length === visitsToRecognize && gaps.every((gap) => gap === periodMs)
+  return isRegular && periodMs >= minPeriodMs ? periodMs : undefined
+}
+
+function visitAfter({ lastAt, periodMs }: Rhythm, time: number): number {
+  return lastAt + (Math.floor((time - lastAt) / periodMs) + 1) * periodMs
+}
+
+/** Enough for a poll of the offsets with its second look, which waits a second. */
+const minLeadMs = 1_500
+const leadMarginMs = 300
+/** The lead changes in steps and seldom, because each change shows in one rate. */
+const leadStepMs = 250
+const pollsForLead = 20
+/** A poll that began this shortly before its planned time was that poll. */
+const samePollMs = 250
+/** The most by which a poll follows a late scraper, beyond the usual interval. A timer is no more exact. */
+const driftMs = 10
+
+export interface UsualSchedule {
+  readonly lastStartedAt: number
+  /** The longest time from one poll to the next. */
+  readonly intervalMs: number
+  /** The earliest time that the cost of the last poll allows. */
+  readonly cooledDownAt: number
+}
+
+/** Plans the polls of one source. */
+export class PollsBeforeScrapes {
+  readonly #rhythms: ScrapeRhythms
+  #durationsMs: readonly number[] = []
+
+  constructor(rhythms: ScrapeRhythms) {
+    this.#rhythms = rhythms
+  }
+
+  /** Call as each poll ends. Returns when the next one begins, or undefined if no scrape is expected. */
+  next({ lastStartedAt, intervalMs, cooledDownAt }: UsualSchedule, now: number): number | undefined {
+    this.#durationsMs = [...this.#durationsMs, now - lastStartedAt].slice(-pollsForLead)
+    const neededMs = Math.max(...this.#durationsMs) + leadMarginMs
+    const leadMs = Math.max(minLeadMs, Math.ceil(neededMs / leadStepMs) * leadStepMs)
+    const earliest = Math.max(lastStartedAt + samePollMs, cooledDownAt, now)
+    const plannedAt = this.#rhythms.nextPollAfter(earliest, leadMs, now)
+    if (plannedAt === undefined) return undefined
+    // The polls that the verdicts need before then are spread evenly, so that none is still running at that time.
+    const polls = Math.max(1, Math.ceil((plannedAt - lastStartedAt - samePollMs) / intervalMs))
+    const gapMs = Math.min((plannedAt - lastStartedAt) / polls, intervalMs + driftMs)
+    return Math.max(lastStartedAt + gapMs, cooledDownAt)
+  }
+}

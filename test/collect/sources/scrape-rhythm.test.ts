@@ -1,0 +1,160 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { PollsBeforeScrapes, ScrapeRhythms } from '../../../src/collect/sources/scrape-rhythm.ts'
+import { Prng } from '../../../testbed/helpers/prng.ts'
+import { after, Polls } from '../../support/polls.ts'
+
+const faked = ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'performance', 'Date'] as const
+beforeEach(() => vi.useFakeTimers({ toFake: [...faked] }))
+afterEach(() => vi.useRealTimers())
+
+const runMs = 900_000
+/** Every scraper of these tests has been recognized by then. */
+const settledMs = 400_000
+/** `Polls` has this calm interval. */
+const calmMs = 5_000
+
+type Visit = readonly [client: string, at: number]
+
+function regular(client: string, everyMs: number, firstAt: number, until = runMs): readonly Visit[] {
+  return Array.from({ length: Math.ceil((until - firstAt) / everyMs) }, (_, i) => [client, firstAt + i * everyMs])
+}
+
+interface Source {
+  readonly tookMs?: (poll: number) => number
+  readonly busyMs?: number
+  readonly mode?: 'calm' | 'alert'
+}
+
+/** Runs a source under these visits. Returns its polls, and for each visit how long ago the newest finished poll began. */
+async function play(visits: readonly Visit[], { tookMs = () => 50, busyMs = 0, mode = 'calm' }: Source = {}) {
+  const rhythms = new ScrapeRhythms()
+  const observe = (_: unknown, n: number): Promise<string> => {
+    polls.busyMs += busyMs
+    return after(tookMs(n), 'fact')
+  }
+  const polls: Polls = new Polls(observe, { beforeScrapes: new PollsBeforeScrapes(rhythms) }, { isBulk: true })
+  polls.mode = mode
+  const ages = new Map<number, number>()
+  let passed = 0
+  await polls.started()
+  for (const [client, at] of visits.toSorted((a, b) => a[1] - b[1])) {
+    await polls.pass(at - passed)
+    passed = at
+    rhythms.visit(client, performance.now())
+    ages.set(at, performance.now() - (polls.reports.at(-1)?.startedAt.mono ?? 0))
+  }
+  await polls.pass(runMs - passed)
+  await polls.runner.stop()
+  const gaps = polls.starts.slice(1).map((start, i) => start - (polls.starts[i] ?? 0))
+  return {
+    count: polls.starts.length,
+    gaps,
+    /** The distinct ages in seconds. */
+    agesOf: (some: readonly Visit[]) => [
+      ...new Set(some.filter(([, at]) => at > settledMs).map(([, at]) => Math.round((ages.get(at) ?? 0) / 100) / 10)),
+    ],
+  }
+}
+
+const usualCount = runMs / calmMs + 1
+
+describe('a regular scraper', () => {
+  it.each([5, 7.5, 10, 15, 20, 30, 60])('that comes every %d s gets values of one age', async (seconds) => {
+    const visits = regular('a', seconds * 1_000, 3_217)
+    const { agesOf, gaps } = await play(visits)
+    expect(agesOf(visits)).toEqual([1.5])
+    expect(Math.max(...gaps)).toBeLessThanOrEqual(calmMs + 10)
+  })
+
+  it('that comes every 15 s costs one further poll, to get into step', async () => {
+    expect((await play(regular('a', 15_000, 3_217))).count).toBeLessThanOrEqual(usualCount + 1)
+  })
+
+  it('gets the same age whether or not a poll takes its second look', async () => {
+    const visits = regular('a', 5_000, 3_217)
+    expect((await play(visits, { tookMs: (n) => (n % 3 === 0 ? 1_080 : 60) })).agesOf(visits)).toEqual([1.5])
+  })
+
+  it('gets the newest poll of a slow source too', async () => {
+    const visits = regular('a', 15_000, 3_217)
+    expect((await play(visits, { tookMs: () => 2_100 })).agesOf(visits)).toEqual([2.5])
+  })
+
+  it('is followed at alert pace', async () => {
+    const visits = regular('a', 15_000, 3_217)
+    const { gaps } = await play(visits, { mode: 'alert' })
+    expect(Math.max(...gaps)).toBeLessThanOrEqual(510)
+  })
+
+  it.each([0.9999, 1.0001])('is followed although its clock runs at %d times ours', async (speed) => {
+    const visits = regular('a', 15_000 * speed, 3_217)
+    const { agesOf, count } = await play(visits)
+    expect(agesOf(visits)).toEqual([1.5])
+    expect(count).toBeLessThanOrEqual(usualCount + 1)
+  })
+
+  it('stays in step although some of its requests are delayed', async () => {
+    const onTime = regular('a', 15_000, 3_217)
+    const visits = onTime.map(([client, at], i): Visit => [client, i > 5 && i % 5 === 0 ? at + 300 : at])
+    expect((await play(visits)).agesOf(visits.filter((_, i) => i % 5 !== 0))).toEqual([1.5])
+  })
+
+  it('is followed after a change of its interval, and no longer once it has gone', async () => {
+    const later = regular('a', 30_000, 203_217, 600_000)
+    const { agesOf, gaps } = await play([...regular('a', 7_500, 3_217, 200_000), ...later])
+    expect(agesOf(later)).toEqual([1.5])
+    expect(new Set(gaps.slice(-40))).toEqual(new Set([calmMs]))
+  })
+
+  it('keeps its place among many other clients', async () => {
+    const visits = regular('a', 15_000, 3_217)
+    const others = Array.from({ length: 500 }, (_, i) => regular(`client ${i}`, 60_000, 100_000 + i * 97))
+    expect((await play([...visits, ...others.flat()])).agesOf(visits).every((age) => age <= 3)).toBe(true)
+  })
+})
+
+describe('a pair of scrapers', () => {
+  it.each([
+    ['from two addresses', 'b', 6_400, 1.5],
+    ['behind one proxy', 'a', 6_400, 1.5],
+    ['that are half a period apart', 'a', 7_500, 1.5],
+    ['that come at once', 'b', 0, 1.5],
+    ['that come within one poll, and so share it', 'b', 900, 2.4],
+  ])('%s', async (_, client, laterMs, age) => {
+    const [first, second] = [regular('a', 15_000, 3_217), regular(client, 15_000, 3_217 + laterMs)]
+    const { agesOf } = await play([...first, ...second], { tookMs: (n) => (n % 3 === 0 ? 1_080 : 60) })
+    expect([agesOf(first), agesOf(second)]).toEqual([[1.5], [age]])
+  })
+})
+
+describe('the load on Kafka', () => {
+  it.each([100, 1_000, 6_000, 20_000])(
+    'stays the same under random requests, %d ms apart on average',
+    async (meanMs) => {
+      const random = new Prng(meanMs)
+      const visits: Visit[] = []
+      for (let at = 0; at < runMs; at += Math.ceil(-Math.log(1 - random.next()) * meanMs)) visits.push(['a', at])
+      expect((await play(visits)).count).toBe(usualCount)
+    },
+  )
+
+  it('stays the same under a scraper that comes every second', async () => {
+    expect((await play(regular('a', 1_000, 217))).count).toBe(usualCount)
+  })
+
+  it('is bounded under many regular scrapers', async () => {
+    const visits = Array.from({ length: 30 }, (_, i) => regular(`client ${i}`, 5_000, i * 2_163)).flat()
+    expect((await play(visits)).count).toBeLessThanOrEqual(2 * usualCount)
+  })
+
+  it('is limited by the cost of a poll', async () => {
+    const visits = [...regular('a', 5_000, 1_000), ...regular('b', 5_000, 3_500)]
+    const { gaps } = await play(visits, { busyMs: 400 })
+    expect(Math.min(...gaps)).toBeGreaterThanOrEqual(4_000)
+  })
+
+  it('does not grow if the cost has slowed the alert pace', async () => {
+    const source = { busyMs: 80, mode: 'alert' } as const
+    expect((await play(regular('a', 5_000, 1_000), source)).count).toBe((await play([], source)).count)
+  })
+})
