@@ -64,6 +64,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     month: onSource('bench/month.ts', 'growth over a simulated month'),
     page: onSource('bench/page.ts', 'time and size of each page'),
     peers: onBuild('bench/peers.ts', 'this exporter and kafka_exporter on a real cluster'),
+    rates: onBuild('bench/rates.ts', 'how steady and how old the offsets are that Prometheus gets'),
     refresh: onSource('bench/refresh.ts', 'polling the topology and the offsets'),
     render: onSource('bench/render.ts', 'serving /metrics, compared with prom-client'),
     rules: onSource('bench/rules.ts', 'the time that Prometheus spends on the rules'),
