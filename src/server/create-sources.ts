@@ -45,6 +45,7 @@ import { TopologySource } from '../collect/sources/topology.ts'
 import { TransactionsSource } from '../collect/sources/transactions.ts'
 import { ZnodesSource } from '../collect/sources/zookeeper/znodes.ts'
 import { ZooKeeperSource } from '../collect/sources/zookeeper/zookeeper.ts'
+import { serverNameOptions } from '../collect/net/trust.ts'
 
 /** What the sources need from the rest of the program. */
 export interface SourceDeps {
@@ -306,7 +307,7 @@ export function zookeeperTls({ tls }: Config['zookeeper']): ConnectionOptions['t
 function tlsOptions(tls: ClientTls): ConnectionOptions['tls'] {
   return {
     rejectUnauthorized: !tls.insecureSkipVerify,
-    ...(tls.serverName !== undefined && { servername: tls.serverName }),
+    ...(tls.serverName !== undefined && serverNameOptions(tls.serverName)),
     ...(tls.ca && { ca: tls.ca.pem }),
     ...(tls.skipsHostName && { checkServerIdentity: () => undefined }),
     ...(tls.minVersion && { minVersion: tls.minVersion }),

@@ -15,6 +15,7 @@ import { openSocket, tlsContextOf } from './socket.ts'
 import {
   certificatesIn,
   dateErrorOf,
+  defaultCas,
   isIssuedBy,
   isValidAt,
   maxChainLength,
@@ -153,14 +154,17 @@ interface Parsed {
 }
 
 const parsedByContext = new WeakMap<tls.SecureContext, Parsed>()
-let bundledRoots: readonly X509Certificate[] | undefined
+let defaultRoots: readonly X509Certificate[] | undefined
 
 function parsed(options: tls.ConnectionOptions): Parsed {
   const { ca, cert = '' } = options
   const { secureContext, trust } = tlsContextOf(options)
   const known = parsedByContext.get(secureContext)
   if (known !== undefined) return known
-  const trusted = ca === undefined ? (bundledRoots ??= parsePem(tls.rootCertificates.join('\n'))) : parsePem(String(ca))
+  const trusted =
+    ca === undefined
+      ? (defaultRoots ??= parsePem(defaultCas() ?? tls.rootCertificates.join('\n')))
+      : parsePem(String(ca))
   const result = { secureContext, trust, trusted, own: pathOf(parsePem(String(cert)), trusted, Date.now()) }
   parsedByContext.set(secureContext, result)
   return result

@@ -9,7 +9,7 @@ import { deadline, unblockedNow } from './deadline.ts'
 import { firstAnswer } from './first-answer.ts'
 import { addressesOf, prefer } from './lookup.ts'
 import { networkFailure } from './network-failure.ts'
-import { reportDateErrors, trustOf, type Trust } from './trust.ts'
+import { isCurrent, reportDateErrors, trustOf, type Trust } from './trust.ts'
 
 /**
  * If an address does not respond within this time, the next address is tried (RFC 8305). With many addresses the delay
@@ -98,9 +98,9 @@ const contexts = new WeakMap<tls.ConnectionOptions, tls.ConnectionOptions & TlsC
 export function tlsContextOf(options: tls.ConnectionOptions, now = Date.now()): TlsContext {
   const { ca, cert, key } = options
   const known = contexts.get(options)
-  const isCurrent = known !== undefined && known.trust.from <= now && now < known.trust.until
-  if (isCurrent && known.ca === ca && known.cert === cert && known.key === key) return known
-  const trust = trustOf(ca, now)
+  if (known !== undefined && isCurrent(known.trust, now) && known.ca === ca && known.cert === cert && known.key === key)
+    return known
+  const trust = trustOf(options, now)
   const secureContext = tls.createSecureContext({ ciphers: tls.DEFAULT_CIPHERS, ...options, ...trust.options })
   contexts.set(options, { ...options, secureContext, trust })
   return { secureContext, trust }

@@ -6,9 +6,10 @@
 import { X509Certificate } from 'node:crypto'
 import type { ClientRequest } from 'node:http'
 import https from 'node:https'
-import type { Socket } from 'node:net'
+import { isIP, type Socket } from 'node:net'
 import tls from 'node:tls'
 import { pemBlocks } from '../../model/helpers/pem.ts'
+import { withSystemCas } from './system-cas.ts'
 
 /** Java's default limit (jdk.tls.maxCertificateChainLength). */
 export const maxChainLength = 10
@@ -25,8 +26,31 @@ export interface Trust {
 
 const defaultTrust: Trust = { options: {}, withheld: [], from: -Infinity, until: Infinity }
 
-export function trustOf(ca: tls.SecureContextOptions['ca'], now: number): Trust {
-  const all = certificatesIn(String(ca ?? ''))
+let systemCas: { readonly pem: string | undefined } | undefined
+let systemTrust: Trust | undefined
+
+/** What is trusted without a CA file, or undefined for Node's defaults. The files are read once, as Go reads them. */
+export function defaultCas(): string | undefined {
+  systemCas ??= { pem: withSystemCas(process.env) }
+  return systemCas.pem
+}
+
+export function trustOf(
+  { ca, rejectUnauthorized }: Pick<tls.ConnectionOptions, 'ca' | 'rejectUnauthorized'>,
+  now: number,
+): Trust {
+  if (ca !== undefined) return trustIn(String(ca), now)
+  if (rejectUnauthorized === false) return defaultTrust
+  if (systemTrust === undefined || !isCurrent(systemTrust, now)) systemTrust = trustIn(defaultCas() ?? '', now)
+  return systemTrust
+}
+
+export function isCurrent({ from, until }: Trust, now: number): boolean {
+  return from <= now && now < until
+}
+
+function trustIn(text: string, now: number): Trust {
+  const all = certificatesIn(text)
   if (all.length === 0) return defaultTrust
   const valid = all.filter(({ certificate }) => isValidAt(certificate, now))
   // With an empty list, Node would trust the public CAs.
@@ -97,9 +121,30 @@ export function reportDateErrors(socket: Socket, trust: Trust): void {
 
 /** `https.request`, with `ca` read in this way. */
 export function httpsRequest(options: https.RequestOptions): ClientRequest {
-  const trust = trustOf(options.ca, Date.now())
-  const request = https.request({ ...options, ...trust.options })
+  const trust = trustOf(options, Date.now())
+  const request = https.request({ ...options, ...(sharedContext(options, trust) ?? trust.options) })
   return request.once('socket', (socket) => {
     if (!request.reusedSocket) reportDateErrors(socket, trust)
   })
+}
+
+const sharedContexts = new WeakMap<Trust, tls.SecureContext>()
+
+/** Parsing the system's CAs costs far more than a handshake, so requests without TLS settings share one context. */
+function sharedContext({ ca, cert, ciphers, minVersion }: https.RequestOptions, trust: Trust) {
+  if (trust === defaultTrust || (ca ?? cert ?? ciphers ?? minVersion) !== undefined) return undefined
+  const secureContext =
+    sharedContexts.get(trust) ?? tls.createSecureContext({ ciphers: tls.DEFAULT_CIPHERS, ...trust.options })
+  sharedContexts.set(trust, secureContext)
+  return { secureContext }
+}
+
+/**
+ * The options that verify the server under this name. SNI cannot carry an IP address (RFC 6066), and Node 26 throws for
+ * one. Like Go, this accepts an address in brackets.
+ */
+export function serverNameOptions(name: string): Pick<tls.ConnectionOptions, 'servername' | 'checkServerIdentity'> {
+  const address = name.replace(/^\[(.*)\]$/, '$1')
+  if (isIP(address) === 0) return { servername: name }
+  return { servername: '', checkServerIdentity: (_, certificate) => tls.checkServerIdentity(address, certificate) }
 }

@@ -7,6 +7,7 @@ import { tlsMessages } from '../../../src/model/helpers/result.ts'
 import { presentedChain } from '../../../src/collect/net/certificate-chain.ts'
 import { httpText } from '../../../src/collect/net/http-text.ts'
 import { openSocket, tlsContextOf } from '../../../src/collect/net/socket.ts'
+import { serverNameOptions } from '../../../src/collect/net/trust.ts'
 import { bundle, dayMs, issue } from '../../support/certificates.ts'
 import { caFiles, serveChain, type Outcome } from './ca-files.ts'
 
@@ -52,4 +53,20 @@ it('follows the dates of a CA while the exporter runs, also if the clock is set 
   const onDay = (day: number) => tlsContextOf(options, Date.now() + day * dayMs)
   expect([0, 2, 4, 2].map((day) => onDay(day).trust.withheld.length)).toEqual([1, 0, 1, 0])
   expect(onDay(5).secureContext).toBe(onDay(6).secureContext)
+})
+
+it.each([
+  ['127.0.0.1', true],
+  ['[127.0.0.1]', true],
+  ['127.0.0.2', false],
+  ['::1', false],
+])('verifies the address %s as the server name, and sends no SNI', async (name, isValid) => {
+  const leaf = issue('leaf')
+  const port = await serveChain([leaf])
+  const options = { ca: leaf.cert, ...serverNameOptions(name) }
+  expect(options.servername).toBe('')
+  const socket = await openSocket({ host, port }, options, timeoutMs)
+  if (socket.ok) socket.value.destroy()
+  const response = await httpText(`https://${host}:${port}`, { tls: options, maxBytes: 100 }).catch(() => undefined)
+  expect([socket.ok, response !== undefined]).toEqual([isValid, isValid])
 })
