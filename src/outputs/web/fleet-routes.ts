@@ -8,7 +8,7 @@ import { fleetPages } from './pages/fleet/pages.ts'
 import { refusal } from './api/may-stop.ts'
 import {
   appOf,
-  healthPages,
+  probePages,
   internalError,
   isApi,
   pageAt,
@@ -60,8 +60,7 @@ const allMethods = ['GET', 'HEAD', 'POST', 'DELETE']
 function rootTable(deps: FleetDeps): readonly Page[] {
   return withoutShadowed([
     { path: deps.telemetryPath, handler: scrapeHandler(deps, { ...defaultWebLimits, ...deps.limits }) },
-    ...healthPages,
-    { path: '/-/ready', handler: readiness(deps), isPublic: true },
+    ...probePages(readiness(deps)),
     reloadPage(deps.reload),
     { path: '/sd', handler: serviceDiscovery(deps) },
     { path: '/clusters', handler: redirectTo('./') },

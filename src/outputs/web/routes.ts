@@ -8,7 +8,7 @@ import { failoverTestReply } from './api/failover-test.ts'
 import { mayStopReply } from './api/may-stop.ts'
 import {
   appOf,
-  healthPages,
+  probePages,
   pageAt,
   queryOf,
   sendJson,
@@ -24,8 +24,7 @@ import { scrapeHandler } from './api/scrape.ts'
 export function clusterPages(deps: WebDeps): readonly Page[] {
   return withoutShadowed([
     { path: deps.telemetryPath, handler: scrapeHandler(deps, { ...defaultWebLimits, ...deps.limits }) },
-    ...healthPages,
-    { path: '/-/ready', handler: readiness(deps), isPublic: true },
+    ...probePages(readiness(deps)),
     { path: '/api/v1/status', handler: json(() => withFailedReload(deps.status(), deps)) },
     { path: '/api/v1/failovers', handler: json((): FailoverList => ({ failovers: deps.failovers() })) },
     { path: '/api/v1/groups', handler: json((query) => groupsJsonOf(deps.state(), query)) },

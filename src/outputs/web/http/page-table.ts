@@ -30,11 +30,13 @@ const readMethods: readonly string[] = ['GET', 'HEAD']
 
 const healthy: RequestHandler = (_, response) => sendText(response, 200, 'healthy\n')
 
-export const healthPages: readonly Page[] = [
-  { path: '/-/healthy', handler: healthy, isPublic: true },
-  // kafka_exporter's health path, so that existing probes keep working.
-  { path: '/healthz', handler: healthy, isPublic: true },
-]
+/** kafka_exporter answers every path with 200, so existing probes also use /health and /ready beside its /healthz. */
+export function probePages(ready: RequestHandler): readonly Page[] {
+  return [
+    ...['/-/healthy', '/healthz', '/health'].map((path) => ({ path, handler: healthy, isPublic: true })),
+    ...['/-/ready', '/ready'].map((path) => ({ path, handler: ready, isPublic: true })),
+  ]
+}
 
 /** Of several routes with the same path, the first wins. */
 export function withoutShadowed(pages: readonly Page[]): readonly Page[] {

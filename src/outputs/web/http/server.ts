@@ -49,9 +49,14 @@ export function createWebServer(deps: ServerDeps): WebServer {
   let connections: ReturnType<typeof trackConnections> | undefined
   let httpsServer: HttpsServer | undefined
 
+  const handler: RequestListener = (request, response) => {
+    request.url = originForm(request.url ?? '')
+    deps.handler(request, response)
+  }
+
   async function start(): Promise<{ port: number }> {
-    httpsServer = deps.tls && tlsServer(deps.tls, deps.handler)
-    server = httpsServer ?? createHttpServer(timeouts, deps.handler)
+    httpsServer = deps.tls && tlsServer(deps.tls, handler)
+    server = httpsServer ?? createHttpServer(timeouts, handler)
     server.maxConnections = deps.isFleet === true ? maxConnectionsOfFleet : maxConnections
     connections = trackConnections(server)
     await listen(server, deps.listen, deps.option ?? 'web.listen-address')
@@ -69,6 +74,18 @@ export function createWebServer(deps: ServerDeps): WebServer {
   }
 
   return { start, stop, renew: (tls) => httpsServer?.setSecureContext(tls) }
+}
+
+/**
+ * Reduces a request's target to its path and query. Express passes any other form, such as the absolute URL that a proxy
+ * sends, to `url.parse`, for which Node 24 writes a deprecation warning into the log.
+ */
+function originForm(target: string): string {
+  const rest = target
+    .replace(/^[a-z][a-z\d+.-]*:\/\/[^/?#]*/i, '')
+    .replace(/#.*/s, '')
+    .replaceAll(/\s/g, encodeURIComponent)
+  return rest.startsWith('/') ? rest : `/${rest}`
 }
 
 function tlsServer(tls: ServerTls, handler: RequestListener): HttpsServer {

@@ -54,11 +54,14 @@ describe('with bcrypt', () => {
     },
   )
 
-  it.each(['/-/healthy', '/healthz', '/-/ready'])('%s is open: probes have no password', async (path) => {
-    expect((await request(app).get(path)).status).toBe(200)
-    const metrics = routes(depsWith({ telemetryPath: path, auth: () => Promise.resolve('denied') }))
-    expect((await request(metrics).get(path)).status).toBe(401)
-  })
+  it.each(['/-/healthy', '/healthz', '/health', '/-/ready', '/ready'])(
+    '%s is open: probes have no password',
+    async (path) => {
+      expect((await request(app).get(path)).status).toBe(200)
+      const metrics = routes(depsWith({ telemetryPath: path, auth: () => Promise.resolve('denied') }))
+      expect((await request(metrics).get(path)).status).toBe(401)
+    },
+  )
 
   it('accepts the configured users', async () => {
     expect((await request(app).get('/metrics').set('Authorization', header('alice', 'pä:ss'))).status).toBe(200)

@@ -47,6 +47,21 @@ describe('starting', () => {
   })
 })
 
+describe("a request's target", () => {
+  it.each([
+    ['/metrics?a=http://b/c', '/metrics?a=http://b/c'],
+    ['//metrics', '//metrics'],
+    ['http://exporter:9308/metrics?a=1', '/metrics?a=1'],
+    ['HTTP://[::1]?a=1', '/?a=1'],
+    ['/metrics#part', '/metrics'],
+    ['*', '/*'],
+  ])('%s reaches the routes as %s', async (path, expected) => {
+    const { port } = await serverWith((request, response) => response.setHeader('url', request.url ?? '').end()).start()
+    const [response] = (await once(get({ port, host: '127.0.0.1', path }), 'response')) as [IncomingMessage]
+    expect(response.resume().headers['url']).toBe(expected)
+  })
+})
+
 describe('stopping', () => {
   it('does not wait for idle connections', async () => {
     const server = serverWith(hello)
