@@ -4,7 +4,7 @@
  */
 import type { Config } from './config.ts'
 import { createValidator } from './validator.ts'
-import { parseEnvironment } from './input/environment.ts'
+import { fillEmptyFlags, parseEnvironment } from './input/environment.ts'
 import { extensionPrefix, isClientProperties, parseConfigFile, type FileValues } from './input/config-file.ts'
 import { readLayerWithCommandConfig } from './command-config/read.ts'
 import { parseFlags, type Flags } from './input/flags.ts'
@@ -59,7 +59,9 @@ export function loadConfig(
   // The one login in the JAAS file of KAFKA_OPTS must not reach the brokers of several clusters.
   const clientEnv = file.clusters ? { ...env, KAFKA_OPTS: undefined } : env
   const readCluster = (given: GivenValues['given']) => readLayerWithCommandConfig(given, context, clientEnv)
-  const atTop = overlay([file.given, environment.given, flags.given])
+  // In a fleet, an empty flag keeps one cluster's password from reaching the others.
+  const ofFlags = file.clusters ? flags.given : fillEmptyFlags(flags.given, env)
+  const atTop = overlay([file.given, environment.given, ofFlags])
   const top = file.clusters ? readLayer(atTop, context) : readCluster(atTop)
   const entries = file.clusters && new Map([...file.clusters].map(([name, given]) => [name, readCluster(given)]))
   const { config, clusters } = entries

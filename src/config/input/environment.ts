@@ -13,6 +13,12 @@ import { environmentName, OPTION_NAMES, optionNamed, type OptionName } from '../
 const serviceVariable =
   /^KAFKA_HA_(?:\w+_)?(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\d+_(?:TCP|UDP|SCTP)(?:_(?:PROTO|PORT|ADDR))?)?)$/
 
+/** Each with the flag that makes its variable unnecessary. */
+const variablesOfEmptyFlags = [
+  ['sasl.password', 'sasl.password-file'],
+  ['sasl.oauthbearer-token-url', 'sasl.oauthbearer-token-file'],
+] as const
+
 /** An empty variable is treated as unset, because deployment templates often leave variables empty. */
 export function parseEnvironment(env: Readonly<Record<string, string | undefined>>): GivenValues {
   const given = new Map<OptionName, GivenValue>()
@@ -35,4 +41,21 @@ export function parseEnvironment(env: Readonly<Record<string, string | undefined
     return `${showName(key)}: unknown variable; ${near === undefined ? 'see --help-all' : `did you mean ${near}?`}`
   })
   return { given, problems }
+}
+
+/**
+ * kafka_exporter reads these variables if their flags are empty, so its templates always write the flags. Any other
+ * empty flag switches a variable off.
+ */
+export function fillEmptyFlags(
+  flags: GivenValues['given'],
+  env: Readonly<Record<string, string | undefined>>,
+): GivenValues['given'] {
+  const filled = new Map(flags)
+  for (const [name, otherSource] of variablesOfEmptyFlags) {
+    const origin = optionNamed(name).alias ?? ''
+    const value = env[origin]
+    if (value && flags.get(name)?.value === '' && !flags.get(otherSource)?.value) filled.set(name, { value, origin })
+  }
+  return filled
 }
