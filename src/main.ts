@@ -5,6 +5,7 @@ import { surviveHangups } from './commands/cli/signals.ts'
 
 const [argv, env] = [process.argv.slice(2), process.env]
 const [name = '', ...rest] = argv
+const badConfiguration = 2
 
 /** Each command imports its modules lazily, so that `status` and `may-stop` start quickly. */
 const commands: Readonly<Record<string, () => Promise<number>>> = {
@@ -78,7 +79,13 @@ async function loadExporter() {
 async function runExporter(): Promise<number> {
   const onHangup = surviveHangups()
   const { parseFlags } = await import('./config/input/flags.ts')
-  const { info } = parseFlags(argv)
+  const { expandArgumentFiles } = await import('./config/input/argument-files.ts')
+  const expanded = expandArgumentFiles(argv)
+  if ('problem' in expanded) {
+    process.stderr.write(`${expanded.problem}\n`)
+    return badConfiguration
+  }
+  const { info } = parseFlags(expanded.flags)
   if (info) {
     const { fullHelpText, helpText, versionText } = await import('./config/help.ts')
     const help = info === 'help' ? helpText : fullHelpText
@@ -86,7 +93,7 @@ async function runExporter(): Promise<number> {
     return 0
   }
   const { run } = await loadExporter()
-  return run(argv, env, onHangup)
+  return run(expanded.flags, env, onHangup)
 }
 
 process.exitCode = await (Object.hasOwn(commands, name) ? commands[name]?.() : runExporter())

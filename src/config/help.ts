@@ -1,10 +1,12 @@
 /** The texts of `--help`, `--version` and `--help-all`, which is generated from the option table. */
+import { startedAs } from '../model/helpers/program.ts'
 import { GROUPS, environmentName, OPTION_NAMES, optionNamed, type OptionName } from './options.ts'
 
+const program = startedAs()
 const width = 100
 const indent = ' '.repeat(6)
 
-const usage = `usage: kafka-ha-exporter [COMMAND] [<flags>]
+const usage = `usage: ${program.name} [COMMAND] [<flags>]
 Without a command, runs the Prometheus exporter for Kafka and its status page.
 
 Commands, each with its own --help:
@@ -40,17 +42,17 @@ const introduction = `${usage}
 Every flag has an environment variable, shown in brackets, and a key of the same name in the YAML
 file: --kafka.client-id, KAFKA_HA_KAFKA_CLIENT_ID and kafka: {client-id: ...}. A flag overrides the
 environment, which overrides the file. Flags marked + can be repeated or take a comma-separated
-list.
+list. @FILE reads flags from a file, one on each line.
 
 One process can watch many clusters: write clusters: {NAME: {kafka: {server: ...}}} in the file.
 All other settings are then defaults, which a cluster's entry overrides. See docs/fleet.md.
 
 Examples:
-  kafka-ha-exporter check --kafka.server=kafka-1:9092
-  kafka-ha-exporter --kafka.server=kafka-1:9092 --kafka.server=kafka-2:9092
-  kafka-ha-exporter --config.file=exporter.yml --config.check
-  kafka-ha-exporter --kafka.server=kafka:9092 --config.check > exporter.yml
-  SASL_USER_PASSWORD=... kafka-ha-exporter --kafka.server=kafka:9093 --tls.enabled \\
+  ${program.name} check --kafka.server=kafka-1:9092
+  ${program.name} --kafka.server=kafka-1:9092 --kafka.server=kafka-2:9092
+  ${program.name} --config.file=exporter.yml --config.check
+  ${program.name} --kafka.server=kafka:9092 --config.check > exporter.yml
+  SASL_USER_PASSWORD=... ${program.name} --kafka.server=kafka:9093 --tls.enabled \\
       --sasl.enabled --sasl.mechanism=scram-sha512 --sasl.username=exporter
 `
 
@@ -88,5 +90,7 @@ function wrap(text: string): string {
 }
 
 export function versionText({ version, revision }: Readonly<Record<'version' | 'revision', string>>): string {
-  return `kafka-ha-exporter, version ${version} (revision ${revision}, node ${process.versions.node})`
+  // The version is never that of kafka_exporter, so the product's own name comes first.
+  const alias = program.isKafkaExporter ? `, started as ${program.name}` : ''
+  return `kafka-ha-exporter, version ${version} (revision ${revision}, node ${process.versions.node})${alias}`
 }

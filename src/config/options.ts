@@ -1,5 +1,6 @@
 /** The table of all options, with their types, help texts and defaults. */
 import { factNames, sources, type FactName } from '../model/sources.ts'
+import { startedAs } from '../model/helpers/program.ts'
 import { serviceNames } from '../model/facts/service.ts'
 import {
   type ValueType,
@@ -39,6 +40,8 @@ import { saslExtensions } from './values/sasl-extensions.ts'
 
 /** The same as kafka_exporter's. */
 export const defaultBootstrapServer = 'kafka:9092'
+
+const program = startedAs()
 
 const kafka = inGroup('Kafka')
 const zookeeper = inGroup('ZooKeeper')
@@ -83,11 +86,7 @@ export const OPTIONS = {
     labels(clashingLabels),
     'Constant labels for every series. For names that a metric already uses, see docs/metrics.md.',
   ),
-  'kafka.client-id': kafka(
-    text('ID', checkClientId),
-    "Client id for the brokers' logs and quotas.",
-    'kafka-ha-exporter',
-  ),
+  'kafka.client-id': kafka(text('ID', checkClientId), "Client id for the brokers' logs and quotas.", program.name),
   'kafka.broker-retention': kafka(
     duration(),
     'If ACLs may hide topics: how long an unregistered broker counts as down before it is forgotten.',
@@ -213,7 +212,11 @@ export const OPTIONS = {
     'List of limits; the first entry that matches applies. Keys: group, topic, max-lag, max-records, wait, severity, labels, ignore. See docs/consumers.md.',
   ),
 
-  'web.listen-address': web(listenAddress(), 'Address to listen on. An empty host means all interfaces.', ':10308'),
+  'web.listen-address': web(
+    listenAddress(),
+    'Address to listen on. An empty host means all interfaces.',
+    `:${program.port}`,
+  ),
   'web.telemetry-path': web(text('PATH', checkTelemetryPath), 'Path of the metrics.', '/metrics'),
   'web.external-url': web(
     text('URL', checkExternalUrl),

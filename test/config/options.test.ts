@@ -221,6 +221,9 @@ const head = `# Options
 A flag overrides the environment, which overrides the file, which overrides [client.properties](authentication.md#clientproperties). Options marked + can be repeated or take a comma-separated list.
 Prefix a switch with \`--no-\` to disable it. For a subcommand's flags, see its \`--help\`. For many clusters, see [fleet](fleet.md).
 
+\`@FILE\` on the command line reads flags from a file at the start: one \`--FLAG=VALUE\` on each line, without quotes. Lines that start with \`#\` are comments.
+Under the name \`kafka_exporter\`, [some defaults differ](migration.md#what-the-name-changes).
+
 \`\`\`yaml
 kafka:
   server: [broker1:9093, broker2:9093, broker3:9093]

@@ -28,7 +28,8 @@ const maxBytes = 4 * 2 ** 20
  * if one of the two variables is set, and under the name kafka_exporter.
  */
 export function withSystemCas(env: NodeJS.ProcessEnv, { isKafkaExporter } = startedAs()): string | undefined {
-  const { SSL_CERT_FILE: file = '', SSL_CERT_DIR: directories = '' } = env
+  const file = env['SSL_CERT_FILE'] ?? ''
+  const directories = env['SSL_CERT_DIR'] ?? ''
   if (file === '' && directories === '' && !isKafkaExporter) return undefined
   const ofSystem = readCertificates([
     file === '' ? (systemFiles.find((path) => existsSync(path)) ?? '') : file,

@@ -1,19 +1,24 @@
 /** The flags of `check`, and its help. All other flags are the exporter's, and are passed on to the configuration. */
 import { thresholds, type Threshold } from '../check/result.ts'
+import { expandArgumentFiles } from '../../config/input/argument-files.ts'
 import { parseFlags } from '../../config/input/flags.ts'
 import { optionNamed } from '../../config/options.ts'
 import { hasCredentials } from '../../config/redacted.ts'
+import { isInvalid } from '../../config/values/invalid.ts'
 import { parseDuration } from '../../model/time/instant.ts'
 import { shellWord } from '../../model/text/shell.ts'
 import { fullList } from '../../model/text/text.ts'
+import { startedAs } from '../../model/helpers/program.ts'
 
-export const checkHelp = `usage: kafka-ha-exporter check [<flags>]
+const program = startedAs().name
+
+export const checkHelp = `usage: ${program} check [<flags>]
 
 Checks a cluster once: whether Kafka is serving and what to do, then what would make the next failure
 worse, and how to fix that. It only reads, and needs no running exporter.
 
   --kafka.server=HOST:PORT  A broker. All flags, environment variables and files of the exporter apply, such as
-                            --command-config, --config.file and --zookeeper.server: see kafka-ha-exporter --help-all.
+                            --command-config, --config.file and --zookeeper.server: see ${program} --help-all.
   --verbose                 Explain each risk and step, and list what is not known. Also shows risks in an outage.
   --timeout=TIME            Wait this long in all for late facts (30, 30s, 5m). By default, each cluster gets up to 1m
                             while facts keep arriving. With late facts, the verdict is never OK.
@@ -31,9 +36,9 @@ worse, and how to fix that. It only reads, and needs no running exporter.
 Exit code, as in Nagios: 0 OK, 1 warning, 2 critical, 3 unknown or wrong usage.
 
 Examples:
-  kafka-ha-exporter check --kafka.server=kafka-1:9092
-  kafka-ha-exporter check --command-config=client.properties --write-plan=fix.json
-  kafka-ha-exporter check --config.file=exporter.yml --fail-on=medium --format=markdown
+  ${program} check --kafka.server=kafka-1:9092
+  ${program} check --command-config=client.properties --write-plan=fix.json
+  ${program} check --config.file=exporter.yml --fail-on=medium --format=markdown
 `
 
 const formats = ['text', 'json', 'markdown'] as const
@@ -86,6 +91,8 @@ export function parseCheckOptions(argv: readonly string[]): CheckOptions {
   const timeoutMs = timeout === undefined ? undefined : (parseDuration(timeout) ?? parseDuration(`${timeout}s`) ?? 0)
   if (timeoutMs !== undefined && (timeoutMs < minTimeoutMs || timeoutMs > maxTimeoutMs))
     problems.push('--timeout: must be between 1s and 1h')
+  const expanded = expandArgumentFiles(exporterFlags)
+  if (isInvalid(expanded)) problems.push(expanded.problem)
   return {
     format: oneOf('--format', formats) ?? 'text',
     failOn: oneOf('--fail-on', thresholds),
@@ -95,7 +102,7 @@ export function parseCheckOptions(argv: readonly string[]): CheckOptions {
     isForMigration: values.has('--migration'),
     isVerbose: values.has('--verbose'),
     timeoutMs,
-    exporterFlags,
+    exporterFlags: isInvalid(expanded) ? [] : expanded.flags,
     problems,
   }
 }

@@ -4,8 +4,9 @@ import { parseArgs, type ParseArgsConfig } from 'node:util'
 import { readSecretText, readSmallFile, readText } from '../../config/input/read-file.ts'
 import { isInvalid, showName } from '../../config/values/invalid.ts'
 import { httpText } from '../../collect/net/http-text.ts'
+import { startedAs } from '../../model/helpers/program.ts'
 
-export const defaultUrl = 'http://localhost:10308'
+export const defaultUrl = `http://localhost:${startedAs().port}`
 const maxResponseBytes = 8 * 1024 * 1024
 const maxTimeoutSeconds = 600
 

@@ -26,10 +26,13 @@ import {
   type Timer,
 } from './may-stop.ts'
 import { Target } from './target.ts'
+import { startedAs } from '../../model/helpers/program.ts'
 
 const defaultFaultTimeout = '1m'
 
-const help = `usage: kafka-ha-exporter failover-test [<flags>] SERVER... [-- COMMAND [ARGUMENT...]]
+const program = startedAs().name
+
+const help = `usage: ${program} failover-test [<flags>] SERVER... [-- COMMAND [ARGUMENT...]]
 
 Measures a failover of your own cluster. Takes a turn from a running exporter as may-stop does, runs COMMAND on this
 machine without a shell, and waits until the servers have failed and are in sync again. Without COMMAND, you cause the
@@ -49,7 +52,7 @@ fault by hand. Nothing here undoes the fault: that is up to COMMAND, a service m
 ${connectionHelp}
 Exit code: 0 passed, 1 failed or may-stop said no, 3 no result (for example, the fault never arrived).
 
-  kafka-ha-exporter failover-test 2 --max-unavailable=30s -- ssh kafka2 'sudo systemctl kill -s KILL kafka'
+  ${program} failover-test 2 --max-unavailable=30s -- ssh kafka2 'sudo systemctl kill -s KILL kafka'
 `
 
 const exitCodes = { passed: 0, failed: 1, unknown: 3 } as const

@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { addressText } from '../../model/helpers/address.ts'
+import { kafkaExporterName, startedAs } from '../../model/helpers/program.ts'
 import { httpText } from '../../collect/net/http-text.ts'
 import { listenersOf } from './listeners.ts'
 
@@ -13,9 +14,9 @@ const timeoutMs = 4_000
 process.exit((await isHealthy()) ? 0 : 1)
 
 async function isHealthy(): Promise<boolean> {
-  const exporter = join(dirname(process.argv[1] ?? ''), 'main.js')
+  const programs = ['main.js', kafkaExporterName].map((name) => join(dirname(process.argv[1] ?? ''), name))
   // Plain HTTP also does for a port with TLS: only a process that runs its event loop rejects the request.
-  const found = listenersOf(exporter).map((address) => `http://${addressText(address)}`)
+  const found = listenersOf(programs).map((address) => `http://${addressText(address)}`)
   const origins = found.length > 0 ? found : await configuredOrigins()
   // All must respond, because a debugger's port does so even while the process hangs.
   return origins.length > 0 && (await Promise.all(origins.map(responds))).every(Boolean)
@@ -23,9 +24,14 @@ async function isHealthy(): Promise<boolean> {
 
 /** For a system whose /proc does not show the exporter. Empty if the configuration is invalid. */
 async function configuredOrigins(): Promise<readonly string[]> {
+  const [program = '', ...argv] = exporterCommand()
+  // The table of options takes its defaults from the program's name when it is imported.
+  process.argv[1] = program
+  const { expandArgumentFiles } = await import('../../config/input/argument-files.ts')
   const { loadConfig } = await import('../../config/load.ts')
-  const loaded = loadConfig(exporterFlags(), process.env)
-  if (!loaded.ok) {
+  const expanded = expandArgumentFiles(argv)
+  const loaded = 'flags' in expanded ? loadConfig(expanded.flags, process.env) : undefined
+  if (loaded?.ok !== true) {
     process.stdout.write('no listening exporter was found, and the configuration is invalid\n')
     return []
   }
@@ -48,14 +54,14 @@ function responds(origin: string): Promise<boolean> {
 }
 
 /**
- * Reads the exporter's flags from the command line of PID 1. In a container, PID 1 is either the exporter or an init
+ * Reads the exporter's path and flags from the command line of PID 1. In a container, PID 1 is either the exporter or an init
  * process that has the exporter's command as its last arguments.
  */
-function exporterFlags(): readonly string[] {
+function exporterCommand(): readonly string[] {
   try {
     const command = readFileSync('/proc/1/cmdline', 'utf8').split('\0').slice(0, -1)
-    const program = command.findIndex((word) => word.endsWith('/main.js'))
-    return program < 0 ? [] : command.slice(program + 1)
+    const program = command.findIndex((word) => word.endsWith('/main.js') || startedAs(word).isKafkaExporter)
+    return program < 0 ? [] : command.slice(program)
   } catch {
     return []
   }

@@ -7,11 +7,11 @@ import type { Address } from '../../model/helpers/address.ts'
 const listening = '0A'
 
 /**
- * The addresses at which the processes of this container that run `program` can be reached. Empty if there is no such
- * process, or if /proc does not show it.
+ * The addresses at which the processes of this container that run one of `programs` can be reached. Empty if there
+ * is no such process, or if /proc does not show it.
  */
-export function listenersOf(program: string): readonly Address[] {
-  const sockets = new Set(processesOf(program).flatMap(openFilesOf))
+export function listenersOf(programs: readonly string[]): readonly Address[] {
+  const sockets = new Set(processesOf(programs).flatMap(openFilesOf))
   const rows = ['tcp', 'tcp6'].flatMap((table) => textOf(`/proc/self/net/${table}`).split('\n'))
   return rows.flatMap((row) => {
     const [, local = '', , state, , , , , , inode = ''] = row.trim().split(/\s+/)
@@ -20,12 +20,16 @@ export function listenersOf(program: string): readonly Address[] {
 }
 
 /** PID 1 may be an init process, and containers may share their process list, as in a pod. */
-function processesOf(program: string): readonly string[] {
+function processesOf(programs: readonly string[]): readonly string[] {
   const containerOf = (pid: string): string => targetOf(`/proc/${pid}/ns/mnt`)
   const own = containerOf('self')
   return entriesOf('/proc').filter(
     (pid) =>
-      /^\d+$/.test(pid) && containerOf(pid) === own && textOf(`/proc/${pid}/cmdline`).split('\0').includes(program),
+      /^\d+$/.test(pid) &&
+      containerOf(pid) === own &&
+      textOf(`/proc/${pid}/cmdline`)
+        .split('\0')
+        .some((word) => programs.includes(word)),
   )
 }
 

@@ -10,10 +10,13 @@ import { parseDuration } from '../../model/time/instant.ts'
 import { shellWord } from '../../model/text/shell.ts'
 import { maxTurnMs } from '../../model/records/turns.ts'
 import { brokers, withoutControlCharacters } from '../../model/text/text.ts'
+import { startedAs } from '../../model/helpers/program.ts'
 
-const help = `usage: kafka-ha-exporter may-stop [<flags>] SERVER...
-       kafka-ha-exporter may-stop --release [<flags>] SERVER...
-       kafka-ha-exporter may-stop --plan [<flags>]
+const program = startedAs().name
+
+const help = `usage: ${program} may-stop [<flags>] SERVER...
+       ${program} may-stop --release [<flags>] SERVER...
+       ${program} may-stop --plan [<flags>]
 
 Checks with a running exporter whether these servers can be stopped together without impact on clients. A yes takes a
 turn (a restart lock): the exporter answers other callers as if these servers were already down.
@@ -37,7 +40,7 @@ turn (a restart lock): the exporter answers other callers as if these servers we
 ${connectionHelp}
 Exit code: 0 yes, 1 no, 3 unknown or no permission (treat it as no). With --release: 0 no turn is held any more, else 3.
 
-  kafka-ha-exporter may-stop 2 --wait=10m && systemctl restart kafka
+  ${program} may-stop 2 --wait=10m && systemctl restart kafka
 `
 
 const exitCodes = { yes: 0, no: 1, unknown: 3 } as const

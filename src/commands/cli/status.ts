@@ -10,8 +10,11 @@ import { Target } from './target.ts'
 import { exitCodes } from '../../answers/status/exit-codes.ts'
 import { statusText } from '../../answers/status/text.ts'
 import { withoutControlCharacters } from '../../model/text/text.ts'
+import { startedAs } from '../../model/helpers/program.ts'
 
-const statusHelp = `usage: kafka-ha-exporter status [<flags>] [URL...]
+const program = startedAs().name
+
+const statusHelp = `usage: ${program} status [<flags>] [URL...]
 
 Prints the status page of a running exporter: whether Kafka is serving, and what to do. For several clusters, prints
 one line for each, the worst first.

@@ -6,8 +6,10 @@ import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Config } from '../../config/config.ts'
 import { destinationsOf } from '../../config/destinations.ts'
+import { expandArgumentFiles } from '../../config/input/argument-files.ts'
 import { parseFlags } from '../../config/input/flags.ts'
 import { loadConfig } from '../../config/load.ts'
+import { isInvalid } from '../../config/values/invalid.ts'
 import { clusterNamesText } from '../../model/settings/fleet.ts'
 import { proxyWarnings } from '../../collect/net/proxy.ts'
 import type { Receiver } from '../../outputs/alerts/receiver.ts'
@@ -43,7 +45,13 @@ export async function testAlert(
   write: (text: string) => void,
   wait: Wait = sleep,
 ): Promise<number> {
-  const { cluster, flags } = withoutClusterFlag(argv)
+  const { cluster, flags: given } = withoutClusterFlag(argv)
+  const expanded = expandArgumentFiles(given)
+  if (isInvalid(expanded)) {
+    write(`${expanded.problem}\n`)
+    return 2
+  }
+  const { flags } = expanded
   if (parseFlags(flags).info) {
     write(help)
     return 0

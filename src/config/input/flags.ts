@@ -151,6 +151,18 @@ function suggestion(spelled: string): string {
   return near === undefined ? 'see --help-all' : `did you mean ${near}?`
 }
 
+/** Whether the word is one of the exporter's flags, with or without `=value`. */
+export function isKnownFlag(word: string): boolean {
+  return [...helpFlags, '--version'].includes(word) || flagNamed(word.split('=', 1)[0] ?? '') !== undefined
+}
+
+/** Whether `word` is the value of the argument before it, as in `--name value`. */
+export function isValueOf(before: string, word: string): boolean {
+  const flag = flagNamed(before)
+  if (flag === undefined || flag.negated || isFlag(word)) return false
+  return optionNamed(flag.name).type.switch !== true || word === 'true' || word === 'false'
+}
+
 function isFlag(word: string): boolean {
   return word.length > 1 && word.startsWith('-')
 }

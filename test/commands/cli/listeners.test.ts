@@ -25,8 +25,8 @@ describe.runIf(process.platform === 'linux')('the listeners of a program', () =>
       await once(server, 'listening')
       const { port } = server.address() as AddressInfo
       const program = readFileSync('/proc/self/cmdline', 'utf8').split('\0').at(-2) ?? ''
-      expect(listenersOf(program)).toContainEqual({ host, port })
-      expect(listenersOf('/no/such/main.js')).toEqual([])
+      expect(listenersOf([program])).toContainEqual({ host, port })
+      expect(listenersOf(['/no/such/main.js'])).toEqual([])
 
       const client = connect(port, host)
       onTestFinished(() => void client.destroy())
