@@ -26,8 +26,23 @@ COPY scripts/copy-kerberos.sh /tmp/
 RUN bash /tmp/copy-kerberos.sh /files && mkdir -p /files/app/node_modules/kerberos && \
     cp -r --parents package.json LICENSE lib build/Release/kerberos.node /files/app/node_modules/kerberos
 
-# No shell, no package manager, not root (uid 65532).
-FROM gcr.io/distroless/nodejs24-debian13:nonroot
+# What only the target kafka_exporter has: BusyBox and the launcher. Start scripts wait for Kafka with `nc -z`, which
+# Debian's BusyBox lacks. Each package keeps its licence and its dpkg entry, by which scanners find it.
+FROM node:24-trixie-slim AS shell
+RUN apt-get update && apt-get install -y --no-install-recommends busybox netcat-traditional
+RUN mkdir -p /commands /files/app/dist /files/var/lib/dpkg/status.d && \
+    cp /usr/bin/busybox /commands/ && cp /usr/bin/nc.traditional /commands/nc && \
+    for name in $(busybox --list | grep -vxE 'busybox|nc'); do ln -s busybox "/commands/$name" || exit; done && \
+    for package in busybox netcat-traditional; do \
+      dpkg-query --status $package >/files/var/lib/dpkg/status.d/$package && \
+      install -D -m 644 /usr/share/doc/$package/copyright /files/usr/share/doc/$package/copyright || exit; \
+    done
+COPY --chmod=755 deploy/kafka_exporter/kafka_exporter.sh /commands/kafka_exporter
+# The exporter's advice names the command kafka-ha-exporter, which must find it at kafka_exporter's port.
+RUN ln -s kafka_exporter /commands/kafka-ha-exporter && ln -s main.js /files/app/dist/kafka_exporter
+
+# What both images have.
+FROM gcr.io/distroless/nodejs24-debian13:nonroot AS runtime
 # The commit, and the URL of its repository. `npm version` sets the version.
 ARG REVISION=""
 ARG SOURCE=""
@@ -51,11 +66,25 @@ COPY --from=kerberos /files /
 COPY docs/runbooks.md ./docs/runbooks.md
 # Strimzi's operator starts its exporter with this path.
 COPY --chmod=755 deploy/strimzi/kafka_exporter_run.js /opt/kafka-exporter/kafka_exporter_run.sh
+# Checks the exporter process, not Kafka: restarting the exporter does not fix a Kafka outage.
+HEALTHCHECK --interval=15s --timeout=5s --start-period=10s --retries=3 \
+  CMD ["/nodejs/bin/node", "/app/dist/healthcheck.js"]
+
+# Replaces kafka_exporter's image (--target kafka_exporter): its path, port, user and working directory, a shell and wget.
+FROM runtime AS kafka_exporter
+COPY --from=shell /commands /bin/
+COPY --from=shell /files /
+COPY --from=build --chown=65534:65534 /state /var/lib/kafka-ha-exporter
+WORKDIR /
+# The user nobody, as a number, because Kubernetes cannot verify runAsNonRoot for a name.
+USER 65534:65534
+EXPOSE 9308
+ENTRYPOINT ["/bin/kafka_exporter"]
+
+# The default image, which must stay the last stage. No shell, no package manager, not root (uid 65532).
+FROM runtime
 # A new volume mounted at this path inherits the directory's owner, so the exporter can write to it.
 COPY --from=build --chown=65532:65532 /state /var/lib/kafka-ha-exporter
 USER 65532:65532
 EXPOSE 10308
-# Checks the exporter process, not Kafka: restarting the exporter does not fix a Kafka outage.
-HEALTHCHECK --interval=15s --timeout=5s --start-period=10s --retries=3 \
-  CMD ["/nodejs/bin/node", "/app/dist/healthcheck.js"]
 ENTRYPOINT ["/nodejs/bin/node", "/app/dist/main.js"]

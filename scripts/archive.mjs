@@ -2,17 +2,29 @@
 //   node scripts/archive.mjs [DIRECTORY]   writes the archive and its checksum there, and prints the archive's path
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { readJson } from './bundled-packages.mjs'
 
-// `exec` lets signals reach the exporter, and `command -p` works with any PATH.
+// `exec` lets signals reach the exporter, and `command -p` works with any PATH. The program takes its defaults from
+// the name under which Node runs it.
 const launcher = `#!/bin/sh
 self=$(command -p readlink -f -- "$0") || exit
 root=\${self%/*}
 export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-1}"
-exec "$root/node/node" "$root/dist/main.js" "$@"
+main=main.js
+if [ "\${0##*/}" = kafka_exporter ]; then main=kafka_exporter; fi
+exec "$root/node/node" "$root/dist/$main" "$@"
 `
 
 const [destination = '.', ...others] = process.argv.slice(2)
@@ -40,6 +52,8 @@ try {
   copyFileSync(process.execPath, join(root, 'node/node'))
   copyFileSync(license, join(root, 'node/LICENSE'))
   writeFileSync(join(root, name), launcher, { mode: 0o755 })
+  symlinkSync(name, join(root, 'kafka_exporter'))
+  symlinkSync('main.js', join(root, 'dist/kafka_exporter'))
   mkdirSync(destination, { recursive: true })
   // When root unpacks the archive, the files keep this owner and these modes.
   run('tar', '-czf', archive, '--owner=0', '--group=0', '--mode=a+rX,go-w', '-C', scratch, folder)

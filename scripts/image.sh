@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the Dockerfile with buildah, runs the image and checks it (npm run suite -- image). Requires root on Debian,
-# micromamba and `npm ci`, but neither Docker nor an image registry. SOURCE overrides the label of that name.
+# Builds the Dockerfile's two images with buildah, runs them and checks them (npm run suite -- image). Requires root on
+# Debian, micromamba and `npm ci`, but neither Docker nor an image registry. SOURCE overrides the label of that name.
 #
 # The two base images are stand-ins under the names that the Dockerfile uses: Debian from debootstrap, and Node from
 # conda-forge. Do not publish the result. To renew the stand-ins, delete the cache.
@@ -8,6 +8,7 @@ set -euo pipefail
 checkout=$(realpath "$(dirname "$0")/..")
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/kafka-ha-exporter/image
 image=kafka-ha-exporter
+ca_bundle=/etc/ssl/certs/ca-certificates.crt
 
 fail() {
   echo "$1" >&2
@@ -55,7 +56,7 @@ fill_builder() {
   cp -L /etc/ssl/certs/ca-certificates.crt "$1/opt/node/ca.crt"
 }
 
-# No shell: Node with its libraries, the C library, and the user nonroot.
+# No shell: Node with its libraries, the C library, the public CAs, and the users nonroot and nobody.
 fill_runtime() {
   local libraries
   libraries=usr/lib/$(uname -m)-linux-gnu
@@ -66,13 +67,25 @@ fill_runtime() {
   cp -a "$debian/$libraries"/{ld-linux*,lib{c,m,dl,rt,pthread,resolv,gcc_s,stdc++}.so.*} "$1/$libraries/"
   (cd "$debian" && cp -a --parents usr/lib*/ld-linux* "$1")
   printf 'root:x:0:0::/root:/sbin/nologin\nnonroot:x:65532:65532::/home/nonroot:/sbin/nologin\n' >"$1/etc/passwd"
-  printf 'root:x:0:\nnonroot:x:65532:\n' >"$1/etc/group"
+  printf 'nobody:x:65534:65534::/nonexistent:/sbin/nologin\n' >>"$1/etc/passwd"
+  printf 'root:x:0:\nnonroot:x:65532:\nnobody:x:65534:\n' >"$1/etc/group"
+  install -D -m 644 "$debian/$ca_bundle" "$1/$ca_bundle"
   chown 65532:65532 "$1/home/nonroot"
   chmod 1777 "$1/tmp"
 }
 
-read -r builder runtime < <(awk '$1 == "FROM" { last = $2 ~ /^--/ ? $3 : $2; if (!first) first = last }
-  END { print first, last }' "$checkout/Dockerfile")
+base_of() {
+  awk -v stage="$1" '$1 == "FROM" && $(NF - 1) == "AS" && $NF == stage { print $(NF - 2) }' "$checkout/Dockerfile"
+}
+
+# build TAG [FLAGS]. With --layers, the second image reuses the stages of the first.
+build() {
+  buildah build --layers --pull-never --build-arg "REVISION=$revision" --build-arg "SOURCE=$source" --tag "$@" . 2>&1 |
+    tee "$cache/build.log"
+  if grep 'npm warn Unknown' "$cache/build.log"; then fail 'the build uses a setting that a later npm will refuse'; fi
+}
+
+builder=$(base_of build) runtime=$(base_of runtime)
 [[ $builder =~ ^node:([0-9]+)-([a-z]+)-slim$ ]] || fail "there is no stand-in for $builder"
 major=${BASH_REMATCH[1]} suite=${BASH_REMATCH[2]}
 node=$cache/node-$major debian=$cache/$suite
@@ -89,14 +102,15 @@ if [ ! -d "$debian" ]; then
   mv "$debian.part" "$debian"
 fi
 stand_in "$builder" fill_builder --env NODE_EXTRA_CA_CERTS=/opt/node/ca.crt
-stand_in "$runtime" fill_runtime --user 65532 --workingdir /home/nonroot --entrypoint '["/nodejs/bin/node"]'
+stand_in "$runtime" fill_runtime --user 65532 --workingdir /home/nonroot --entrypoint '["/nodejs/bin/node"]' \
+  --env "SSL_CERT_FILE=$ca_bundle"
 
 cd "$checkout"
 revision=$(git rev-parse --short=12 HEAD 2>/dev/null || echo unknown)
 source=${SOURCE:-file://$checkout}
-buildah build --pull-never --tag "$image" --build-arg "REVISION=$revision" --build-arg "SOURCE=$source" . 2>&1 |
-  tee "$cache/build.log"
+build "$image"
+build "$image:kafka_exporter" --target kafka_exporter
 buildah rmi --prune >/dev/null
-if grep 'npm warn Unknown' "$cache/build.log"; then fail 'the build uses a setting that a later npm will refuse'; fi
 node --import tsx testbed/image/check.ts "$image" "$revision" "$source"
+node --import tsx testbed/image/check-drop-in.ts "$image:kafka_exporter"
 echo "built and checked in $SECONDS s"

@@ -1,43 +1,18 @@
 /**
- * Runs the image that scripts/image.sh has built against a fake cluster, and checks what only the image can get wrong.
+ * Runs the default image that scripts/image.sh has built against a fake cluster, and checks what only the image can get wrong.
  * Arguments: IMAGE REVISION SOURCE.
  */
 import assert from 'node:assert/strict'
-import { execFile, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { promisify } from 'node:util'
 import { startFakeAws } from '../fake-kafka/fake-aws.ts'
 import { FakeCluster } from '../fake-kafka/cluster/cluster.ts'
+import { buildah, configOf, passed, timeoutMs, until, type ImageConfig } from './buildah.ts'
 
-interface ImageConfig {
-  readonly Labels: Readonly<Record<string, string>>
-  readonly Entrypoint: readonly [node: string, main: string]
-  readonly Healthcheck: { readonly Test: readonly string[] }
-}
-
-const timeoutMs = 120_000
 const stateFile = '/var/lib/kafka-ha-exporter/state.json'
 const [image = '', revision = '', source = ''] = process.argv.slice(2)
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { readonly version: string }
-
-async function buildah(...words: readonly string[]): Promise<string> {
-  return (await promisify(execFile)('buildah', words, { timeout: timeoutMs })).stdout.trim()
-}
-
-async function until(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
-  const end = performance.now() + timeoutMs
-  while (!(await isDone())) {
-    assert.ok(performance.now() < end, `timed out: ${what}`)
-    await sleep(500)
-  }
-  passed(what)
-}
-
-function passed(what: string): void {
-  process.stdout.write(`ok: ${what}\n`)
-}
 
 function lastDescendantOf(pid: number): number {
   const child = readdirSync('/proc').find((entry) => {
@@ -51,7 +26,7 @@ function lastDescendantOf(pid: number): number {
   return child === undefined ? pid : lastDescendantOf(Number(child))
 }
 
-async function checkContents(container: string, { Labels, Entrypoint }: ImageConfig): Promise<void> {
+async function checkContents(container: string, { Labels, Entrypoint, ExposedPorts }: ImageConfig): Promise<void> {
   for (const [name, value] of Object.entries({ version, revision, source }))
     assert.equal(Labels[`org.opencontainers.image.${name}`], value)
   const versionText = await buildah('run', container, '--', ...Entrypoint, '--version')
@@ -62,7 +37,9 @@ async function checkContents(container: string, { Labels, Entrypoint }: ImageCon
   assert.equal(await evaluate('typeof require("kerberos").initializeClient'), 'function')
   for (const program of ['kinit', 'kvno'])
     assert.match(await evaluate(`String(child_process.spawnSync("${program}", ["--help"]).stderr)`), /usage/i)
-  passed('not root, and Kerberos loads')
+  assert.equal(await evaluate('fs.existsSync("/bin/sh")'), 'false')
+  assert.deepEqual(Object.keys(ExposedPorts), ['10308/tcp'])
+  passed('not root, no shell, and Kerberos loads')
 }
 
 async function checkExporter(container: string, { Entrypoint, Healthcheck }: ImageConfig, kafka: string) {
@@ -111,15 +88,15 @@ async function checkAwsRole(container: string, { Entrypoint }: ImageConfig): Pro
   }
 }
 
-const inspected = JSON.parse(await buildah('inspect', '--type=image', image)) as { Docker: { config: ImageConfig } }
+const config = await configOf(image)
 const shape = { brokers: 3, partitions: 6, topicPartitions: 3, replicas: 3, port: 0 }
 const { brokers } = await FakeCluster.start({ ...shape, versions: '3.9', mode: 'zookeeper', order: 'stable' })
 const created = await buildah('from', '--pull-never', image)
 try {
-  await checkContents(created, inspected.Docker.config)
-  await checkAwsRole(created, inspected.Docker.config)
+  await checkContents(created, config)
+  await checkAwsRole(created, config)
   const servers = brokers.map(({ listener }) => `127.0.0.1:${listener.port}`)
-  await checkExporter(created, inspected.Docker.config, servers.join())
+  await checkExporter(created, config, servers.join())
 } finally {
   for (const { listener } of brokers) listener.kill()
   await buildah('rm', created)

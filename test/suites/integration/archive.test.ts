@@ -54,6 +54,15 @@ it.each([
   expect(JSON.parse(output.out)).toMatchObject({ cluster: { reachable: true } })
 })
 
+it.each([
+  ['kafka-ha-exporter', 10308],
+  ['kafka_exporter', 9308],
+])('has %s with the default port %i', async (name, port) => {
+  const { output, exitCode } = start(join(root, name), ['--config.check'])
+  expect(await exitCode, output.log).toBe(0)
+  expect(output.out).toContain(`listen-address: :${port}`)
+})
+
 it('serves the runbook, and stops on SIGTERM', async () => {
   const { child, output, exitCode } = start(link, [await kafkaFlag(), '--web.listen-address=127.0.0.1:0'])
   const port = () => /msg=listening .*port=(\d+)/.exec(output.log)?.[1]
