@@ -17,7 +17,8 @@ jobs:
     timeout-minutes: 30
     strategy:
       fail-fast: false
-      matrix: { node: [20, 22] }
+      # The job ci runs Node 24.
+      matrix: { node: [20, 22, 26] }
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with: { persist-credentials: false }
@@ -81,6 +82,13 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions: { contents: read, packages: write, id-token: write }
+    strategy:
+      fail-fast: false
+      matrix:
+        # Without a target, Docker builds the last stage.
+        include: [{ target: '', suffix: '' }, { target: kafka_exporter, suffix: -kafka_exporter }]
+    env:
+      SUFFIX: ${{ matrix.suffix }}
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with: { persist-credentials: false }
@@ -96,7 +104,7 @@ jobs:
         id: candidate
         run: |
           image="ghcr.io/${GITHUB_REPOSITORY,,}"
-          if found=$(docker buildx imagetools inspect "$image:${GITHUB_REF_NAME#v}" 2>&1); then
+          if found=$(docker buildx imagetools inspect "$image:${GITHUB_REF_NAME#v}$SUFFIX" 2>&1); then
             echo "::error::$GITHUB_REF_NAME has an image already: release a new version"
             exit 1
           fi
@@ -105,11 +113,12 @@ jobs:
             echo "::error::Cannot tell whether $GITHUB_REF_NAME has an image: $found"
             exit 1
           fi
-          echo "tag=$image:sha-$GITHUB_SHA" >>"$GITHUB_OUTPUT"
+          echo "tag=$image:sha-$GITHUB_SHA$SUFFIX" >>"$GITHUB_OUTPUT"
       - uses: docker/metadata-action@c299e40c65443455700f0fdfc63efafe5b349051 # v5.10.0
         id: names
         with:
           images: ghcr.io/${{ github.repository }}
+          flavor: suffix=${{ matrix.suffix }},onlatest=true
           tags: |
             type=semver,pattern={{version}}
             type=semver,pattern={{major}}.{{minor}}
@@ -118,6 +127,7 @@ jobs:
         id: image
         with:
           context: .
+          target: ${{ matrix.target }}
           platforms: linux/amd64,linux/arm64
           build-args: REVISION=${{ github.sha }}
           push: true
@@ -131,6 +141,7 @@ jobs:
           DIGEST: ${{ steps.image.outputs.digest }}
         run: cosign sign --yes "ghcr.io/${GITHUB_REPOSITORY,,}@$DIGEST"
       - name: Publish the chart, with this image as its default
+        if: matrix.target == ''
         env:
           TOKEN: ${{ github.token }}
         run: |

@@ -1,4 +1,4 @@
-# Rebuilds the image of the latest release, so that it gets the fixes of Node and Debian. Each rebuild has a tag of its
+# Rebuilds the images of the latest release, so that they get the fixes of Node and Debian. Each rebuild has a tag of its
 # own. The tag of the release, such as 1.1.0, never moves, because a rollback needs that image.
 name: Rebuild the image
 on:
@@ -13,8 +13,14 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions: { contents: read, packages: write, id-token: write }
+    strategy:
+      fail-fast: false
+      matrix:
+        # Without a target, Docker builds the last stage.
+        include: [{ target: '', suffix: '' }, { target: kafka_exporter, suffix: -kafka_exporter }]
     env:
       GH_REPO: ${{ github.repository }}
+      SUFFIX: ${{ matrix.suffix }}
     steps:
       - name: Find the latest release
         id: release
@@ -23,7 +29,7 @@ jobs:
         run: |
           tag=$(gh release view --json tagName --jq .tagName)
           echo "tag=$tag" >>"$GITHUB_OUTPUT"
-          echo "image=ghcr.io/${GITHUB_REPOSITORY,,}:${tag#v}-$(date -u +%Y%m%d%H%M%S)" >>"$GITHUB_OUTPUT"
+          echo "image=ghcr.io/${GITHUB_REPOSITORY,,}:${tag#v}-$(date -u +%Y%m%d%H%M%S)$SUFFIX" >>"$GITHUB_OUTPUT"
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         id: source
         with: { ref: 'refs/tags/${{ steps.release.outputs.tag }}', persist-credentials: false }
@@ -37,8 +43,11 @@ jobs:
       - uses: sigstore/cosign-installer@faadad0cce49287aee09b3a48701e75088a2c6ad # v4.0.0
       - uses: docker/build-push-action@10e90e3645eae34f1e60eeb005ba3a3d33f178e8 # v6.19.2
         id: image
+        # Releases before 1.3.0 have only the default image.
+        if: matrix.target == '' || hashFiles('deploy/kafka_exporter/*') != ''
         with:
           context: .
+          target: ${{ matrix.target }}
           platforms: linux/amd64,linux/arm64
           build-args: |
             REVISION=${{ steps.source.outputs.commit }}
@@ -49,6 +58,7 @@ jobs:
           sbom: true
           tags: ${{ steps.release.outputs.image }}
       - name: Try the image, sign it, and move the tags MAJOR.MINOR and latest
+        if: steps.image.outcome == 'success'
         env:
           DIGEST: ${{ steps.image.outputs.digest }}
           GH_TOKEN: ${{ github.token }}
@@ -60,4 +70,4 @@ jobs:
           cosign sign --yes "$image@$DIGEST"
           # A release that appeared during the build keeps these tags.
           test "$(gh release view --json tagName --jq .tagName)" = "$TAG"
-          docker buildx imagetools create --tag "$image:${version%.*}" --tag "$image:latest" "$image@$DIGEST"
+          docker buildx imagetools create --tag "$image:${version%.*}$SUFFIX" --tag "$image:latest$SUFFIX" "$image@$DIGEST"

@@ -66,6 +66,16 @@ describe('the GitHub workflows', () => {
     expect(actions.filter((action) => !/^\.\/|@[0-9a-f]{40}$/.test(action))).toEqual([])
   })
 
+  it.each(['ci.yml', 'rebuild.yml'])('%s publishes each image of the Dockerfile under its own tags', (name) => {
+    const { jobs } = parse(read(`.github/workflows/${name}`)) as { readonly jobs: { readonly image: object } }
+    const include = [
+      { target: '', suffix: '' },
+      { target: 'kafka_exporter', suffix: '-kafka_exporter' },
+    ]
+    expect(jobs.image).toMatchObject({ strategy: { matrix: { include } } })
+    expect(read('Dockerfile').match(/^FROM runtime.*/gm)).toEqual(['FROM runtime AS kafka_exporter', 'FROM runtime'])
+  })
+
   it('publish only after every other job has passed', () => {
     const { jobs } = parse(read('.github/workflows/ci.yml')) as {
       readonly jobs: Readonly<Record<string, { readonly needs?: readonly string[] }>>
