@@ -1,4 +1,5 @@
 /** Turns individually valid settings into `Config`, and validates the options that depend on each other. */
+import { exportedKeysOf } from './values/topic-config.ts'
 import { dirname, join } from 'node:path'
 import { factNames, sources, type FactName } from '../model/sources.ts'
 import { clusterLabels } from '../model/settings/alerts.ts'
@@ -68,6 +69,7 @@ export function assemble(
     stateFile: stateFile(validator, name),
     ...constantLabels(validator),
     topics: { filter: settings['topic.filter'], exclude: settings['topic.exclude'] },
+    exportedTopicKeys: exportedTopicKeys(validator),
     groups: {
       filter: settings['group.filter'],
       exclude: settings['group.exclude'],
@@ -82,6 +84,16 @@ export function assemble(
     alerts: alertsConfig(validator),
     ruleWaits: validator.settings['alert.wait-in-rules'] ? validator.settings['alert.wait'] : new Map(),
   }
+}
+
+function exportedTopicKeys({ settings, warn, warnIfSet }: Validator): readonly string[] {
+  const { keys, ignored } = exportedKeysOf(settings['topic.config'])
+  if (keys.length > 0 && !settings['source.configs']) warnIfSet(['topic.config'], 'the source configs is disabled')
+  else if (ignored.length > 0 && keys.length === 0)
+    warnIfSet(['topic.config'], 'it names none of the numeric configs in docs/metrics.md')
+  else if (ignored.length > 0)
+    warn('topic.config', `only numeric configs are exported, and not ${ignored.slice(0, 5).join(', ')}`)
+  return keys
 }
 
 /** The user's queries need each label on kafka_exporter's families, and our rules need their own labels on the rest. */

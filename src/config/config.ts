@@ -26,6 +26,8 @@ export interface Config {
   /** Constant labels with a reserved name, which only kafka_exporter's families get. */
   readonly kafkaExporterLabels?: Readonly<Record<string, string>>
   readonly topics: NameFilter
+  /** The configs of each topic that are exported. */
+  readonly exportedTopicKeys: readonly string[]
   readonly groups: GroupsConfig
   /**
    * Which sources are enabled. ZooKeeper sources also require `--zookeeper.server`, the log source a log path, and the

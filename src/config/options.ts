@@ -37,6 +37,7 @@ import {
 } from './values/values.ts'
 import { lagLimit, limitEntries } from './values/group-limits.ts'
 import { saslExtensions } from './values/sasl-extensions.ts'
+import { topicConfigWords } from './values/topic-config.ts'
 
 /** The same as kafka_exporter's. */
 export const defaultBootstrapServer = 'kafka:9092'
@@ -198,6 +199,10 @@ export const OPTIONS = {
 
   'topic.filter': names(pattern(), 'Topics to export (Go regex, unanchored).', '.*'),
   'topic.exclude': names(pattern(), 'Topics to exclude. Unhealthy topics are still reported.', '^$'),
+  'topic.config': names(
+    topicConfigWords,
+    'Numeric configs of each topic to export, such as retention.ms. Without a value, or with all: every one in docs/metrics.md.',
+  ),
   'group.filter': names(pattern(), 'Consumer groups to export; same syntax.', '.*'),
   'group.exclude': names(pattern(), 'Consumer groups to exclude.', '^$'),
   'group.granularity': names(
@@ -315,12 +320,6 @@ export const OPTIONS = {
     'group.metrics.timeout': 'groups are polled every 15 s, and a slow coordinator affects only its own groups',
     verbosity: USE_LOG_LEVEL,
   }),
-  ...withoutEffect(
-    {
-      'topic.config': 'topic configs are not exported; kafka_ha_config_risk reports the risky ones',
-    },
-    { ...anyValue, repeatable: true },
-  ),
   ...withoutEffect(
     {
       'kafka.allow-auto-topic-creation': 'the exporter never creates topics automatically',

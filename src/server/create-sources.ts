@@ -73,6 +73,7 @@ const ownSettings: Readonly<Partial<Record<FactName, (config: Config) => unknown
     tls && { tls, servers },
   ],
   groups: ({ groups, topics }) => [groups.filter, groups.exclude, groups.members, topics],
+  configs: ({ exportedTopicKeys }) => exportedTopicKeys,
   znodes: ({ kafka, zookeeper }) => zookeeper.kerberosService && kafka.sasl,
   canary: ({ canary }) => canary,
   logs: ({ logs }) => logs,
@@ -212,7 +213,13 @@ export function creators(config: Config, access: Access, deps: SourceDeps): Crea
     replicas: (counters) => new ReplicasSource({ ...brokerSetup, ...scheduling('replicas'), counters }),
     epochs: (counters) => new EpochsSource({ ...brokerSetup, ...scheduling('epochs'), counters }),
     configs: (counters) =>
-      new ConfigsSource({ ...brokerSetup, ...scheduling('configs'), isQuorumLost: isZooKeeperLost, counters }),
+      new ConfigsSource({
+        ...brokerSetup,
+        ...scheduling('configs'),
+        isQuorumLost: isZooKeeperLost,
+        exportedKeys: config.exportedTopicKeys,
+        counters,
+      }),
     quorum: (counters) => new KraftSource({ ...brokerSetup, ...scheduling('quorum'), controllers, counters }),
     elr: (counters) => new ElrSource({ ...brokerSetup, ...scheduling('elr'), counters }),
     certificates: (counters) =>

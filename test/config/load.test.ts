@@ -545,11 +545,6 @@ describe("kafka_exporter's flags that have no effect", () => {
       `${flag} has no effect: the SASL mechanism is plain`,
     ])
   })
-
-  it('--topic.config may be repeated', () => {
-    const warnings = warningsOf(load(['--topic.config=retention.ms', '--topic.config=cleanup.policy']))
-    expect(warnings).toEqual([expect.stringContaining('--topic.config has no effect')])
-  })
 })
 
 it('a list of paths is not split within braces, however deep they are nested', () => {

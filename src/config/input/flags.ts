@@ -96,6 +96,11 @@ function readValue(state: State, name: OptionName, { spelled, value, next }: Arg
     storeValue(state, name, spelled, value ?? next ?? '')
     return value === undefined ? 'with next' : 'alone'
   }
+  const { ifBare } = optionNamed(name).type
+  if (ifBare !== undefined) {
+    storeValue(state, name, spelled, ifBare)
+    return 'alone'
+  }
   const hint = next === undefined ? '' : `; if the value starts with a dash, write ${spelled}=...`
   state.problems.push(`${spelled}: needs a value (${optionNamed(name).type.placeholder})${hint}`)
   const isSecretNext = optionNamed(name).type.secret === true && !flagNamed(next?.split('=', 1)[0] ?? '')

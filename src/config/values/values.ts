@@ -35,6 +35,8 @@ export interface ValueType<T> {
   /** Marks a switch that cannot be disabled, so `--help` shows no `--no-` form. */
   readonly alwaysOn?: true
   readonly repeatable?: true
+  /** What the flag means without a value. */
+  readonly ifBare?: string
   readonly secret?: true
   /** Removes input that kafka_exporter silently ignores, and returns the remaining value with a warning. */
   readonly dropIgnored?: (given: unknown) => { readonly value: unknown; readonly note: string } | undefined

@@ -32,6 +32,22 @@ export const throttleRateKeys = {
   follower: 'follower.replication.throttled.rate',
 } as const
 
+/** The numeric topic configs that `--topic.config` can export. */
+export const exportableTopicKeys: readonly string[] = [
+  'retention.ms',
+  'retention.bytes',
+  'local.retention.ms',
+  'local.retention.bytes',
+  'segment.ms',
+  'segment.bytes',
+  'max.message.bytes',
+  'min.insync.replicas',
+  'delete.retention.ms',
+  'min.compaction.lag.ms',
+  'max.compaction.lag.ms',
+  'min.cleanable.dirty.ratio',
+]
+
 /** The products that reveal themselves by configs of their own. */
 export const products = ['automq', 'warpstream', 'confluent-platform'] as const
 
@@ -75,6 +91,8 @@ export interface TopicConfig {
   readonly product?: Product
   /** The lists of throttled replicas as Kafka returns them. Absent if both are empty. */
   readonly throttledReplicas?: Readonly<Record<ThrottleSide, string>>
+  /** The values that `--topic.config` asks for, by key. Absent without that option. */
+  readonly exported?: Readonly<Record<string, number>>
   /** The topic's id when the configs were read. It reveals a topic that was recreated under the same name. */
   readonly topicId?: string | undefined
   /** The lowest replication factor among the topic's partitions when the configs were read. */

@@ -72,7 +72,7 @@ export function catalogue({
     ...migrationFamilies,
     ...sessionFamilies,
     ...failoverFamilies,
-    ...configFamilies(labels),
+    ...configFamilies(labels, wantsTopic),
     ...bounded.map(({ family }) => family),
     omittedFamily([...bounded, ...groups.bounded, heldBack, omittedMntrValues, omittedFiles]),
     ...topicFamilies(labels, offsetsMaxAgeMs),

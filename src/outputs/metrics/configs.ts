@@ -2,6 +2,7 @@
 import { configMaxAgeMs, type Configs } from '../../model/facts/configs.ts'
 import type { Instant } from '../../model/time/instant.ts'
 import { topicsByName } from '../../model/facts/topology.ts'
+import type { State } from '../../engine/store.ts'
 import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { effectiveMinIsr } from '../../engine/subjects/partitions/min-isr.ts'
 import {
@@ -18,8 +19,8 @@ import {
 } from './family.ts'
 import type { TopicLabels } from './labels.ts'
 
-/** The configs that affect failover. */
-export function configFamilies(labels: TopicLabels): readonly Family[] {
+/** The configs that affect failover, and those that the user has asked for. */
+export function configFamilies(labels: TopicLabels, wantsTopic: (topic: string) => boolean): readonly Family[] {
   return [
     columnGauge(
       'kafka_ha_topic_min_insync_replicas',
@@ -36,6 +37,12 @@ export function configFamilies(labels: TopicLabels): readonly Family[] {
         }
         return { labels: labels.of(layout).topics, value }
       },
+    ),
+    gauge(
+      'kafka_ha_topic_config',
+      `With --topic.config: the effective value of a numeric topic config, in the unit of its key. A retention of -1 is unlimited. ${aggregation.max}`,
+      ['topic', 'key'],
+      (state) => topicSettings(state, wantsTopic),
     ),
     gauge(
       'kafka_ha_broker_config',
@@ -98,6 +105,15 @@ function* settings(configs: Configs | undefined, at: Instant): Iterable<Row> {
     for (const [key, text] of config.values) {
       if (/^-?\d{1,15}$/.test(text)) yield series({ broker, key }, Number(text))
     }
+  }
+}
+
+function* topicSettings({ view, at }: State, wantsTopic: (topic: string) => boolean): Iterable<Row> {
+  const configs = view.configs?.value.topics
+  for (const { name: topic } of view.topology?.value.partitions.layout.topics ?? []) {
+    const config = configs?.get(topic)
+    if (config?.exported === undefined || !isFresh(config, at) || !wantsTopic(topic)) continue
+    for (const [key, value] of Object.entries(config.exported)) yield series({ topic, key }, value)
   }
 }
 

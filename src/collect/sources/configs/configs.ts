@@ -99,7 +99,7 @@ export class ConfigsSource extends BrokerSource<ConfigsSetup> implements Source<
       return undefined
     }
     const now = this.setup.clock().mono
-    const draft = new ConfigDraft(before, partitions, now)
+    const draft = new ConfigDraft(before, partitions, now, this.setup.exportedKeys)
     const plan = this.#plan(view, partitions, draft, now, isRefresh)
     const limits = {
       until: now + this.pace.deadlineMs - deadlineMarginMs,

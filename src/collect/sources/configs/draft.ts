@@ -35,14 +35,16 @@ const minIsrKey = 'min.insync.replicas'
  */
 export class ConfigDraft {
   readonly #partitions: Partitions
+  readonly #exportedKeys: readonly string[]
   readonly #topics = new Map<string, TopicConfig>()
   readonly #brokers = new Map<number, BrokerConfig>()
   readonly #deniedTopics = new Set<string>()
   readonly #deniedBrokers = new Set<number>()
 
-  constructor(last: Configs | undefined, partitions: Partitions, now: number) {
+  constructor(last: Configs | undefined, partitions: Partitions, now: number, exportedKeys: readonly string[] = []) {
     const { topics, brokers, deniedTopics, deniedBrokers } = last ?? noConfigs
     this.#partitions = partitions
+    this.#exportedKeys = exportedKeys
     for (const { name, id } of partitions.layout.topics) {
       const known = topics.get(name)
       if (known === undefined || now - known.observedAt > configMaxAgeMs) continue
@@ -159,6 +161,7 @@ export class ConfigDraft {
         retentionMs: retentionMs(values),
         topicId: topic?.id,
         ...throttledReplicas(values),
+        ...(this.#exportedKeys.length > 0 && { exported: numbersOf(values, this.#exportedKeys) }),
         ...storageOf(values),
         ...productOf(values),
         ...(topic && { minReplicationFactor: minReplicationFactor(this.#partitions, topic) }),
@@ -278,4 +281,12 @@ export function withoutConfigs(name: string): DescribedResource {
   const none = new Set<string>()
   const keys = { sensitiveKeys: none, staticBrokerKeys: none, clusterDefaultKeys: none, topicOverrideKeys: none }
   return { name, errorCode: 0, values: new Map(), ...keys }
+}
+
+/** A key that this Kafka version lacks, or whose value is no number, is left out. */
+function numbersOf(values: ReadonlyMap<string, string>, keys: readonly string[]): Readonly<Record<string, number>> {
+  const texts = keys.map((key) => [key, values.get(key)?.trim() ?? ''] as const).filter(([, text]) => text !== '')
+  return Object.fromEntries(
+    texts.flatMap(([key, text]) => (Number.isFinite(Number(text)) ? [[key, Number(text)]] : [])),
+  )
 }

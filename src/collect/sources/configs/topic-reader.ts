@@ -35,6 +35,8 @@ const minMeasuredTopics = 100
 export interface TopicConfigReaderSetup extends TimedBrokerSetup {
   /** Requests an immediate poll when a late response arrives. */
   readonly trigger: () => void
+  /** Further configs that each request asks for. */
+  readonly exportedKeys?: readonly string[]
   /** Replaces `Math.random` in tests. */
   readonly random?: () => number
 }
@@ -189,12 +191,13 @@ export class TopicConfigReader {
     names: readonly string[],
     { until, isKafka }: RequestLimits,
   ): Promise<TopicsResponse | undefined> {
-    const { clock } = this.#setup
+    const { clock, exportedKeys = [] } = this.#setup
+    const keys = [...new Set([...topicKeys, ...exportedKeys])]
     const request: { blocksThread?: boolean } = {}
     const answer = await this.#pool.request(
       broker.address,
       (versions) => {
-        const call = describeConfigsCall(versions, 'topic', names, topicKeys)
+        const call = describeConfigsCall(versions, 'topic', names, keys)
         // A KRaft broker responds from its metadata cache, so the request cannot block a thread.
         request.blocksThread = call !== undefined && isKafka && !isKraftBroker(versions)
         return call

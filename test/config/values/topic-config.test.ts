@@ -1,0 +1,36 @@
+import { expect, it } from 'vitest'
+import { loadConfig } from '../../../src/config/load.ts'
+import { exportableTopicKeys as all } from '../../../src/model/facts/configs.ts'
+
+function load(argv: readonly string[], file?: string) {
+  const loaded = loadConfig(file === undefined ? argv : ['--config.file=exporter.yml'], {}, () => file ?? '')
+  if (!loaded.ok || loaded.action !== 'run') throw new Error(JSON.stringify(loaded))
+  return { keys: loaded.config.exportedTopicKeys, warnings: loaded.warnings }
+}
+
+it.each<[argv: string[], keys: readonly string[], warning?: string]>([
+  [[], []],
+  [['--topic.config'], all],
+  [['--topic.config', '--log.level=info'], all],
+  [['--topic.config=all'], all],
+  [['--topic.config=false'], []],
+  [['--topic.config', 'segment.ms'], ['segment.ms']],
+  [
+    ['--topic.config=segment.ms,retention.ms', '--topic.config=retention.ms'],
+    ['retention.ms', 'segment.ms'],
+  ],
+  [['--topic.config=retention.ms', '--topic.config=cleanup.policy'], ['retention.ms'], 'and not "cleanup.policy"'],
+  [['--topic.config=1'], [], '--topic.config has no effect: it names none'],
+  [['--topic.config', '--no-source.configs'], all, 'the source configs is disabled'],
+])('%j exports %j', (argv, keys, warning) => {
+  expect(load(argv)).toEqual({ keys, warnings: warning === undefined ? [] : [expect.stringContaining(warning)] })
+})
+
+it.each<[value: string, keys: readonly string[]]>([
+  ['true', all],
+  ['[retention.ms]', ['retention.ms']],
+  ['{ a: 1 }', []],
+  ['5', []],
+])('the YAML value %s is accepted, as in every release', (value, keys) => {
+  expect(load([], `topic:\n  config: ${value}\n`).keys).toEqual(keys)
+})
