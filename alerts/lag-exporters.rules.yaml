@@ -47,12 +47,15 @@ groups:
           kafka_consumergroup_group_offset
           - on (job, namespace, cluster, kafka_cluster, cluster_name, topic, partition) group_left ()
           kafka_partition_earliest_offset
+      # A held offset does not show that no records were lost.
       - record: kafka_consumergroup_group_messages_lost
         # Not computed from the log start offset: that may be fresher than the committed offset, and would count consumed records as lost.
         expr: |
           max by (job, namespace, cluster, kafka_cluster, cluster_name, group, topic, partition) (
             label_replace(
-              kafka_ha_consumergroup_lost_records or 0 * kafka_consumergroup_current_offset,
+              kafka_ha_consumergroup_lost_records
+              or 0 * kafka_consumergroup_current_offset
+              unless ignoring (topic, partition) kafka_ha_consumergroup_held_age_seconds,
               "group", "$1", "consumergroup", "(.+)"
             )
           )

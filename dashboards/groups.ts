@@ -132,7 +132,9 @@ const groupStates: Texts = {
 
 function all(): AnyPanel {
   const stalledSince = lowest('kafka_ha_consumergroup_stalled_since_timestamp_seconds')
-  const committed = `deriv(${select('kafka_consumergroup_current_offset_sum')}[$__rate_interval])`
+  // Held offsets are constant, also while the group commits unseen.
+  const isHeld = `ignoring (topic) ${ofJob('kafka_ha_consumergroup_held_age_seconds')}`
+  const committed = `deriv(${select('kafka_consumergroup_current_offset_sum')}[$__rate_interval]) unless ${isHeld}`
   const reads = over('sum', ['consumergroup'], over('max', ['consumergroup', 'topic'], committed))
   const lag = 'kafka_consumergroup_lag_sum'
   return list({
@@ -140,7 +142,7 @@ function all(): AnyPanel {
     height: 9,
     title: 'Records and members, stalled groups first',
     description:
-      'A stalled group recovers by itself when its coordinator is back; until then its lag is unknown. Records per second: the commit rate, shown while the group has lag.',
+      'A stalled group recovers by itself when its coordinator is back; until then its lag counts from its last known commit. Records per second: the commit rate, shown while the group has lag.',
     emptyText: 'No group is known',
     labels: { consumergroup: { title: 'Group' } },
     values: [
@@ -166,7 +168,7 @@ function behind(): readonly AnyPanel[] {
     graph({
       ...third,
       title: 'Stalled groups, all teams',
-      description: 'Groups that can neither commit nor rebalance. Their lag is unknown meanwhile.',
+      description: 'Groups that can neither commit nor rebalance. Their lag in time is unknown meanwhile.',
       queries: [[stalled, 'stalled']],
     }),
     graph(
@@ -182,7 +184,8 @@ function behind(): readonly AnyPanel[] {
     graph({
       ...third,
       title: 'Consumer lag in records',
-      description: 'The 10 groups with the highest lag. A gap means that the offsets could not be read.',
+      description:
+        'The 10 groups with the highest lag. Lag is held in a failover. A gap means that the offsets could not be read for 2 minutes.',
       emptyText: 'No group is known',
       queries: [[`topk(10, ${unread})`, '{{consumergroup}}']],
     }),

@@ -179,3 +179,19 @@ tests:
         eval_time: 2m
         exp_samples:
           - { labels: '{cluster_name="pay",consumergroup="g",topic="t"}', value: 85 }
+
+  - name: 'a held offset does not report that no records were lost'
+    interval: 15s
+    input_series:
+      - series: 'kafka_consumergroup_current_offset{job="k",instance="a",consumergroup="held",topic="t",partition="0"}'
+        values: '60x9'
+      - series: 'kafka_ha_consumergroup_held_age_seconds{job="k",instance="a",consumergroup="held"}'
+        values: '0+15x9'
+      - series: 'kafka_consumergroup_current_offset{job="k",instance="a",consumergroup="read",topic="t",partition="0"}'
+        values: '60x9'
+    promql_expr_test:
+      - expr: kafka_consumergroup_group_messages_lost
+        eval_time: 2m
+        exp_samples:
+          - labels: 'kafka_consumergroup_group_messages_lost{job="k",group="read",topic="t",partition="0"}'
+            value: 0

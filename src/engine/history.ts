@@ -27,6 +27,8 @@ import {
   type Disagreements,
   type ZnodeDisagreements,
 } from './subjects/disagreements.ts'
+import type { HeldGroups } from './subjects/held/lag.ts'
+import type { HeldOffsets } from './subjects/held/offsets.ts'
 import type { Memo } from './subjects/memo.ts'
 import { noDepartures, type Departures, type EligibleMemory } from './subjects/partitions/elr.ts'
 import type { EpochHistory } from './subjects/data-loss/epoch-history.ts'
@@ -120,6 +122,9 @@ export interface History extends Coordination {
   readonly groups: Groups | undefined
   readonly groupUses: GroupUses
   readonly stalledGroups: Memo<readonly StalledGroup[] | undefined> | undefined
+  /** The last offsets and consumer lag, for /metrics only. No verdict may read them. */
+  readonly heldOffsets: HeldOffsets | undefined
+  readonly heldGroups: HeldGroups | undefined
   /** `mono` ms of the newest change of each kind. */
   readonly changedAt: {
     readonly liveness: number
@@ -174,6 +179,8 @@ export function firstHistory(now: Instant): History {
     groups: undefined,
     groupUses: noGroupUses,
     stalledGroups: undefined,
+    heldOffsets: undefined,
+    heldGroups: undefined,
     changedAt: { liveness: now.mono, topology: now.mono, knownBrokers: now.mono, quorum: now.mono },
   }
 }
@@ -206,6 +213,8 @@ export function forgetCluster(history: History): History {
     groups: undefined,
     groupUses: noGroupUses,
     stalledGroups: undefined,
+    heldOffsets: undefined,
+    heldGroups: undefined,
     // Forget the sessions, because a new ensemble has lower zxids and its registrations would be ignored as outdated.
     sessions: { ...history.sessions, brokers: new Map() },
   }
@@ -218,7 +227,8 @@ const withoutMemoryOf: Readonly<Partial<Record<FactName, (history: History) => P
   sessions: ({ sessions }) => ({ sessions: { ...sessions, brokers: new Map() } }),
   znodes: () => ({ znodeDisagreements: noZnodeDisagreements }),
   disks: () => ({ disks: noDisks }),
-  groups: () => ({ groups: undefined, stalledGroups: undefined }),
+  offsets: () => ({ heldOffsets: undefined }),
+  groups: () => ({ groups: undefined, stalledGroups: undefined, heldGroups: undefined }),
   logs: () => ({ logs: undefined }),
   // Keep `lostAt`, so that the alert about lost records lasts as long as usual.
   canary: ({ canary }) => ({ canary: { ...noCanaryHistory, lostAt: canary.lostAt } }),

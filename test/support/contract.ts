@@ -37,6 +37,8 @@ export const contract: readonly string[] = `
   kafka_ha_alert_firing_text_id gauge alertname kind broker problem topic address log_dir consumergroup source routing_id severity
   kafka_ha_alert_brief gauge text_id annotation piece text
   kafka_ha_alert_text_timestamp_seconds gauge text_id
+  kafka_ha_topic_held_age_seconds gauge topic
+  kafka_ha_consumergroup_held_age_seconds gauge consumergroup
   kafka_ha_consumergroup_state gauge consumergroup state
   kafka_ha_consumergroup_diagnosis gauge consumergroup diagnosis cause
   kafka_ha_consumergroup_over_limit gauge consumergroup

@@ -76,6 +76,13 @@ export function metricsDiffer({ exposition }: Metrics, { partitions, offsets, to
     want('in_sync_replica', entry, entry.isr.length)
   }
   for (const entry of offsets) want('current_offset', entry, entry.offset)
+  // The tools print no offset for a leaderless partition. It may be held, and a stage's claims then give its value.
+  for (const { topic, partition } of partitions.filter(({ leader }) => leader === -1)) {
+    const key = seriesKey('kafka_topic_partition_current_offset', { topic, partition: String(partition) })
+    const held = exposition.series.get(key)?.value
+    const hasAge = exposition.series.has(seriesKey('kafka_ha_topic_held_age_seconds', { topic }))
+    if (held !== undefined && hasAge) wanted.set(key, held)
+  }
   const isCompared = (family: string, topic = ''): boolean =>
     /^kafka_topic_partition_(leader|replicas|in_sync_replica)$/.test(family) ||
     (family === 'kafka_topic_partition_current_offset' && topics.includes(topic))

@@ -32,6 +32,7 @@ import {
   updateDisagreements,
   updateDegradation,
   updateGroups,
+  updateHeldValues,
   updateRegistrations,
   updateChangeTimes,
 } from './steps.ts'
@@ -92,6 +93,7 @@ function applyOnce(history: History, arrivedView: View, arrived: FactName, now: 
   const { disagreements, znodeDisagreements } = updateDisagreements(update, brokerUpdate, quorumUpdate, partitions)
   const degradation = updateDegradation(update, brokerUpdate, quorumUpdate, writeUpdate, partitions)
   const { groups, groupUses, stalledGroups } = updateGroups(update, brokerUpdate, partitions)
+  const { heldOffsets, heldGroups } = updateHeldValues(update)
 
   // The remaining subjects are updated where the history is built, because no step reads their results.
   const { knownBrokers, brokers } = brokerUpdate
@@ -148,6 +150,8 @@ function applyOnce(history: History, arrivedView: View, arrived: FactName, now: 
       groups: groups?.value ?? before.groups,
       groupUses,
       stalledGroups,
+      heldOffsets,
+      heldGroups,
       changedAt: updateChangeTimes(update, brokerUpdate, quorums),
       // Keep the spread last. On Node 20, fields that follow a spread make this object take 70 times the memory.
       ...quorumUpdate.coordination,

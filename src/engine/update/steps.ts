@@ -51,6 +51,8 @@ import { derive } from '../subjects/memo.ts'
 import { nextGroupUses, corrected } from '../subjects/groups/history.ts'
 import { judgeCoordinators, type CoordinatorFacts } from '../subjects/groups/coordinators.ts'
 import { judgeStalledGroups, type StalledGroup } from '../subjects/groups/stalled-groups.ts'
+import { nextHeldGroups } from '../subjects/held/groups.ts'
+import { nextHeldOffsets } from '../subjects/held/offsets.ts'
 
 interface BrokerUpdate extends Pick<
   History,
@@ -325,6 +327,21 @@ interface GroupInputs extends CoordinatorFacts {
 
 function stalledGroupsOf({ groups, health, seesAll, ...facts }: GroupInputs): readonly StalledGroup[] | undefined {
   return judgeStalledGroups(groups, health, seesAll, judgeCoordinators(facts))
+}
+
+/** Keeps the offsets and the consumer lag that a failover hides from the polls. */
+export function updateHeldValues({
+  arrived,
+  before,
+  view,
+  topology,
+}: Update): Pick<History, 'heldOffsets' | 'heldGroups'> {
+  if (topology === undefined) return before
+  const { layout } = topology.partitions
+  const hasLayoutChanged = layout !== before.topology?.partitions.layout
+  const offsets = nextHeldOffsets(before.heldOffsets, view, arrived, layout)
+  const inputs = { topology: view.topology, groups: view.groups, offsets, layout, hasLayoutChanged }
+  return { heldOffsets: offsets, heldGroups: nextHeldGroups(before.heldGroups, inputs, arrived) }
 }
 
 export function updateRegistrations(

@@ -1,7 +1,8 @@
 /**
  * Consumer groups, their committed offsets and their consumer lag, as the source `groups` reads them.
  */
-import type { Layout } from './topology.ts'
+import { sameInts } from '../helpers/int-lists.ts'
+import { findRow, sameLayout, topicsByName, type Layout, type Partitions } from './topology.ts'
 
 /** The group types of ListGroups: `classic` uses the original rebalance protocol, `consumer` uses that of KIP-848. */
 export type GroupType = 'classic' | 'consumer' | 'streams' | 'share'
@@ -94,6 +95,16 @@ export interface GroupLayout {
   readonly partitionOf: Int32Array
 }
 
+export function sameGroupLayout(a: GroupLayout, b: GroupLayout): boolean {
+  return (
+    sameLayout(a.partitions, b.partitions) &&
+    sameInts(a.groupOf, b.groupOf) &&
+    sameInts(a.partitionOf, b.partitionOf) &&
+    a.ids.length === b.ids.length &&
+    a.ids.every((id, i) => id === b.ids[i])
+  )
+}
+
 /**
  * Committed offsets and consumer lag, stored in columns (typed arrays). Each row is one group and one partition. A row
  * exists if the group has committed an offset for the partition, or if the partition is assigned to the group.
@@ -179,4 +190,11 @@ export function offsetsPartitionOf(group: string, partitions: number): number {
   let hash = 0
   for (let i = 0; i < group.length; i++) hash = (Math.imul(hash, 31) + group.charCodeAt(i)) | 0
   return (hash === -0x80000000 ? 0 : Math.abs(hash)) % partitions
+}
+
+/** Returns a function that maps a group to the leader of its partition of `__consumer_offsets`. */
+export function coordinatorsIn({ layout, leader }: Partitions): (group: string) => number | undefined {
+  const topic = topicsByName(layout).get(offsetsTopic)
+  if (topic === undefined) return () => undefined
+  return (group) => leader[findRow(layout, topic, offsetsPartitionOf(group, topic.count))]
 }

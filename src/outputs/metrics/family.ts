@@ -69,6 +69,9 @@ export const aggregation = {
   none: 'Do not aggregate exporters.',
 } as const
 
+/** For the help text of a family whose values are held (engine/subjects/held/age.ts). */
+export const heldHelp = 'Held in a failover and while a partition is offline; absent after 2 minutes without evidence.'
+
 export function gauge(name: string, help: string, labels: readonly string[], rows: Family['rows']): Family {
   return { name, help, type: 'gauge', labels, rows }
 }

@@ -10,15 +10,18 @@ import {
   lagSeconds,
   retentionUsed,
 } from '../../engine/questions/groups/commits.ts'
+import { groupHeldSeconds, groupMembers, groupOffsets, type GroupOffsets } from '../../engine/questions/held-values.ts'
 import {
   aggregation,
   bounded,
   columnGauge,
   firstOf,
   gauge,
+  heldHelp,
   labelText,
   series,
   maxSeries,
+  perKey,
   scalarGauge,
   type Bounded,
   type Columns,
@@ -35,6 +38,7 @@ import { smallest } from './partitions.ts'
 export type Granularity = 'partition' | 'topic' | 'group'
 
 const ofPartition = ['consumergroup', 'topic', 'partition'] as const
+const ofTopic = ['consumergroup', 'topic'] as const
 
 /** Each member series adds about 200 bytes to the exposition. */
 const maxMembers = 10_000
@@ -49,15 +53,11 @@ interface GroupFamilies {
 export function groupFamilies(granularity: Granularity, wantsTopic: (topic: string) => boolean): GroupFamilies {
   const perPartition = (name: string, help: string, value: CommitValue): Family =>
     columnGauge(name, `${help} ${aggregation.max}`, ofPartition, (state) => partitionColumns(state, value, granularity))
-  const perTopic = (name: string, help: string, value: CommitValue): Family =>
-    columnGauge(name, `${help} ${aggregation.max}`, ['consumergroup', 'topic'], (state) => sumColumns(state, value))
   const perGroup = (name: string, help: string, labels: readonly string[], row: (group: Group) => Row | undefined) =>
     gauge(name, `${help} ${aggregation.max}`, labels, (state) =>
       currentGroups(state).flatMap((group) => row(group) ?? []),
     )
 
-  const offset: CommitValue = ({ committed }, row) => committed[row] ?? Number.NaN
-  const lag: CommitValue = ({ lag }, row) => lag[row] ?? Number.NaN
   const lost = bounded(
     'kafka_ha_consumergroup_lost_records',
     `Records deleted before the group had read them, excluding aborted ones (largest ${maxSeries}). ${aggregation.max}`,
@@ -91,23 +91,7 @@ export function groupFamilies(granularity: Granularity, wantsTopic: (topic: stri
   return {
     bounded: [commits, ...omitting],
     families: [
-      ...(granularity === 'partition'
-        ? [
-            perPartition('kafka_consumergroup_current_offset', 'Offset that the group committed.', offset),
-            perPartition(
-              'kafka_consumergroup_lag',
-              'Consumer lag in records. Negative if the log was truncated below the committed offset.',
-              lag,
-            ),
-          ]
-        : []),
-      perTopic('kafka_consumergroup_current_offset_sum', 'Sum of the offsets that the group committed.', offset),
-      perTopic('kafka_consumergroup_lag_sum', 'Consumer lag in records, summed over the topic.', (commits, row) =>
-        Math.max(0, commits.lag[row] ?? Number.NaN),
-      ),
-      perGroup('kafka_consumergroup_members', 'Members of the group.', ['consumergroup'], ({ id, members }) =>
-        members === undefined ? undefined : series({ consumergroup: id }, members),
-      ),
+      ...heldFamilies(granularity, wantsTopic),
       perGroup(
         'kafka_ha_consumergroup_state',
         "1 for the group's state as Kafka reports it, such as Stable, Empty or PreparingRebalance.",
@@ -140,7 +124,7 @@ export function groupFamilies(granularity: Granularity, wantsTopic: (topic: stri
       columnGauge(
         'kafka_ha_consumergroup_assigned_partitions',
         `Partitions of the topic that are assigned to the group's members. 0: the group has members, but has abandoned the topic. ${aggregation.max}`,
-        ['consumergroup', 'topic'],
+        ofTopic,
         assignedColumns,
       ),
       lost.family,
@@ -150,6 +134,70 @@ export function groupFamilies(granularity: Granularity, wantsTopic: (topic: stri
     ],
   }
 }
+
+/** kafka_exporter's families, whose values are held, and the age of those values. */
+function heldFamilies(granularity: Granularity, wantsTopic: (topic: string) => boolean): readonly Family[] {
+  const family = (name: string, help: string, labels: readonly string[], columns: (offsets: GroupOffsets) => Columns) =>
+    columnGauge(name, `${help} ${heldHelp} ${aggregation.max}`, labels, (state) => {
+      const offsets = groupOffsets(state)
+      return offsets && columns(ofWantedTopics(offsets, wantsTopic))
+    })
+  const perPartition = [
+    family('kafka_consumergroup_current_offset', 'Offset that the group committed.', ofPartition, (offsets) => ({
+      labels: labelsOf(offsets.layout),
+      value: offsets.committed,
+    })),
+    family(
+      'kafka_consumergroup_lag',
+      'Consumer lag in records. Negative if the log was truncated below the committed offset.',
+      ofPartition,
+      (offsets) => ({ labels: labelsOf(offsets.layout), value: offsets.lag }),
+    ),
+  ]
+  return [
+    ...(granularity === 'partition' ? perPartition : []),
+    family(
+      'kafka_consumergroup_current_offset_sum',
+      'Sum of the offsets that the group committed.',
+      ofTopic,
+      (offsets) => sumColumns(offsets, offsets.committed),
+    ),
+    family('kafka_consumergroup_lag_sum', 'Consumer lag in records, summed over the topic.', ofTopic, (offsets) =>
+      sumColumns(offsets, (row) => Math.max(0, offsets.lag(row))),
+    ),
+    gauge(
+      'kafka_consumergroup_members',
+      `Members of the group. ${heldHelp} ${aggregation.max}`,
+      ['consumergroup'],
+      (state) =>
+        groupMembers(state).flatMap(({ id, members }) =>
+          members === undefined ? [] : series({ consumergroup: id }, members),
+        ),
+    ),
+    gauge(
+      'kafka_ha_consumergroup_held_age_seconds',
+      `Time since the oldest held offset, lag or member count of the group was read. Absent if none is held. ${aggregation.none}`,
+      ['consumergroup'],
+      (state) => perKey('consumergroup', groupHeldSeconds(state), (seconds) => seconds),
+    ),
+  ]
+}
+
+/** The source applies the topic filter, but a reload may have changed it since a held offset was read. */
+function ofWantedTopics(offsets: GroupOffsets, wantsTopic: (topic: string) => boolean): GroupOffsets {
+  const { partitions, partitionOf } = offsets.layout
+  const unwanted = unwantedTopics(offsets.layout, wantsTopic)
+  if (unwanted.size === 0) return offsets
+  const ifWanted = (value: (row: number) => number) => (row: number) =>
+    unwanted.has(partitions.topicOf[partitionOf[row] ?? -1] ?? -1) ? Number.NaN : value(row)
+  return { ...offsets, committed: ifWanted(offsets.committed), lag: ifWanted(offsets.lag) }
+}
+
+/** The indexes of the topics that have rows although the filter excludes them. */
+const unwantedTopics = memoize(({ partitions, partitionOf }: GroupLayout, wantsTopic: (topic: string) => boolean) => {
+  const topics = new Set(partitionOf.map((partition) => partitions.topicOf[partition] ?? -1))
+  return new Set([...topics].filter((topic) => !wantsTopic(partitions.topics[topic]?.name ?? '')))
+})
 
 /** Computes a family's value for one committed offset (one group in one partition). NaN means no series. */
 type CommitValue = (commits: Commits, row: number, state: State) => number
@@ -201,21 +249,19 @@ function partitionColumns(state: State, value: CommitValue, granularity: Granula
 }
 
 /**
- * Sums over the partitions that have a commit. If any value is unknown, the sum is absent, because a partial sum would
+ * Sums over the partitions that have a commit. If any term is unknown, the sum is absent, because a partial sum would
  * be too small.
  */
-function sumColumns(state: State, value: CommitValue): Columns | undefined {
-  const known = currentCommits(state)
-  if (known === undefined) return undefined
-  const { commits, isValid } = known
-  const { starts, labels } = pairsOf(commits.layout)
+function sumColumns({ layout, committed, isGroupComplete }: GroupOffsets, value: (row: number) => number): Columns {
+  const { starts, labels } = pairsOf(layout)
   return {
     labels,
     value: (pair) => {
+      const first = starts[pair] ?? 0
+      if (!isGroupComplete(first)) return Number.NaN
       let sum: number | undefined
-      for (let row = starts[pair] ?? 0; row < (starts[pair + 1] ?? 0); row++) {
-        if (Number.isNaN(commits.committed[row])) continue
-        sum = (sum ?? 0) + (isValid(row) ? value(commits, row, state) : Number.NaN)
+      for (let row = first; row < (starts[pair + 1] ?? 0); row++) {
+        if (!Number.isNaN(committed(row))) sum = (sum ?? 0) + value(row)
       }
       return sum ?? Number.NaN
     },

@@ -6,8 +6,8 @@ import { addressText } from '../../model/helpers/address.ts'
 import { listLength } from '../../model/helpers/int-lists.ts'
 import { hiddenLeader, noLeader, type Partitions } from '../../model/facts/topology.ts'
 import { isPreferred, isUnderReplicated } from '../../engine/subjects/partitions/replication.ts'
-import { currentOffsets } from '../../engine/questions/partitions/current-offsets.ts'
-import { aggregation, columnGauge, gauge, series, scalarGauge, type Family } from './family.ts'
+import { partitionOffsets, topicHeldSeconds } from '../../engine/questions/held-values.ts'
+import { aggregation, columnGauge, gauge, heldHelp, series, scalarGauge, type Family } from './family.ts'
 import type { TopicLabels } from './labels.ts'
 
 const ofPartition = ['topic', 'partition'] as const
@@ -26,9 +26,9 @@ export function topicFamilies(labels: TopicLabels, offsetsMaxAgeMs: number): rea
       return partitions && { labels: labels.of(partitions.layout).partitions, value: (row) => value(partitions, row) }
     })
   const offset = (name: string, help: string, column: 'latest' | 'earliest'): Family =>
-    columnGauge(name, `${help} Absent without a responding leader. ${aggregation.max}`, ofPartition, (state) => {
-      const offsets = currentOffsets(state, column, offsetsMaxAgeMs)
-      return offsets && { labels: labels.of(offsets.layout).partitions, value: offsets.offsetAt }
+    columnGauge(name, `${help} ${heldHelp} ${aggregation.max}`, ofPartition, (state) => {
+      const offsets = partitionOffsets(state, column)
+      return offsets && { labels: labels.of(offsets.layout).partitions, value: offsets.valueAt }
     })
   return [
     scalarGauge(
@@ -51,6 +51,15 @@ export function topicFamilies(labels: TopicLabels, offsetsMaxAgeMs: number): rea
     }),
     offset('kafka_topic_partition_current_offset', 'High watermark of the partition.', 'latest'),
     offset('kafka_topic_partition_oldest_offset', 'Log start offset of the partition.', 'earliest'),
+    columnGauge(
+      'kafka_ha_topic_held_age_seconds',
+      `Time since the oldest held offset of the topic was read. Absent if none is held. ${aggregation.none}`,
+      ['topic'],
+      (state) => {
+        const held = topicHeldSeconds(state, offsetsMaxAgeMs)
+        return held && { labels: labels.of(held.layout).topics, value: held.valueAt }
+      },
+    ),
     perPartition(
       'kafka_topic_partition_leader',
       "Leader's broker id; -1 if the partition is offline.",

@@ -209,10 +209,10 @@ describe('consumer groups', () => {
     expect(shown(storeWithGroups(), 'kafka_consumergroup_lag_sum', { groupGranularity: 'topic' })).toBeDefined()
   })
 
-  it('disappear as soon as their coordinator is down, and their lag as soon as the leader is', () => {
+  it('lose their state as soon as their coordinator is down, and their lag in time as soon as the leader is', () => {
     const store = storeWithGroups().receives('liveness', liveness({ 1: up(), 2: down() }))
-    expect(shown(store, 'kafka_consumergroup_members')).toEqual({ 'consumergroup=a"b': 3 })
-    expect(shown(store, 'kafka_consumergroup_lag')).toEqual({ 'consumergroup=a"b,topic=t,partition=0': 0 })
+    expect(shown(store, 'kafka_ha_consumergroup_state')).toEqual({ 'consumergroup=a"b,state=Stable': 1 })
+    expect(shown(store, 'kafka_ha_consumergroup_lag_seconds')).toEqual({ 'consumergroup=a"b,topic=t,partition=0': 0 })
   })
 
   it('are stalled while their partition of __consumer_offsets has no responding leader, even long after the last poll', () => {

@@ -33,11 +33,11 @@ const sourceTexts: Readonly<Record<FactName, { polls: string; interval?: string;
   topology: { polls: 'one broker for all topics; every broker while they disagree' },
   offsets: {
     polls: 'each leader: start offsets, log end offsets and high watermarks',
-    stale: ', or when the leader is down',
+    stale: ', or when the leader is down; then [held](#held-values)',
   },
   groups: {
     polls: 'each coordinator for its groups, then leaders for end offsets',
-    stale: ', or when the coordinator or leader is down',
+    stale: ', or when the coordinator or leader is down; then [held](#held-values)',
   },
   coordinators: { polls: 'a new group, transaction or share coordinator: whether it is still loading' },
   transactions: { polls: 'each leader: last stable offsets, and the producers that block them' },

@@ -5,6 +5,7 @@ import { TestStore } from '../../../testbed/scenes/state.ts'
 
 const rf2 = (leader: number): PartitionSpec => ({ leader, replicas: [1, 2] })
 const before = topology({ topics: { t: [rf2(1), rf2(2), rf2(-1)] } })
+const offline = topology({ topics: { t: [rf2(-1), rf2(2), rf2(-1)] } })
 const allUp = liveness({ 1: up(), 2: up() })
 
 function storeWithOffsets(probes = allUp): TestStore {
@@ -23,47 +24,66 @@ function ends(store: TestStore): Record<string, number> {
 describe('an offset', () => {
   it.each<[why: string, TestStore, Record<string, number>]>([
     [
-      'is present for every responding leader, and absent for a leaderless partition',
+      'is present for every responding leader, and absent for a partition that was leaderless from the start',
       storeWithOffsets(),
       { 't-0': 100, 't-1': 101 },
     ],
-    [
-      'disappears as soon as its leader is down',
-      storeWithOffsets().receives('liveness', liveness({ 1: up(), 2: down('closed') })),
-      { 't-0': 100 },
-    ],
-    [
-      'stays when a broker that leads nothing is down',
-      storeWithOffsets().receives('liveness', liveness({ 1: up(), 2: up(), 3: down() })),
-      { 't-0': 100, 't-1': 101 },
-    ],
-    [
-      'disappears when Kafka reports no leader',
-      storeWithOffsets().receives('topology', topology({ topics: { t: [rf2(-1), rf2(2), rf2(-1)] } })),
-      { 't-1': 101 },
-    ],
-    [
-      'from the old leader is not shown for the new leader',
-      storeWithOffsets().receives('topology', topology({ topics: { t: [rf2(2), rf2(2), rf2(-1)] } })),
-      { 't-1': 101 },
-    ],
-    ['disappears when the topology is stale', storeWithOffsets().tick(15_001), {}],
-    [
-      'disappears when the offsets source is stale',
-      storeWithOffsets().tick(10_000).receives('topology', before).tick(5_001),
-      {},
-    ],
-    ['disappears when no broker responds', storeWithOffsets(liveness({ 1: down(), 2: down() })), {}],
-    [
-      'is not shown for an unregistered leader',
-      storeWithOffsets().receives(
-        'topology',
-        topology({ brokers: [2], topics: { t: [{ leader: 9, replicas: [2] }] } }),
-      ),
-      {},
-    ],
+    ['disappears 2 minutes after it was read', storeWithOffsets().tick(120_001), {}],
   ])('%s', (_, store, expected) => {
     expect(ends(store)).toEqual(expected)
+  })
+
+  const after2s = (): TestStore => storeWithOffsets().tick(2_000)
+  it.each<[why: string, TestStore, ageS: number | undefined]>([
+    ['is current while its leader responds', after2s(), undefined],
+    [
+      'is current when a broker that leads nothing is down',
+      after2s().receives('liveness', liveness({ 1: up(), 2: up(), 3: down() })),
+      undefined,
+    ],
+    ['is held when its leader is down', after2s().receives('liveness', liveness({ 1: up(), 2: down('closed') })), 2],
+    ['is held when Kafka reports no leader', after2s().receives('topology', offline), 2],
+    [
+      'is held until a new leader reports it',
+      after2s().receives('topology', topology({ topics: { t: [rf2(2), rf2(2), rf2(-1)] } })),
+      2,
+    ],
+    ['is held when the topology is stale', storeWithOffsets().tick(120_000), 120],
+    [
+      'is held when the offsets source is stale',
+      storeWithOffsets().tick(10_000).receives('topology', before).tick(6_000),
+      16,
+    ],
+    ['is held when no broker responds', after2s().receives('liveness', liveness({ 1: down(), 2: down() })), 2],
+    [
+      'is held if another cluster’s broker has the leader’s address',
+      after2s().receives('liveness', liveness({ [textOf(1)]: up({ clusterId: 'x' }), 2: up(), 3: up() })),
+      2,
+    ],
+  ])('%s', (_, store, ageS) => {
+    expect(ends(store)).toEqual({ 't-0': 100, 't-1': 101 })
+    expect(series(exposition(store.state), 'kafka_ha_topic_held_age_seconds')?.['topic=t']).toBe(ageS)
+  })
+
+  it('is held for as long as its partition has no leader, and for 2 minutes after that', () => {
+    const store = storeWithOffsets()
+    for (let minute = 0; minute < 10; minute++) store.tick(60_000).receives('topology', offline)
+    expect(ends(store)).toEqual({ 't-0': 100 })
+    expect(ends(store.receives('topology', before).tick(120_000))).toEqual({ 't-0': 100 })
+    expect(ends(store.tick(1))).toEqual({})
+  })
+
+  it('does not return when its partition goes offline after it has expired', () => {
+    expect(ends(storeWithOffsets().tick(120_001).receives('topology', offline))).toEqual({})
+  })
+
+  it('is not held for a recreated topic, another cluster or a disabled source', () => {
+    const recreated = storeWithOffsets().receives('topology', topology({ topics: { u: [rf2(1)] } }))
+    expect(ends(recreated.receives('topology', before))).toEqual({})
+    expect(ends(storeWithOffsets().receives('topology', { ...before, clusterId: 'other' }))).toEqual({})
+    const disabled = storeWithOffsets()
+    disabled.store.removeSource('offsets')
+    expect(ends(disabled)).toEqual({})
   })
 
   it('stays with its partition when a new topic shifts the rows', () => {
@@ -75,21 +95,21 @@ describe('an offset', () => {
     expect(ends(storeWithOffsets().receives('topology', topology({ topics: { u: [rf2(1)] } })))).toEqual({})
   })
 
-  it('goes stale per partition, even if another leader’s offsets are fresh', () => {
+  it('expires per partition, even if another leader’s offsets are fresh', () => {
     const store = storeWithOffsets().tick(10_000).receives('topology', before)
     const renewed = offsets(before, store.now.mono)
     renewed.observedAt[1] = store.now.mono - 10_000
     store.receives('offsets', renewed)
     expect(ends(store)).toEqual({ 't-0': 100, 't-1': 101 })
-    expect(ends(store.tick(5_001))).toEqual({ 't-0': 100 })
+    expect(ends(store.tick(110_001))).toEqual({ 't-0': 100 })
   })
 
-  it('that a leader does not know (NaN) is absent; 0 is shown', () => {
+  it('that a new leader does not know (NaN) is held; 0 is shown', () => {
     const store = storeWithOffsets()
     const columns = offsets(before, store.now.mono)
     columns.latest[0] = Number.NaN
     columns.latest[1] = 0
-    expect(ends(store.receives('offsets', columns))).toEqual({ 't-1': 0 })
+    expect(ends(store.receives('offsets', columns))).toEqual({ 't-0': 100, 't-1': 0 })
   })
 
   it('keeps every digit of a large value', () => {
@@ -100,10 +120,5 @@ describe('an offset', () => {
     expect(exposition(store.state)).toContain(
       'kafka_topic_partition_current_offset{topic="t",partition="0"} 9007199254740991\n',
     )
-  })
-
-  it('is not shown if another cluster’s broker has the leader’s address', () => {
-    const stranger = liveness({ [textOf(1)]: up({ clusterId: 'x' }), 2: up(), 3: up() })
-    expect(ends(storeWithOffsets().receives('liveness', stranger))).toEqual({ 't-1': 101 })
   })
 })

@@ -103,7 +103,7 @@ describe.each([
     }
   }, 90_000)
 
-  it('are correct or absent after their coordinator is killed, count as stalled, and return soon after the failover', async () => {
+  it('are held after their coordinator is killed, count as stalled, and are read again soon after the failover', async () => {
     const partitions = await cluster.describeTopics()
     const offsetsPartitions = partitions.filter((entry) => entry.topic === offsetsTopic)
     const partition = offsetsPartitionOf('batch', offsetsPartitions.length)
@@ -121,12 +121,14 @@ describe.each([
       const leader = series(exposition, 'kafka_topic_partition_leader')?.[key]
       if (leader !== coordinator) movedAt ??= Date.now()
       const offsets = await shown('kafka_consumergroup_current_offset', 'batch')
-      for (const [at, offset] of Object.entries(offsets)) expect(offset).toBe(right[at])
-      if (movedAt !== undefined && Object.keys(offsets).length === 2) backAt = Date.now()
+      expect(offsets).toEqual(right)
+      const isHeld =
+        series(exposition, 'kafka_ha_consumergroup_held_age_seconds')?.['consumergroup=batch'] !== undefined
+      if (movedAt !== undefined && !isHeld) backAt = Date.now()
       await sleep(200)
     }
     expect(stalled).toBeGreaterThan(0)
-    expect(backAt, 'the offsets never returned').toBeDefined()
+    expect(backAt, 'the offsets were never read again').toBeDefined()
     expect((backAt ?? 0) - (movedAt ?? 0)).toBeLessThan(5_000)
     await vi.waitFor(
       async () => expect(value(await exporter.metrics(), 'kafka_ha_stalled_consumergroups')).toBe(0),

@@ -98,7 +98,7 @@ const B: Scenario = {
       withinS: 1,
       shows: {
         kafka_ha_unavailable_partitions: 1,
-        'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 'absent',
+        'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 3,
       },
     },
     {
@@ -107,7 +107,7 @@ const B: Scenario = {
       withinS: 1,
       shows: {
         'kafka_topic_partition_leader{topic="test-topic",partition="2"}': -1,
-        'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 'absent',
+        'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 3,
         kafka_ha_leaderless_partitions: 1,
         kafka_ha_unavailable_partitions: 1,
       },
@@ -199,7 +199,7 @@ const C: Scenario = {
         kafka_ha_leaderless_partitions: 0,
         kafka_ha_unavailable_partitions: '> 0',
         'kafka_topic_partition_leader{topic="test-topic",partition="2"}': 1,
-        'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 'absent',
+        'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 3,
       },
     },
     {
@@ -257,13 +257,18 @@ const TOTAL: Scenario = {
         kafka_ha_cluster_reachable: 0,
         kafka_ha_unavailable_partitions: everyPartition,
         kafka_topic_partition_leader: 'absent',
-        kafka_topic_partition_current_offset: 'absent',
+        'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 3,
+        'kafka_ha_topic_held_age_seconds{topic="test-topic"}': '> 0',
         kafka_brokers: 'absent',
         'kafka_ha_broker_up{broker="1"}': 0,
         kafka_ha_controller_up: 0,
       },
     },
     { seconds: 100, why: 'a long outage' },
+    {
+      stage: 'the held offsets have expired',
+      shows: { kafka_topic_partition_current_offset: 'absent', kafka_ha_topic_held_age_seconds: 'absent' },
+    },
     { act: 'start', on: ALL, as: 'start all' },
     // Configs are polled every 15 s, and a starting broker delays its response.
     { until: elapsed('start all', 30), deadlineS: 40 },

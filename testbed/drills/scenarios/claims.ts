@@ -35,6 +35,7 @@ const ALL_HEALTHY = {
   'kafka_ha_broker_loss_leaderless_partitions{broker="1"}': 0,
   'kafka_ha_broker_loss_unwritable_partitions{broker="1"}': 0,
   kafka_ha_offline_replicas: 0,
+  kafka_ha_topic_held_age_seconds: 'absent',
   kafka_ha_partition_unhealthy_since_timestamp_seconds: 'absent',
   kafka_ha_broker_down_reason: 'absent',
   kafka_ha_controller_up: 1,
@@ -166,8 +167,8 @@ export const SHOWS_WITHOUT_1_AND_2 = {
   'kafka_topic_partition_leader{topic="test-topic",partition="2"}': -1,
   'kafka_topic_partition_current_offset{topic="test-topic",partition="0"}': 1,
   'kafka_topic_partition_current_offset{topic="test-topic",partition="1"}': 6,
-  'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 'absent',
-  'kafka_topic_partition_oldest_offset{topic="test-topic",partition="2"}': 'absent',
+  'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 3,
+  'kafka_topic_partition_oldest_offset{topic="test-topic",partition="2"}': 0,
   'kafka_ha_partition_unhealthy_since_timestamp_seconds{topic="test-topic",partition="2",state="leaderless"}':
     'a time in this drill',
 } as const

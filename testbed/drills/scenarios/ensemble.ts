@@ -351,10 +351,11 @@ const NODE_3_ALONE = {
   'kafka_ha_broker_up{broker="2"}': 0,
   'kafka_ha_broker_up{broker="3"}': 1,
   ...servers({ 1: 'unreachable', 2: 'unreachable' }),
-  // Partitions 0 and 2 have their leaders on the unreachable nodes. Partition 1 is led by broker 3 and keeps its offset.
-  'kafka_topic_partition_current_offset{topic="test-topic",partition="0"}': 'absent',
+  // Partitions 0 and 2 have their leaders on the unreachable nodes. Their offsets are held.
+  'kafka_topic_partition_current_offset{topic="test-topic",partition="0"}': 1,
   'kafka_topic_partition_current_offset{topic="test-topic",partition="1"}': 6,
-  'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 'absent',
+  'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 3,
+  'kafka_ha_topic_held_age_seconds{topic="test-topic"}': '> 0',
 } as const
 
 /** What the exporter inside node 1 must show. It reaches only that node's servers. */
@@ -364,9 +365,10 @@ const NODE_1_ALONE = {
   'kafka_ha_broker_up{broker="2"}': 0,
   'kafka_ha_broker_up{broker="3"}': 0,
   ...servers({ 2: 'unreachable', 3: 'unreachable' }),
-  'kafka_topic_partition_current_offset{topic="test-topic",partition="0"}': 'absent',
-  'kafka_topic_partition_current_offset{topic="test-topic",partition="1"}': 'absent',
+  'kafka_topic_partition_current_offset{topic="test-topic",partition="0"}': 1,
+  'kafka_topic_partition_current_offset{topic="test-topic",partition="1"}': 6,
   'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 3,
+  'kafka_ha_topic_held_age_seconds{topic="test-topic"}': '> 0',
 } as const
 
 /** The ZooKeeper server of node 1 detects the loss of its peers after syncLimit. */
@@ -412,14 +414,14 @@ const I: Scenario = {
   ],
   bounds: [
     {
-      name: 'cut two -> the series of nodes 1 and 2 are absent or unreachable',
+      name: 'cut two -> the series of nodes 1 and 2 are held or unreachable',
       since: { act: 'cut two' },
       withinS: 5,
       shows: NODE_3_ALONE,
     },
     quorumLostWithin('cut two', 8),
     {
-      name: 'cut two, inside node 1 -> the series of nodes 2 and 3 are absent or unreachable',
+      name: 'cut two, inside node 1 -> the series of nodes 2 and 3 are held or unreachable',
       since: { act: 'cut two' },
       withinS: 5,
       shows: NODE_1_ALONE,

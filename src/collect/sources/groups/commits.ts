@@ -5,9 +5,9 @@
 import { errorCodes } from '../../kafka/api.ts'
 import type { ShareGroupOffsets } from '../../kafka/describe-share-group-offsets.ts'
 import type { CommittedOffsets } from '../../kafka/offset-fetch.ts'
-import type { Assignment, Group, GroupLayout } from '../../../model/facts/groups.ts'
+import { sameGroupLayout, type Assignment, type Group, type GroupLayout } from '../../../model/facts/groups.ts'
 import { sameInts } from '../../../model/helpers/int-lists.ts'
-import { findRow, sameLayout, type Layout, type Topic } from '../../../model/facts/topology.ts'
+import { findRow, type Layout, type Topic } from '../../../model/facts/topology.ts'
 import { rowsPerSlice } from '../source.ts'
 
 /** A coordinator's response with the committed offsets of many groups. */
@@ -204,16 +204,6 @@ function writeGroup(columns: Columns, firstRow: number, rows: GroupRows): void {
     columns.committed[row] = response.offsets[responseRow] ?? 0
     if (lags !== undefined) columns.reportedLag[row] = lags[responseRow] ?? Number.NaN
   }
-}
-
-function sameGroupLayout(a: GroupLayout, b: GroupLayout): boolean {
-  return (
-    sameLayout(a.partitions, b.partitions) &&
-    sameInts(a.groupOf, b.groupOf) &&
-    sameInts(a.partitionOf, b.partitionOf) &&
-    a.ids.length === b.ids.length &&
-    a.ids.every((id, i) => id === b.ids[i])
-  )
 }
 
 /** An unchanged assignment is the same object as in the last poll, so the object can serve as the cache key. */

@@ -6,13 +6,13 @@
 import { latest } from '../../kafka/list-offsets.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import {
-  offsetsPartitionOf,
+  coordinatorsIn,
   offsetsTopic,
   type Commits,
   type GroupLayout,
   type Groups,
 } from '../../../model/facts/groups.ts'
-import { findRow, topicsByName, type Layout, type Offsets, type Partitions } from '../../../model/facts/topology.ts'
+import { topicsByName, type Layout, type Offsets, type Partitions } from '../../../model/facts/topology.ts'
 import { runInSlice } from '../../net/event-loop.ts'
 import { answeringBrokers, type AnsweringBroker } from '../answering-brokers.ts'
 import { BrokerSource } from '../broker-source.ts'
@@ -205,13 +205,6 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     await readFromLeaders(this.pool, this.setup, this.#requests, latest, brokers, columns)
     return columns
   }
-}
-
-/** Returns a function that maps a group to the leader of its partition of `__consumer_offsets`. */
-function coordinatorsIn({ layout, leader }: Partitions): (group: string) => number | undefined {
-  const topic = topicsByName(layout).get(offsetsTopic)
-  if (topic === undefined) return () => undefined
-  return (group) => leader[findRow(layout, topic, offsetsPartitionOf(group, topic.count))]
 }
 
 /**

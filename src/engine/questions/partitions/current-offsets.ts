@@ -1,42 +1,31 @@
-/** Decides which of the polled partition offsets still hold. */
+/** Decides which of the polled partition offsets are current. */
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { mapRows, type Layout } from '../../../model/facts/topology.ts'
 import type { Situation } from '../../situation.ts'
 
-export interface CurrentOffsets {
-  readonly layout: Layout
-  /** NaN: not known. */
-  readonly offsetAt: (row: number) => number
-}
-
 /**
- * An offset holds only while the broker that reported it still leads the partition and is not down. The offset is
- * also unknown if it is older than `maxAgeMs`, or if ListOffsets returned an error for the partition.
+ * Returns a test for the rows of the newest topology. An offset is current only while the broker that reported it still
+ * leads the partition and is not down. It is not current if it is older than `maxAgeMs`, or if ListOffsets returned an
+ * error for the partition.
  */
-export function currentOffsets(
-  { view, judgement, at }: Situation,
-  column: 'latest' | 'earliest',
-  maxAgeMs: number,
-): CurrentOffsets | undefined {
+export function currentOffsets({ view, judgement, at }: Situation, maxAgeMs: number): (row: number) => boolean {
   const partitions = view.topology?.value.partitions
   const offsets = view.offsets?.value
-  if (partitions === undefined || offsets === undefined) return undefined
+  if (partitions === undefined || offsets === undefined) return () => false
   const { layout, leader } = partitions
-  const { answeredBy, observedAt, [column]: values } = offsets
+  const { answeredBy, observedAt } = offsets
   // Map each partition's current index to its index when the offsets were read, because topics may have been created or
   // deleted since then.
   const rowIn = rowMaps(offsets.layout, layout)
   const answering = new Set([...judgement.brokers].flatMap(([id, { state }]) => (state === 'down' ? [] : [id])))
-  const offsetAt = (row: number): number => {
+  return (row) => {
     const from = rowIn[row] ?? -1
     const leaderId = leader[row] ?? -1
     const readAt = observedAt[from]
     const isFresh = readAt !== undefined && at.mono - readAt <= maxAgeMs
-    const isValid = isFresh && answeredBy[from] === leaderId && answering.has(leaderId)
-    return isValid ? (values[from] ?? Number.NaN) : Number.NaN
+    return isFresh && answeredBy[from] === leaderId && answering.has(leaderId)
   }
-  return { layout, offsetAt }
 }
 
-/** Memoized, because both offset families need the map at each scrape. The key is the older layout, so that none is kept alive. */
+/** Memoized, because each scrape needs the map. The key is the older layout, so that none is kept alive. */
 const rowMaps = memoize((from: Layout, to: Layout) => mapRows(from, to))

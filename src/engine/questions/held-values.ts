@@ -1,0 +1,100 @@
+/**
+ * The offsets, consumer lag and member counts for /metrics, including the held ones (subjects/held/age.ts), and how old
+ * those are. Verdicts use the current facts instead.
+ */
+import type { GroupLayout } from '../../model/facts/groups.ts'
+import type { Layout } from '../../model/facts/topology.ts'
+import type { Situation } from '../situation.ts'
+import { isValid, type Age } from '../subjects/held/age.ts'
+import type { HeldGroup } from '../subjects/held/commits.ts'
+import { downBrokers, validCommits } from './groups/commits.ts'
+import { currentOffsets } from './partitions/current-offsets.ts'
+
+/** In all of these, NaN means unknown. */
+interface Column {
+  readonly layout: Layout
+  readonly valueAt: (index: number) => number
+}
+
+export interface GroupOffsets {
+  readonly layout: GroupLayout
+  readonly committed: (row: number) => number
+  readonly lag: (row: number) => number
+  /** False if the coordinator has returned only some of the offsets of the row's group. */
+  readonly isGroupComplete: (row: number) => boolean
+}
+
+/** By partition. */
+export function partitionOffsets({ history, at }: Situation, column: 'latest' | 'earliest'): Column | undefined {
+  if (history.heldOffsets === undefined) return undefined
+  const { layout, confirmedAt, [column]: values } = history.heldOffsets
+  return { layout, valueAt: (row) => (isValid(confirmedAt[row], at.mono) ? (values[row] ?? Number.NaN) : Number.NaN) }
+}
+
+/** By topic: the seconds since its oldest held offset was read. NaN if none is held. */
+export function topicHeldSeconds(situation: Situation, maxAgeMs: number): Column | undefined {
+  const { history, at } = situation
+  if (history.heldOffsets === undefined) return undefined
+  const { layout, readAt, confirmedAt } = history.heldOffsets
+  const isCurrent = currentOffsets(situation, maxAgeMs)
+  const valueAt = (topic: number): number => {
+    const { first = 0, count = 0 } = layout.topics[topic] ?? {}
+    let oldest = Infinity
+    for (let row = first; row < first + count; row++) {
+      if (!isCurrent(row) && isValid(confirmedAt[row], at.mono)) oldest = Math.min(oldest, readAt[row] ?? Infinity)
+    }
+    return oldest === Infinity ? Number.NaN : (at.mono - oldest) / 1_000
+  }
+  return { layout, valueAt }
+}
+
+export function groupOffsets({ history, at }: Situation): GroupOffsets | undefined {
+  if (history.heldGroups === undefined) return undefined
+  const { layout, groups, committed, lag, endAges, polledAt } = history.heldGroups
+  const groupAt = (row: number): HeldGroup | undefined => groups[layout.groupOf[row] ?? -1]
+  const areCommitsValid = groups.map(({ commitsAge }) => isValid(commitsAge?.confirmedAt ?? polledAt, at.mono))
+  const isCommitValid = (row: number): boolean => areCommitsValid[layout.groupOf[row] ?? -1] === true
+  const isEndValid = (row: number): boolean => endAges === undefined || isValid(endAges.confirmedAt[row], at.mono)
+  return {
+    layout,
+    committed: (row) => (isCommitValid(row) ? (committed[row] ?? Number.NaN) : Number.NaN),
+    lag: (row) => (isCommitValid(row) && isEndValid(row) ? (lag[row] ?? Number.NaN) : Number.NaN),
+    isGroupComplete: (row) => groupAt(row)?.areOffsetsUnknown !== true,
+  }
+}
+
+/** The groups whose member count is valid. It may still be unknown. */
+export function groupMembers({ history, at }: Situation): readonly Pick<HeldGroup, 'id' | 'members'>[] {
+  if (history.heldGroups === undefined) return []
+  const { groups, polledAt } = history.heldGroups
+  return groups.filter(({ membersAge }) => isValid(membersAge?.confirmedAt ?? polledAt, at.mono))
+}
+
+/** Group id -> the seconds since its oldest held value was read. Only groups with a held value are listed. */
+export function groupHeldSeconds(situation: Situation): ReadonlyMap<string, number> {
+  const { view, history, at } = situation
+  const seconds = new Map<string, number>()
+  if (history.heldGroups === undefined) return seconds
+  const { groups, oldestEnds, polledAt } = history.heldGroups
+  const outdated = outdatedGroups(situation)
+  const readAt = (age: Age | undefined): number => (age && isValid(age.confirmedAt, at.mono) ? age.readAt : Infinity)
+  const isPollValid = isValid(polledAt, at.mono)
+  for (const { id, commitsAge, membersAge } of groups) {
+    const ofPoll = view.groups === undefined || outdated.has(id) ? polledAt : Infinity
+    const oldest = Math.min(ofPoll, readAt(commitsAge), readAt(membersAge), oldestEnds?.get(id) ?? Infinity)
+    if (isPollValid && oldest < Infinity) seconds.set(id, (at.mono - oldest) / 1_000)
+  }
+  return seconds
+}
+
+/** The groups for which the newest poll has values from a broker that has gone down since. */
+function outdatedGroups({ view, judgement }: Situation): ReadonlySet<string> {
+  const down = downBrokers(judgement.brokers)
+  if (view.groups === undefined || down.size === 0) return new Set()
+  const { groups } = view.groups.value
+  const { commits, isValid: isCurrent } = validCommits(view.groups.value, down)
+  const { ids, groupOf } = commits.layout
+  const outdated = new Set(groups.filter(({ coordinator }) => down.has(coordinator)).map(({ id }) => id))
+  for (let row = 0; row < groupOf.length; row++) if (!isCurrent(row)) outdated.add(ids[groupOf[row] ?? -1] ?? '')
+  return outdated
+}

@@ -1,0 +1,132 @@
+/**
+ * Holds each group's committed offsets and member count by the rule in age.ts. They cannot change while the group's
+ * partition of `__consumer_offsets` has no leader, or while its coordinator has not loaded the group.
+ */
+import {
+  coordinatorsIn,
+  sameGroupLayout,
+  type Commits,
+  type Group,
+  type GroupLayout,
+  type Groups,
+} from '../../../model/facts/groups.ts'
+import { mapRows, noLeader, type Partitions } from '../../../model/facts/topology.ts'
+import { heldAge, justRead, type Age } from './age.ts'
+
+/** A value without an age is from the newest poll. So a `Group` of which nothing is held serves as it is. */
+export interface HeldGroup extends Pick<Group, 'id' | 'members' | 'areOffsetsUnknown'> {
+  readonly commitsAge?: Age | undefined
+  readonly membersAge?: Age | undefined
+}
+
+/** While all coordinators respond, these are the poll's own columns. */
+export interface HeldCommits extends Pick<Commits, 'layout' | 'committed' | 'end' | 'lag'> {
+  /** When the newest poll began, in `mono` ms. */
+  readonly polledAt: number
+  /** In the order of `layout.ids`. */
+  readonly groups: readonly HeldGroup[]
+}
+
+/** The poll, and the groups that it lacks although they still exist. Their lag is left to lag.ts. */
+export function holdCommits(
+  before: HeldCommits | undefined,
+  poll: Groups,
+  polledAt: number,
+  partitions: Partitions | undefined,
+): HeldCommits {
+  const { layout, committed, end, lag } = poll.commits
+  const polled: HeldCommits = { polledAt, groups: poll.groups, layout, committed, end, lag }
+  const isComplete = poll.knownIds.length === poll.groups.length && poll.groups.every(isFullyRead)
+  if (before === undefined || isComplete) return polled
+
+  const groups = holdGroups(before, poll, polledAt, partitions)
+  const hasSameRows = groups.length === poll.groups.length && groups.every(({ commitsAge }) => commitsAge === undefined)
+  return hasSameRows ? { ...polled, groups } : { polledAt, groups, ...mergeRows(groups, polled, before) }
+}
+
+function isFullyRead({ members, areOffsetsUnknown }: Group): boolean {
+  return members !== undefined && areOffsetsUnknown !== true
+}
+
+function holdGroups(
+  before: HeldCommits,
+  { groups, knownIds, unloaded }: Groups,
+  now: number,
+  partitions: Partitions | undefined,
+): readonly HeldGroup[] {
+  const listed = new Map(groups.map((group) => [group.id, group]))
+  const earlier = new Map(before.groups.map((group) => [group.id, group]))
+  const coordinatorOf = partitions && coordinatorsIn(partitions)
+  // A deleted group is in neither list.
+  return [...new Set([...listed.keys(), ...knownIds])].sort().flatMap((id): HeldGroup | readonly [] => {
+    const [group, last] = [listed.get(id), earlier.get(id)]
+    if (last === undefined || (group !== undefined && isFullyRead(group))) return group ?? []
+    const cannotChange = coordinatorOf?.(id) === noLeader || unloaded?.has(id) === true
+    const hold = (age = justRead(before.polledAt)): Age | undefined => heldAge(age, cannotChange, now)
+    const lacksCommits = group === undefined || group.areOffsetsUnknown === true
+    const commitsAge = lacksCommits && last.areOffsetsUnknown !== true ? hold(last.commitsAge) : undefined
+    const membersAge = group?.members === undefined && last.members !== undefined ? hold(last.membersAge) : undefined
+    if (commitsAge === undefined && membersAge === undefined) return group ?? []
+    const members = membersAge === undefined ? group?.members : last.members
+    return { id, members, areOffsetsUnknown: lacksCommits && commitsAge === undefined, commitsAge, membersAge }
+  })
+}
+
+/** Group id -> its first row, and the row after its last. */
+export function rowRanges({ ids, groupOf }: GroupLayout): ReadonlyMap<string, readonly [number, number]> {
+  let end = 0
+  return new Map(
+    ids.map((id, group) => {
+      const first = end
+      while (groupOf[end] === group) end++
+      return [id, [first, end]]
+    }),
+  )
+}
+
+/** Takes the rows of each group from one poll, so that no sum mixes a part of one response with a part of another. */
+function mergeRows(
+  groups: readonly HeldGroup[],
+  polled: HeldCommits,
+  before: HeldCommits,
+): Pick<HeldCommits, 'layout' | 'committed' | 'end' | 'lag'> {
+  const { partitions } = polled.layout
+  const [polledRanges, earlierRanges] = [rowRanges(polled.layout), rowRanges(before.layout)]
+  const partitionsNow = mapRows(partitions, before.layout.partitions)
+  const ranges = groups.map(({ id, commitsAge }) => (commitsAge ? earlierRanges : polledRanges).get(id) ?? [0, 0])
+  const maxRows = ranges.reduce((sum, [first, end]) => sum + end - first, 0)
+  const [groupOf, partitionOf] = [new Int32Array(maxRows), new Int32Array(maxRows)]
+  const unknown = (): Float64Array => new Float64Array(maxRows).fill(Number.NaN)
+  const [committed, end, lag] = [unknown(), unknown(), unknown()]
+  let count = 0
+  for (const [group, [firstRow, endRow]] of ranges.entries()) {
+    const isHeld = groups[group]?.commitsAge !== undefined
+    const source = isHeld ? before : polled
+    for (let row = firstRow; row < endRow; row++) {
+      const listed = source.layout.partitionOf[row] ?? -1
+      const partition = isHeld ? (partitionsNow[listed] ?? -1) : listed
+      if (partition < 0) continue
+      groupOf[count] = group
+      partitionOf[count] = partition
+      committed[count] = source.committed[row] ?? Number.NaN
+      if (!isHeld) {
+        end[count] = polled.end[row] ?? Number.NaN
+        lag[count] = polled.lag[row] ?? Number.NaN
+      }
+      count++
+    }
+  }
+  const layout = {
+    ids: groups.map(({ id }) => id),
+    partitions,
+    groupOf: groupOf.subarray(0, count),
+    partitionOf: partitionOf.subarray(0, count),
+  }
+  return {
+    // The label text is cached for each layout.
+    layout: sameGroupLayout(before.layout, layout) ? before.layout : layout,
+    committed: committed.subarray(0, count),
+    end: end.subarray(0, count),
+    lag: lag.subarray(0, count),
+  }
+}

@@ -1,0 +1,107 @@
+/**
+ * Holds the consumer lag that a poll could not measure, by the rule in age.ts.
+ *
+ * - If the committed offset is confirmed, the lag is counted up to the newest known end offset. So it falls when the
+ *   group commits in an offline partition, and grows while the group cannot commit.
+ * - Otherwise the last lag stays. The group may be committing unseen, and a newer end offset would invent lag.
+ */
+import { mapRows, noLeader, type Partitions } from '../../../model/facts/topology.ts'
+import { ageAt, heldAge, isValid, justRead, type Age, type Ages } from './age.ts'
+import { rowRanges, type HeldCommits } from './commits.ts'
+import type { HeldOffsets } from './offsets.ts'
+
+export interface HeldGroups extends HeldCommits {
+  /** The age of the end offset in each lag. Undefined if the newest poll measured every lag. */
+  readonly endAges?: Ages
+  /** Group id -> when its oldest held end offset was read, in `mono` ms. */
+  readonly oldestEnds?: ReadonlyMap<string, number>
+}
+
+interface End {
+  readonly end: number
+  readonly age: Age
+}
+
+interface Lag extends End {
+  readonly committed: number
+  readonly lag: number
+}
+
+export function holdLag(
+  before: HeldGroups | undefined,
+  commits: HeldCommits,
+  offsets: HeldOffsets | undefined,
+  partitions: Partitions | undefined,
+): HeldGroups {
+  const { layout, committed, groups, polledAt: now } = commits
+  const lacksLag = (row: number): boolean => Number.isNaN(commits.lag[row]) && !Number.isNaN(committed[row])
+  if (!committed.some((_, row) => lacksLag(row))) return commits
+
+  const lastLagOf = before && lastLags(before, commits)
+  const offsetRows = offsets && mapRows(offsets.layout, layout.partitions)
+  const leaderRows = partitions && mapRows(partitions.layout, layout.partitions)
+  const [end, lag] = [commits.end.slice(), commits.lag.slice()]
+  const times = (): Float64Array => new Float64Array(lag.length).fill(now)
+  const endAges = { readAt: times(), confirmedAt: times() }
+  const oldestEnds = new Map<string, number>()
+  for (let row = 0; row < lag.length; row++) {
+    const group = groups[layout.groupOf[row] ?? -1]
+    if (group === undefined || !lacksLag(row)) continue
+    const partition = layout.partitionOf[row] ?? -1
+    const isLeaderless = partitions?.leader[leaderRows?.[partition] ?? -1] === noLeader
+    const last = lastLagOf?.(group.id, partition, isLeaderless)
+    const isCommitConfirmed = group.commitsAge === undefined || group.commitsAge.confirmedAt === now
+    const held = isCommitConfirmed
+      ? countLag(committed[row] ?? Number.NaN, last, offsets && endAt(offsets, offsetRows?.[partition] ?? -1, now))
+      : last
+    if (held === undefined) continue
+    end[row] = held.end
+    lag[row] = held.lag
+    endAges.readAt[row] = held.age.readAt
+    endAges.confirmedAt[row] = held.age.confirmedAt
+    oldestEnds.set(group.id, Math.min(held.age.readAt, oldestEnds.get(group.id) ?? Infinity))
+  }
+  return { ...commits, end, lag, endAges, oldestEnds }
+}
+
+function endAt(offsets: HeldOffsets, row: number, now: number): End | undefined {
+  const end = offsets.latest[row] ?? Number.NaN
+  return Number.isNaN(end) || !isValid(offsets.confirmedAt[row], now) ? undefined : { end, age: ageAt(offsets, row) }
+}
+
+function countLag(committed: number, last: Lag | undefined, ofPartition: End | undefined): Lag | undefined {
+  const newest = (ofPartition?.age.readAt ?? -Infinity) > (last?.age.readAt ?? -Infinity) ? ofPartition : last
+  if (newest === undefined) return undefined
+  // A share group's lag leaves out the records that it has finished beyond its committed offset.
+  const consumed = last?.committed === committed ? last.end - last.lag : committed
+  // The end offset may be older than the commit. A negative lag means lost records, so only a measured one may stay.
+  const lag = Math.max(newest.end - consumed, Math.min(0, last?.lag ?? 0))
+  return { committed, lag, end: consumed + lag, age: newest.age }
+}
+
+/** Returns a function that finds the last lag of a group in a partition of the new poll, unless it has expired. */
+function lastLags(
+  before: HeldGroups,
+  { layout, polledAt: now }: HeldCommits,
+): (group: string, partition: number, isLeaderless: boolean) => Lag | undefined {
+  const ranges = rowRanges(before.layout)
+  const partitionsBefore = mapRows(before.layout.partitions, layout.partitions)
+  return (group, partition, isLeaderless) => {
+    const row = findSorted(before.layout.partitionOf, partitionsBefore[partition] ?? -1, ranges.get(group) ?? [0, 0])
+    const lag = before.lag[row] ?? Number.NaN
+    if (Number.isNaN(lag)) return undefined
+    const age = heldAge(before.endAges ? ageAt(before.endAges, row) : justRead(before.polledAt), isLeaderless, now)
+    return age && { committed: before.committed[row] ?? Number.NaN, end: before.end[row] ?? Number.NaN, lag, age }
+  }
+}
+
+/** The index of `value` in an ascending range of `column`, or -1. */
+function findSorted(column: Int32Array, value: number, [first, end]: readonly [number, number]): number {
+  let [low, high] = [first, end]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((column[middle] ?? value) < value) low = middle + 1
+    else high = middle
+  }
+  return low < end && column[low] === value ? low : -1
+}

@@ -1,0 +1,73 @@
+/** Holds each partition's offsets by the rule in age.ts. A partition without a leader takes no writes, so they cannot change. */
+import { mapRows, noLeader, type Layout, type Offsets, type Partitions } from '../../../model/facts/topology.ts'
+import type { FactName, Observed, View } from '../../../model/view.ts'
+import { isValid, type Ages } from './age.ts'
+
+/** The last offsets of the partitions in the newest topology. While all leaders respond, these are the poll's own columns. */
+export interface HeldOffsets extends Ages {
+  readonly layout: Layout
+  readonly latest: Float64Array
+  readonly earliest: Float64Array
+}
+
+export function nextHeldOffsets(
+  before: HeldOffsets | undefined,
+  { topology, offsets }: Pick<View, 'topology' | 'offsets'>,
+  arrived: FactName,
+  layout: Layout,
+): HeldOffsets | undefined {
+  if (arrived === 'offsets' && offsets !== undefined) return afterPoll(before, offsets, layout)
+  if (arrived !== 'topology' || topology === undefined || before === undefined) return before
+  const held = before.layout === layout ? before : copyFor(layout, before)
+  return withLeaderlessConfirmed(held, topology.value.partitions, topology.at.mono)
+}
+
+function afterPoll(before: HeldOffsets | undefined, { value, at }: Observed<Offsets>, layout: Layout): HeldOffsets {
+  const { latest, earliest, answeredBy, observedAt } = value
+  const wasRead = (row: number): boolean => (answeredBy[row] ?? -1) >= 0 && (observedAt[row] ?? -Infinity) >= at.mono
+  const isComplete = (row: number): boolean =>
+    wasRead(row) && !Number.isNaN(latest[row]) && !Number.isNaN(earliest[row])
+  if (value.layout === layout && answeredBy.every((_, row) => isComplete(row)))
+    return { layout, latest, earliest, readAt: observedAt, confirmedAt: observedAt }
+
+  const held = copyFor(layout, before)
+  const polledRows = mapRows(value.layout, layout)
+  for (let row = 0; row < polledRows.length; row++) {
+    const from = polledRows[row] ?? -1
+    if (!wasRead(from)) continue
+    // A new leader responds before it knows its high watermark.
+    const keepsLast = isValid(held.confirmedAt[row], at.mono)
+    for (const column of offsetColumns) {
+      const offset = value[column][from] ?? Number.NaN
+      if (!Number.isNaN(offset) || !keepsLast) held[column][row] = offset
+    }
+    held.readAt[row] = held.confirmedAt[row] = observedAt[from] ?? -Infinity
+  }
+  return held
+}
+
+const offsetColumns = ['latest', 'earliest'] as const
+
+/** Leaves out the partitions of deleted and recreated topics. */
+function copyFor(layout: Layout, held: HeldOffsets | undefined): HeldOffsets {
+  const rows = held === undefined || held.layout === layout ? undefined : mapRows(held.layout, layout)
+  const copy = (column: Float64Array | undefined, unknown: number): Float64Array => {
+    if (column !== undefined && rows === undefined) return column.slice()
+    return new Float64Array(layout.partition.length).map((_, row) => column?.[rows?.[row] ?? -1] ?? unknown)
+  }
+  return {
+    layout,
+    latest: copy(held?.latest, Number.NaN),
+    earliest: copy(held?.earliest, Number.NaN),
+    readAt: copy(held?.readAt, -Infinity),
+    confirmedAt: copy(held?.confirmedAt, -Infinity),
+  }
+}
+
+function withLeaderlessConfirmed(held: HeldOffsets, { leader }: Partitions, listedAt: number): HeldOffsets {
+  if (!leader.includes(noLeader)) return held
+  const confirmedAt = held.confirmedAt.map((last, row) =>
+    leader[row] === noLeader && isValid(last, listedAt) ? Math.max(last, listedAt) : last,
+  )
+  return { ...held, confirmedAt }
+}

@@ -1,0 +1,228 @@
+import { describe, expect, it } from 'vitest'
+import type { Group, Groups } from '../../../src/model/facts/groups.ts'
+import { topicsByName, type Topology } from '../../../src/model/facts/topology.ts'
+import { down, liveness, offsets, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
+import { exposition, series } from '../../../testbed/scenes/exposition.ts'
+import { TestStore } from '../../../testbed/scenes/state.ts'
+
+const unknown = Number.NaN
+const led = (leader: number): PartitionSpec => ({ leader, replicas: [1, 2] })
+const clusterWith = ({ coordinator = 1, leader = 2, others = {} } = {}): Topology =>
+  topology({ topics: { __consumer_offsets: [led(coordinator)], t: [led(1), led(leader)], ...others } })
+const healthy = clusterWith()
+const withoutT = topology({ topics: { __consumer_offsets: [led(1)] } })
+
+type Row = readonly [committed: number, end: number, lag?: number]
+
+/** A poll of group g, with a row for each partition of topic t. */
+function poll(rows: readonly Row[], group: Partial<Group> = {}, { partitions: { layout } } = healthy): Groups {
+  const first = topicsByName(layout).get('t')?.first ?? 0
+  const column = (value: (row: Row) => number): Float64Array => Float64Array.from(rows, value)
+  return {
+    groups: [{ id: 'g', type: 'classic', state: 'Stable', members: 3, coordinator: 1, ...group }],
+    commits: {
+      layout: {
+        ids: ['g'],
+        partitions: layout,
+        groupOf: new Int32Array(rows.length),
+        partitionOf: Int32Array.from(rows, (_, partition) => first + partition),
+      },
+      committed: column(([committed]) => committed),
+      end: column(([, end]) => end),
+      lag: column(([committed, end, lag]) => lag ?? end - committed),
+      start: column(() => 0),
+      lost: column(() => 0),
+      writtenAt: column(() => unknown),
+      answeredBy: Int32Array.from(rows, ([, end], partition) => (Number.isNaN(end) ? -1 : partition + 1)),
+    },
+    knownIds: ['g'],
+    deniedCount: 0,
+    omitted: 0,
+  }
+}
+
+/** A poll in which no broker lists the group. */
+function unlisted(cluster = healthy): Groups {
+  const { commits, ...empty } = poll([], {}, cluster)
+  return { ...empty, groups: [], commits: { ...commits, layout: { ...commits.layout, ids: [] } } }
+}
+
+const first: Row = [10, 100]
+const calm = poll([first, [20, 200]])
+const withoutLeader = (committed: number): Groups => poll([first, [committed, unknown]])
+const loading: Groups = {
+  ...poll([], { members: undefined, areOffsetsUnknown: true }),
+  unloaded: new Map([['g', 0]]),
+}
+
+const started = (groups = calm): TestStore =>
+  new TestStore()
+    .receives('topology', healthy)
+    .receives('liveness', liveness({ 1: up(), 2: up() }))
+    .receives('groups', groups)
+
+/** One round of polls every 10 s. `ends` are the end offsets of topic t, if the source `offsets` reads them. */
+function polled(store: TestStore, seconds: number, cluster: Topology, groups: Groups, ends?: number[]): TestStore {
+  for (let passed = 0; passed < seconds; passed += 10) {
+    store.tick(10_000).receives('topology', cluster)
+    if (ends !== undefined) {
+      const read = offsets(cluster, store.now.mono)
+      read.latest.set(ends, 1)
+      store.receives('offsets', read)
+    }
+    store.receives('groups', groups)
+  }
+  return store
+}
+
+function shown(store: TestStore, options = {}) {
+  const text = exposition(store.state, options)
+  const values = (family: string): readonly number[] => Object.values(series(text, family) ?? {})
+  return {
+    lag: values('kafka_consumergroup_lag'),
+    lagSum: values('kafka_consumergroup_lag_sum')[0],
+    commitSum: values('kafka_consumergroup_current_offset_sum')[0],
+    members: values('kafka_consumergroup_members')[0],
+    ageS: values('kafka_ha_consumergroup_held_age_seconds')[0],
+  }
+}
+
+const last = { lag: [90, 180], lagSum: 270, commitSum: 30, members: 3 }
+const nothing = { lag: [] }
+const offline = clusterWith({ leader: -1 })
+const noCoordinator = clusterWith({ coordinator: -1 })
+const grown = clusterWith({ others: { a: [led(1)] } })
+
+describe('the series of a group', () => {
+  it.each<[why: string, () => TestStore, Partial<ReturnType<typeof shown>>]>([
+    ['have no age while nothing is held', () => polled(started(), 10, healthy, calm), last],
+    [
+      'are held from the moment at which a broker is down',
+      () =>
+        started()
+          .tick(1_000)
+          .receives('liveness', liveness({ 1: up(), 2: down() })),
+      { ...last, ageS: 1 },
+    ],
+    [
+      'are held while a leader fails over',
+      () => polled(started(), 30, healthy, withoutLeader(20)),
+      { ...last, ageS: 30 },
+    ],
+    [
+      'lose the lag and its sum if a leader is not seen for 2 minutes',
+      () => polled(started(), 130, healthy, withoutLeader(20)),
+      { lag: [90], commitSum: 30, members: 3 },
+    ],
+    [
+      'are held while a partition is offline, and follow its commits',
+      () => polled(started(), 600, offline, withoutLeader(50)),
+      { lag: [90, 150], lagSum: 240, commitSum: 60, members: 3, ageS: 600 },
+    ],
+    [
+      'have no negative lag if the group commits beyond the held end offset',
+      () => polled(started(), 10, offline, withoutLeader(205)),
+      { lag: [90, 0], lagSum: 90, commitSum: 215, members: 3, ageS: 10 },
+    ],
+    [
+      'keep a negative lag that was measured, so that its alert does not resolve',
+      () => polled(started(poll([first, [20, 15]])), 20, offline, withoutLeader(20)),
+      { ...last, lag: [90, -5], lagSum: 90, ageS: 20 },
+    ],
+    [
+      'keep the lag that the broker reported for a share group',
+      () => polled(started(poll([first, [20, 200, 7]])), 20, offline, withoutLeader(20)),
+      { ...last, lag: [90, 7], lagSum: 97, ageS: 20 },
+    ],
+    [
+      'invent no lag while the group may commit unseen',
+      () => polled(started(), 120, healthy, unlisted(), [500, 600]),
+      { ...last, ageS: 120 },
+    ],
+    [
+      'disappear if the coordinator is not seen for 2 minutes',
+      () => polled(started(), 130, healthy, unlisted()),
+      nothing,
+    ],
+    [
+      'do not return once they have expired',
+      () => polled(polled(started(), 130, healthy, unlisted()), 10, noCoordinator, unlisted(), [500, 600]),
+      nothing,
+    ],
+    [
+      'show the growing lag while the group has no coordinator',
+      () => polled(started(), 600, noCoordinator, unlisted(), [500, 600]),
+      { ...last, lag: [490, 580], lagSum: 1_070, ageS: 600 },
+    ],
+    [
+      'are held while the new coordinator loads',
+      () => polled(started(), 600, healthy, loading, [100, 200]),
+      { ...last, ageS: 600 },
+    ],
+    [
+      'keep the member count until the new coordinator has described the group',
+      () => polled(started(), 10, healthy, poll([first, [30, 200]], { members: undefined })),
+      { lag: [90, 170], lagSum: 260, commitSum: 40, members: 3, ageS: 10 },
+    ],
+    [
+      'are held if the coordinator returns only some offsets',
+      () => polled(started(), 10, healthy, poll([first], { areOffsetsUnknown: true })),
+      { ...last, ageS: 10 },
+    ],
+    [
+      'have no sums if the coordinator has never returned all offsets',
+      () => started(poll([first], { areOffsetsUnknown: true })),
+      { lag: [90], members: 3 },
+    ],
+    [
+      'stay with their partitions when a new topic shifts the rows',
+      () => polled(started(), 20, grown, unlisted(grown)),
+      { ...last, ageS: 20 },
+    ],
+    ['are held while no poll succeeds', () => started().tick(120_000), { ...last, ageS: 120 }],
+    ['disappear if no poll succeeds for 2 minutes', () => started().tick(120_001), nothing],
+    [
+      'are current again after the failover',
+      () => polled(polled(started(), 20, healthy, unlisted()), 10, healthy, calm),
+      last,
+    ],
+    ['disappear with the group', () => polled(started(), 10, healthy, { ...unlisted(), knownIds: [] }), nothing],
+    [
+      'are not held for a recreated topic',
+      () => polled(started().receives('topology', withoutT), 10, healthy, unlisted(), [5, 5]),
+      { lag: [], members: 3, ageS: 10 },
+    ],
+    [
+      'are not held for another cluster',
+      () => polled(started(), 10, { ...healthy, clusterId: 'other' }, unlisted()),
+      nothing,
+    ],
+  ])('%s', (_, store, expected) => {
+    expect(shown(store())).toEqual(expected)
+  })
+
+  it('are not held for a topic that a reload has excluded', () => {
+    const store = polled(started(), 10, healthy, unlisted())
+    expect(shown(store, { wantsTopic: () => false })).toEqual({ lag: [], members: 3, ageS: 10 })
+  })
+
+  it('are not held for a source that a reload has disabled', () => {
+    const store = started()
+    store.store.removeSource('groups')
+    expect(shown(store)).toEqual(nothing)
+  })
+
+  it('give the verdicts no held value', () => {
+    const text = exposition(polled(started(), 10, noCoordinator, unlisted(), [500, 600]).state)
+    expect(text).not.toMatch(/^kafka_ha_consumergroup_(lag_seconds|state|retention_used_ratio)\{/m)
+  })
+})
+
+it('holds no copy of a healthy cluster’s columns', () => {
+  const { view, history } = polled(started(), 10, healthy, calm, [100, 200]).state
+  expect(history.heldOffsets?.latest).toBe(view.offsets?.value.latest)
+  expect(history.heldOffsets?.confirmedAt).toBe(view.offsets?.value.observedAt)
+  expect(history.heldGroups?.groups).toBe(calm.groups)
+  expect(history.heldGroups?.layout).toBe(calm.commits.layout)
+  expect(history.heldGroups?.lag).toBe(calm.commits.lag)
+})
