@@ -51,15 +51,23 @@ export function topicHeldSeconds(situation: Situation, maxAgeMs: number): Column
 export function groupOffsets({ history, at }: Situation): GroupOffsets | undefined {
   if (history.heldGroups === undefined) return undefined
   const { layout, groups, committed, lag, endAges, polledAt } = history.heldGroups
-  const groupAt = (row: number): HeldGroup | undefined => groups[layout.groupOf[row] ?? -1]
-  const areCommitsValid = groups.map(({ commitsAge }) => isValid(commitsAge?.confirmedAt ?? polledAt, at.mono))
+  const hasValidCommits = ({ commitsAge }: HeldGroup): boolean => isValid(commitsAge?.confirmedAt ?? polledAt, at.mono)
+  const unchecked: GroupOffsets = {
+    layout,
+    committed: (row) => committed[row] ?? Number.NaN,
+    lag: (row) => lag[row] ?? Number.NaN,
+    isGroupComplete: (row) => groups[layout.groupOf[row] ?? -1]?.areOffsetsUnknown !== true,
+  }
+  // A scrape of a healthy cluster does not pay for a check of each row.
+  if (endAges === undefined && groups.every(hasValidCommits)) return unchecked
+
+  const areCommitsValid = groups.map(hasValidCommits)
   const isCommitValid = (row: number): boolean => areCommitsValid[layout.groupOf[row] ?? -1] === true
   const isEndValid = (row: number): boolean => endAges === undefined || isValid(endAges.confirmedAt[row], at.mono)
   return {
-    layout,
-    committed: (row) => (isCommitValid(row) ? (committed[row] ?? Number.NaN) : Number.NaN),
-    lag: (row) => (isCommitValid(row) && isEndValid(row) ? (lag[row] ?? Number.NaN) : Number.NaN),
-    isGroupComplete: (row) => groupAt(row)?.areOffsetsUnknown !== true,
+    ...unchecked,
+    committed: (row) => (isCommitValid(row) ? unchecked.committed(row) : Number.NaN),
+    lag: (row) => (isCommitValid(row) && isEndValid(row) ? unchecked.lag(row) : Number.NaN),
   }
 }
 

@@ -35,7 +35,8 @@ export function holdLag(
 ): HeldGroups {
   const { layout, committed, groups, polledAt: now } = commits
   const lacksLag = (row: number): boolean => Number.isNaN(commits.lag[row]) && !Number.isNaN(committed[row])
-  if (!committed.some((_, row) => lacksLag(row))) return commits
+  // `includes` is several times faster, and decides the case for a healthy cluster.
+  if (!commits.lag.includes(Number.NaN) || !committed.some((_, row) => lacksLag(row))) return commits
 
   const lastLagOf = before && lastLags(before, commits)
   const offsetRows = offsets && mapRows(offsets.layout, layout.partitions)

@@ -24,12 +24,10 @@ export function nextHeldOffsets(
 
 function afterPoll(before: HeldOffsets | undefined, { value, at }: Observed<Offsets>, layout: Layout): HeldOffsets {
   const { latest, earliest, answeredBy, observedAt } = value
-  const wasRead = (row: number): boolean => (answeredBy[row] ?? -1) >= 0 && (observedAt[row] ?? -Infinity) >= at.mono
-  const isComplete = (row: number): boolean =>
-    wasRead(row) && !Number.isNaN(latest[row]) && !Number.isNaN(earliest[row])
-  if (value.layout === layout && answeredBy.every((_, row) => isComplete(row)))
+  if (value.layout === layout && isComplete(value, at.mono))
     return { layout, latest, earliest, readAt: observedAt, confirmedAt: observedAt }
 
+  const wasRead = (row: number): boolean => (answeredBy[row] ?? -1) >= 0 && (observedAt[row] ?? -Infinity) >= at.mono
   const held = copyFor(layout, before)
   const polledRows = mapRows(value.layout, layout)
   for (let row = 0; row < polledRows.length; row++) {
@@ -44,6 +42,12 @@ function afterPoll(before: HeldOffsets | undefined, { value, at }: Observed<Offs
     held.readAt[row] = held.confirmedAt[row] = observedAt[from] ?? -Infinity
   }
   return held
+}
+
+/** Whether the poll has read both offsets of every partition. */
+function isComplete({ latest, earliest, answeredBy, observedAt }: Offsets, polledAt: number): boolean {
+  for (const readAt of observedAt) if (readAt < polledAt) return false
+  return !answeredBy.includes(-1) && !latest.includes(Number.NaN) && !earliest.includes(Number.NaN)
 }
 
 const offsetColumns = ['latest', 'earliest'] as const
