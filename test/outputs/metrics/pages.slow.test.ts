@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { loadConfig } from '../../../src/config/load.ts'
 import { createLogger } from '../../../src/answers/journal/logger.ts'
+import { holdMs } from '../../../src/engine/subjects/held/age.ts'
 import { webServers } from '../../../src/app.ts'
 import { viewOf } from '../../../src/server/cluster.ts'
 import type { WebServer } from '../../../src/outputs/web/http/server.ts'
@@ -46,7 +47,7 @@ describe('pages', () => {
     const store = healthy()
     const get = await served(store)
     expect(value((await get('/metrics')).text, 'kafka_brokers')).toBe(3)
-    store.pass(60_000)
+    store.pass(holdMs + 1)
     const { text } = await get('/metrics')
     expect([value(text, 'kafka_brokers'), series(text, 'kafka_topic_partition_current_offset')]).toEqual([
       undefined,
