@@ -139,7 +139,11 @@ it('--topic.config exports the numeric configs of the topics that the filters se
   const app = createApp(loaded.config, { info: quiet, warn: quiet, error: quiet } as unknown as Logger, build)
   const { port } = await app.start()
   onTestFinished(() => app.stop())
-  const read = async () => series(await (await fetch(`http://127.0.0.1:${port}/metrics`)).text(), 'kafka_ha_topic_config')
+  const read = async () =>
+    series(await (await fetch(`http://127.0.0.1:${port}/metrics`)).text(), 'kafka_ha_topic_config')
   await expect.poll(read).toBeDefined()
-  expect(await read()).toEqual({ 'topic=orders,key=retention.ms': -1, 'topic=orders,key=min.cleanable.dirty.ratio': 0.5 })
+  expect(await read()).toEqual({
+    'topic=orders,key=retention.ms': -1,
+    'topic=orders,key=min.cleanable.dirty.ratio': 0.5,
+  })
 })
