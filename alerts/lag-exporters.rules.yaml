@@ -41,12 +41,14 @@ groups:
       - record: kafka_consumergroup_poll_time_ms
         expr: max by (job, namespace, cluster, kafka_cluster, cluster_name) (1000 * kafka_ha_source_duration_seconds{source="groups"})
 
-      # Only klag-exporter has the following series.
+      # Only klag-exporter has the following series. A held commit may be far below a fresh log start offset.
       - record: kafka_consumergroup_group_retention_margin
         expr: |
           kafka_consumergroup_group_offset
           - on (job, namespace, cluster, kafka_cluster, cluster_name, topic, partition) group_left ()
           kafka_partition_earliest_offset
+          unless on (job, namespace, cluster, kafka_cluster, cluster_name, group)
+          label_replace(kafka_ha_consumergroup_held_age_seconds, "group", "$1", "consumergroup", "(.+)")
       # A held offset does not show that no records were lost.
       - record: kafka_consumergroup_group_messages_lost
         # Not computed from the log start offset: that may be fresher than the committed offset, and would count consumed records as lost.

@@ -189,7 +189,13 @@ tests:
         values: '0+15x9'
       - series: 'kafka_consumergroup_current_offset{job="k",instance="a",consumergroup="read",topic="t",partition="0"}'
         values: '60x9'
+      - series: 'kafka_topic_partition_oldest_offset{job="k",instance="a",topic="t",partition="0"}'
+        values: '50x9'
     promql_expr_test:
+      - expr: sum by (group) (kafka_consumergroup_group_retention_margin)
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{group="read"}', value: 10 }
       - expr: kafka_consumergroup_group_messages_lost
         eval_time: 2m
         exp_samples:

@@ -110,6 +110,12 @@ describe('the series of a group', () => {
       { ...last, ageS: 30 },
     ],
     [
+      'keep the last lag while the group reads from a leader that only the exporter cannot reach',
+      () =>
+        [120, 220, 220, 320].reduce((store, commit) => polled(store, 10, healthy, withoutLeader(commit)), started()),
+      { ...last, commitSum: 330, ageS: 40 },
+    ],
+    [
       'lose the lag and its sum if a leader is not seen for 2 minutes',
       () => polled(started(), 130, healthy, withoutLeader(20)),
       { lag: [90], commitSum: 30, members: 3 },

@@ -1,9 +1,9 @@
 /**
  * Holds the consumer lag that a poll could not measure, by the rule in age.ts.
  *
- * - If the committed offset is confirmed, the lag is counted up to the newest known end offset. So it falls when the
- *   group commits in an offline partition, and grows while the group cannot commit.
- * - Otherwise the last lag stays. The group may be committing unseen, and a newer end offset would invent lag.
+ * - If the committed offset is confirmed and no newer than the end offset, the lag is counted from the two. So it falls
+ *   when the group commits in an offline partition, and grows while the group cannot commit.
+ * - Otherwise the last lag stays. An old commit would invent lag, and an old end offset would hide it.
  */
 import { mapRows, noLeader, type Partitions } from '../../../model/facts/topology.ts'
 import { ageAt, heldAge, isValid, justRead, type Age, type Ages } from './age.ts'
@@ -52,9 +52,10 @@ export function holdLag(
     const isLeaderless = partitions?.leader[leaderRows?.[partition] ?? -1] === noLeader
     const last = lastLagOf?.(group.id, partition, isLeaderless)
     const isCommitConfirmed = group.commitsAge === undefined || group.commitsAge.confirmedAt === now
-    const held = isCommitConfirmed
-      ? countLag(committed[row] ?? Number.NaN, last, offsets && endAt(offsets, offsetRows?.[partition] ?? -1, now))
-      : last
+    const commit = committed[row] ?? Number.NaN
+    const ofPartition = offsets && endAt(offsets, offsetRows?.[partition] ?? -1, now)
+    const isEndAsNew = isLeaderless || commit === last?.committed || (ofPartition?.age.readAt ?? -Infinity) >= now
+    const held = isCommitConfirmed && isEndAsNew ? countLag(commit, last, ofPartition) : last && sameLag(commit, last)
     if (held === undefined) continue
     end[row] = held.end
     lag[row] = held.lag
@@ -68,6 +69,11 @@ export function holdLag(
 function endAt(offsets: HeldOffsets, row: number, now: number): End | undefined {
   const end = offsets.latest[row] ?? Number.NaN
   return Number.isNaN(end) || !isValid(offsets.confirmedAt[row], now) ? undefined : { end, age: ageAt(offsets, row) }
+}
+
+/** The end moves with the commit, so that the next poll finds the same distance between them. */
+function sameLag(committed: number, last: Lag): Lag {
+  return { ...last, committed, end: last.end + committed - last.committed }
 }
 
 function countLag(committed: number, last: Lag | undefined, ofPartition: End | undefined): Lag | undefined {
