@@ -83,6 +83,8 @@ ENTRYPOINT ["/bin/kafka_exporter"]
 
 # The default image, which must stay the last stage. No shell, no package manager, not root (uid 65532).
 FROM runtime
+# The base image sets this, which would add the system's CAs to Node's.
+ENV SSL_CERT_FILE=""
 # A new volume mounted at this path inherits the directory's owner, so the exporter can write to it.
 COPY --from=build --chown=65532:65532 /state /var/lib/kafka-ha-exporter
 USER 65532:65532

@@ -60,7 +60,8 @@ fill_builder() {
 fill_runtime() {
   local libraries
   libraries=usr/lib/$(uname -m)-linux-gnu
-  mkdir -p "$1"/{nodejs/{bin,lib},etc,home/nonroot,tmp,"$libraries",usr/lib64}
+  mkdir -p "$1"/{nodejs/{bin,lib},etc,home/nonroot,tmp,"$libraries",usr/lib64,usr/bin}
+  ln -s usr/bin "$1/bin"
   ln -s usr/lib usr/lib64 "$1/"
   cp -L "$node/bin/node" "$1/nodejs/bin/"
   ldd "$node/bin/node" | awk '$3 ~ /\/bin\/\.\.\/lib\// { print $3 }' | xargs cp -Lt "$1/nodejs/lib"

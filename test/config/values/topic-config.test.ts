@@ -3,7 +3,9 @@ import { loadConfig } from '../../../src/config/load.ts'
 import { exportableTopicKeys as all } from '../../../src/model/facts/configs.ts'
 
 function load(argv: readonly string[], file?: string) {
-  const loaded = loadConfig(file === undefined ? argv : ['--config.file=exporter.yml'], {}, () => file ?? '')
+  const loaded = loadConfig(file === undefined ? argv : ['--config.file=exporter.yml'], {}, () =>
+    Buffer.from(file ?? ''),
+  )
   if (!loaded.ok || loaded.action !== 'run') throw new Error(JSON.stringify(loaded))
   return { keys: loaded.config.exportedTopicKeys, warnings: loaded.warnings }
 }
