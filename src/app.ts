@@ -159,8 +159,8 @@ export function webServers(
     renderProcessMetrics: processMetrics(config.labels),
   },
 ): WebServers {
-  async function* render({ client }: RenderOptions = {}) {
-    yield* cluster.render({ client })
+  async function* render({ scraper }: RenderOptions = {}) {
+    yield* cluster.render({ scraper })
     yield await renderProcessMetrics()
   }
   return listeners(config, logger, {

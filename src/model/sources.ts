@@ -35,6 +35,14 @@ export interface Pace {
   readonly isBulk?: boolean
 }
 
+/** Who requests the metrics. Polls are timed for the regular scrapers. */
+export interface Scraper {
+  /** Distinguishes scrapers as far as possible. Two behind one proxy may have the same. */
+  readonly client: string
+  /** The request has the header that Prometheus and its agents send. */
+  readonly isPrometheus: boolean
+}
+
 /** Above this many partitions, reading all of them takes seconds. */
 export const hugePartitions = 200_000
 

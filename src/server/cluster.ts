@@ -30,7 +30,7 @@ import { memoize } from '../model/helpers/memoize.ts'
 import { selectorOf } from '../model/settings/name-filter.ts'
 import type { PodReader } from '../model/facts/pods.ts'
 import { machineZone } from '../model/time/time-zone.ts'
-import { sources } from '../model/sources.ts'
+import { sources, type Scraper } from '../model/sources.ts'
 import { heldAlertSection } from '../outputs/state-file/alerts-section.ts'
 import { availabilitySection } from '../outputs/state-file/availability-section.ts'
 import { failoverSection } from '../outputs/state-file/failovers-section.ts'
@@ -224,7 +224,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     otherTurns,
     lease,
     shortenCanaryInterval: (intervalMs, durationMs) => running.canary?.shortenInterval(intervalMs, durationMs),
-    noteScrape: (client) => running.noteScrape(client),
+    noteScrape: (scraper) => running.noteScrape(scraper),
     doubt() {
       if (clock().mono - failedAt < distrustMs) return 'error'
       if (isStopped) return 'stopping'
@@ -341,7 +341,7 @@ export function familiesOf(
 type Effects = TurnEffects &
   Pick<FailoverTestDeps, 'shortenCanaryInterval'> & {
     readonly pods?: PodQuestions | undefined
-    readonly noteScrape?: (client: string) => void
+    readonly noteScrape?: (scraper: Scraper) => void
   }
 
 /** No-op versions of the side effects, for use without sources, a journal or a state file. */
@@ -427,7 +427,7 @@ export function viewOf(
   const turns = turnRequests(store, effects)
   return {
     render(options) {
-      if (options?.client !== undefined) effects.noteScrape?.(options.client)
+      if (options?.scraper !== undefined) effects.noteScrape?.(options.scraper)
       const state = trustedState()
       const { labels, kafkaExporterLabels } = currentConfig()
       const families = [...currentFamilies(), ...withoutCollisions(mntrFamilies(state), labels)]

@@ -6,7 +6,7 @@ import { isSameExceptCredentials } from '../config/comparison.ts'
 import type { Config } from '../config/config.ts'
 import type { Clock } from '../model/time/instant.ts'
 import type { Liveness } from '../model/facts/liveness.ts'
-import { factNames, sources, type FactName } from '../model/sources.ts'
+import { factNames, sources, type FactName, type Scraper } from '../model/sources.ts'
 import { isScraped, overload } from '../collect/net/event-loop.ts'
 import { CanarySource } from '../collect/sources/canary/canary.ts'
 import { sliceToJudge } from '../collect/sources/capacity.ts'
@@ -80,8 +80,8 @@ export class RunningSources {
   }
 
   /** Notes a scrape. It causes no poll, but a regular scraper's later visits are preceded by one. */
-  noteScrape(client: string): void {
-    this.#rhythms.visit(client, performance.now())
+  noteScrape(scraper: Scraper): void {
+    this.#rhythms.visit(scraper, performance.now())
   }
 
   /** Polls the sources whose facts a change has probably outdated. */

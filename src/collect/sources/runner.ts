@@ -264,7 +264,7 @@ export class Runner<Fact> {
     const affordableMs = Math.min(this.#bulkCostMs * bulkShare, calmMs)
     const intervalMs = this.#wasAlert ? Math.max(alertMs, affordableMs) : calmMs
     // An interval that the cost has set leaves no time for a further poll before a scrape.
-    const isSetByCost = intervalMs !== alertMs && intervalMs !== calmMs
+    const isSetByCost = this.#wasAlert && affordableMs > alertMs
     const usual = { lastStartedAt: this.#startedAt, intervalMs, cooledDownAt }
     const beforeScrapeAt = this.#deps.beforeScrapes?.next(usual, performance.now())
     if (beforeScrapeAt !== undefined && !isSetByCost) return beforeScrapeAt

@@ -5,6 +5,7 @@
  * A request never causes a poll. Only a rhythm does, so the load on Kafka is bounded by `maxRhythms` and `minPeriodMs`.
  * All times are on the clock of `performance.now`.
  */
+import type { Scraper } from '../../model/sources.ts'
 
 /** A pair of Prometheus servers. Those that were recognized first keep their places. */
 const maxRhythms = 2
@@ -19,8 +20,7 @@ const toleranceMs = 750
 /** Visits are kept for this many clients. A client that has not come for the longest time is dropped first. */
 const maxClients = 64
 
-interface Rhythm {
-  readonly client: string
+interface Rhythm extends Scraper {
   readonly periodMs: number
   /** When the last visit would have come without delays. */
   lastAt: number
@@ -31,14 +31,15 @@ export class ScrapeRhythms {
   /** By client, its newest visits that belong to no rhythm. */
   readonly #unexplained = new Map<string, readonly number[]>()
 
-  /** `client` distinguishes scrapers as far as possible. Two behind one proxy may have the same. */
-  visit(client: string, at: number): void {
+  visit(scraper: Scraper, at: number): void {
     this.#forgetMissed(at)
+    // Health checks of /metrics are regular too, and begin before the first scrape.
+    if (!scraper.isPrometheus && this.#rhythms.some(({ isPrometheus }) => isPrometheus)) return
     const known = this.#rhythms.find(
-      (rhythm) => rhythm.client === client && Math.abs(at - rhythm.lastAt - rhythm.periodMs) <= toleranceMs,
+      (rhythm) => rhythm.client === scraper.client && Math.abs(at - rhythm.lastAt - rhythm.periodMs) <= toleranceMs,
     )
     if (known === undefined) {
-      this.#learn(client, at)
+      this.#learn(scraper, at)
       return
     }
     // A request can only be delayed. So an early visit shows the true time, and a late one is mostly noise.
@@ -52,8 +53,9 @@ export class ScrapeRhythms {
     const starts = this.#rhythms.flatMap((rhythm) => {
       const start = visitAfter(rhythm, earliest + leadMs) - leadMs
       // A poll that runs during another scraper's visit would reach that scraper only sometimes. Both share its poll.
-      const isShared = this.#rhythms.some((other) => other !== rhythm && visitAfter(other, start) < start + leadMs - 1)
-      return isShared ? [] : [start]
+      const isShared = (at: number): boolean =>
+        this.#rhythms.some((other) => other !== rhythm && visitAfter(other, at) < at + leadMs - 1)
+      return [start, start + rhythm.periodMs].filter((at) => !isShared(at))
     })
     return starts.length === 0 ? undefined : Math.min(...starts)
   }
@@ -62,17 +64,16 @@ export class ScrapeRhythms {
     this.#rhythms = this.#rhythms.filter(({ lastAt, periodMs }) => now <= lastAt + periodMs + toleranceMs)
   }
 
-  #learn(client: string, at: number): void {
+  #learn(scraper: Scraper, at: number): void {
+    const { client, isPrometheus } = scraper
     let visits = [...(this.#unexplained.get(client) ?? []), at].slice(-visitsToRecognize * maxRhythms)
-    // The visits of a pair behind one proxy alternate.
-    for (let stride = 1; stride <= maxRhythms && this.#rhythms.length < maxRhythms; stride++) {
-      const own = visits.filter((_, i) => (visits.length - 1 - i) % stride === 0).slice(-visitsToRecognize)
-      const periodMs = periodOf(own)
-      if (periodMs === undefined) continue
+    const peers = this.#rhythms.filter((rhythm) => rhythm.isPrometheus === isPrometheus)
+    const regular = peers.length < maxRhythms ? regularAmong(visits) : undefined
+    if (regular !== undefined) {
+      const { own, periodMs } = regular
       const lastAt = Math.min(...own.map((visit, i) => visit + (own.length - 1 - i) * periodMs))
-      this.#rhythms.push({ client, periodMs, lastAt })
+      this.#rhythms = [...peers, { ...scraper, periodMs, lastAt }]
       visits = visits.filter((visit) => !own.includes(visit))
-      break
     }
     this.#unexplained.delete(client)
     this.#unexplained.set(client, visits)
@@ -81,11 +82,19 @@ export class ScrapeRhythms {
   }
 }
 
+/** The newest visits, if they are regular. Otherwise every second one, because a pair behind one proxy alternates. */
+function regularAmong(visits: readonly number[]): { own: readonly number[]; periodMs: number } | undefined {
+  for (const candidates of [visits, visits.filter((_, i) => (visits.length - i) % 2 === 1)]) {
+    const own = candidates.slice(-visitsToRecognize)
+    const periodMs = periodOf(own)
+    if (periodMs !== undefined) return periodMs >= minPeriodMs ? { own, periodMs } : undefined
+  }
+  return undefined
+}
+
 function periodOf(visits: readonly number[]): number | undefined {
   const gaps = visits.slice(1).map((at, i) => Math.round((at - (visits[i] ?? at)) / periodStepMs) * periodStepMs)
-  const [periodMs = 0] = gaps
-  const isRegular = visits.length === visitsToRecognize && gaps.every((gap) => gap === periodMs)
-  return isRegular && periodMs >= minPeriodMs ? periodMs : undefined
+  return visits.length === visitsToRecognize && gaps.every((gap) => gap === gaps[0]) ? gaps[0] : undefined
 }
 
 function visitAfter({ lastAt, periodMs }: Rhythm, time: number): number {
@@ -98,6 +107,8 @@ const leadMarginMs = 300
 /** The lead changes in steps and seldom, because each change shows in one rate. */
 const leadStepMs = 250
 const pollsForLead = 20
+/** A poll that waited for a dead broker says nothing about the next ones. */
+const ignoredSlowPolls = 2
 /** A poll that began this shortly before its planned time was that poll. */
 const samePollMs = 250
 /** The most by which a poll follows a late scraper, beyond the usual interval. A timer is no more exact. */
@@ -123,7 +134,7 @@ export class PollsBeforeScrapes {
   /** Call as each poll ends. Returns when the next one begins, or undefined if no scrape is expected. */
   next({ lastStartedAt, intervalMs, cooledDownAt }: UsualSchedule, now: number): number | undefined {
     this.#durationsMs = [...this.#durationsMs, now - lastStartedAt].slice(-pollsForLead)
-    const neededMs = Math.max(...this.#durationsMs) + leadMarginMs
+    const neededMs = (this.#durationsMs.toSorted((a, b) => b - a)[ignoredSlowPolls] ?? 0) + leadMarginMs
     const leadMs = Math.max(minLeadMs, Math.ceil(neededMs / leadStepMs) * leadStepMs)
     const earliest = Math.max(lastStartedAt + samePollMs, cooledDownAt, now)
     const plannedAt = this.#rhythms.nextPollAfter(earliest, leadMs, now)

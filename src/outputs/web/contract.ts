@@ -9,6 +9,7 @@ import type { Outputs } from '../../answers/status/sources.ts'
 import type { Status } from '../../answers/status/status-json.ts'
 import type { RestartPlan } from '../../answers/may-stop/answers.ts'
 import type { TurnRequests } from '../../answers/may-stop/turn-requests.ts'
+import type { Scraper } from '../../model/sources.ts'
 import type { Access } from './http/access.ts'
 
 /**
@@ -20,8 +21,7 @@ export type Chunks = Iterable<string | Buffer> | AsyncIterable<string | Buffer>
 export interface RenderOptions {
   /** Leaves the constant label `kafka_cluster` out, because the scraper adds it as a target label. */
   readonly omitsClusterLabel?: boolean
-  /** Distinguishes the scrapers, so that polls can be timed for the regular ones. */
-  readonly client?: string | undefined
+  readonly scraper?: Scraper | undefined
 }
 
 /** The web server's dependencies. The server itself has no access to Kafka, the sources or the configuration. */

@@ -40,7 +40,7 @@ async function play(visits: readonly Visit[], { tookMs = () => 50, busyMs = 0, m
   for (const [client, at] of visits.toSorted((a, b) => a[1] - b[1])) {
     await polls.pass(at - passed)
     passed = at
-    rhythms.visit(client, performance.now())
+    rhythms.visit({ client, isPrometheus: !client.startsWith('probe') }, performance.now())
     ages.set(at, performance.now() - (polls.reports.at(-1)?.startedAt.mono ?? 0))
   }
   await polls.pass(runMs - passed)
@@ -106,6 +106,23 @@ describe('a regular scraper', () => {
     expect(new Set(gaps.slice(-40))).toEqual(new Set([calmMs]))
   })
 
+  it('gets fresh values again right after one slow poll', async () => {
+    const visits = regular('a', 15_000, 3_217)
+    const { agesOf } = await play(visits, { tookMs: (n) => (n === 75 ? 2_900 : 50) })
+    expect(agesOf(visits)).toEqual([1.5])
+  })
+
+  it('displaces the health checks that were recognized before it', async () => {
+    const visits = regular('a', 15_000, 63_217)
+    const probes = [...regular('probe 1', 10_000, 100), ...regular('probe 2', 10_000, 2_500)]
+    expect((await play([...visits, ...probes])).agesOf(visits)).toEqual([1.5])
+  })
+
+  it('is followed without the header of Prometheus too', async () => {
+    const visits = regular('probe', 15_000, 3_217)
+    expect((await play(visits)).agesOf(visits)).toEqual([1.5])
+  })
+
   it('keeps its place among many other clients', async () => {
     const visits = regular('a', 15_000, 3_217)
     const others = Array.from({ length: 500 }, (_, i) => regular(`client ${i}`, 60_000, 100_000 + i * 97))
@@ -127,6 +144,11 @@ describe('a pair of scrapers', () => {
   })
 })
 
+it('a scraper that shares one poll with a slower one still gets its own next poll', async () => {
+  const [slow, fast] = [regular('a', 30_000, 3_217), regular('b', 7_500, 3_717)]
+  expect((await play([...slow, ...fast])).agesOf(fast).sort()).toEqual([1.5, 2])
+})
+
 describe('the load on Kafka', () => {
   it.each([100, 1_000, 6_000, 20_000])(
     'stays the same under random requests, %d ms apart on average',
@@ -138,8 +160,8 @@ describe('the load on Kafka', () => {
     },
   )
 
-  it('stays the same under a scraper that comes every second', async () => {
-    expect((await play(regular('a', 1_000, 217))).count).toBe(usualCount)
+  it.each([1_000, 2_500, 4_000])('stays the same under a scraper that comes every %d ms', async (everyMs) => {
+    expect((await play(regular('a', everyMs, 217))).count).toBe(usualCount)
   })
 
   it('is bounded under many regular scrapers', async () => {

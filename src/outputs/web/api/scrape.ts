@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { pipeline } from 'node:stream/promises'
 import type { Request, RequestHandler, Response } from 'express'
 import { asScrape, nextSlice, scrapeSlices } from '../../../collect/net/event-loop.ts'
+import type { Scraper } from '../../../model/sources.ts'
 import type { Chunks, WebDeps, WebLimits } from '../contract.ts'
 import { gzipped } from '../http/gzip.ts'
 import { queryOf } from '../http/page-table.ts'
@@ -48,7 +49,7 @@ async function stream(deps: ScrapeDeps, request: Request, response: Response, ti
   let chunks: AsyncGenerator<string | Buffer> | undefined
   try {
     const omitsClusterLabel = queryOf(request).getAll(omitParameter).includes('kafka_cluster')
-    chunks = inSlices(deps.render({ omitsClusterLabel, client: clientOf(request) }), deps, controller.signal)
+    chunks = inSlices(deps.render({ omitsClusterLabel, scraper: scraperOf(request) }), deps, controller.signal)
     // Send no headers before the first chunk, so that an early error can still become a 500.
     const first = await Promise.race([chunks.next(), once(controller.signal, 'abort')])
     if (Array.isArray(first)) throw controller.signal.reason as Error
@@ -71,9 +72,15 @@ async function stream(deps: ScrapeDeps, request: Request, response: Response, ti
   }
 }
 
-/** Not the port, which changes with each connection. The user agent distinguishes Prometheus from a curl on its host. */
-function clientOf(request: Request): string {
-  return `${request.socket.remoteAddress ?? ''} ${request.get('User-Agent')?.slice(0, 100) ?? ''}`
+/** Undefined for the kubelet's probes, which read no values. */
+function scraperOf(request: Request): Scraper | undefined {
+  const agent = request.get('User-Agent')?.slice(0, 100) ?? ''
+  if (agent.startsWith('kube-probe/')) return undefined
+  return {
+    // Not the port, which changes with each connection. The agent distinguishes Prometheus from a curl on its host.
+    client: `${request.socket.remoteAddress ?? ''} ${agent}`,
+    isPrometheus: request.get('X-Prometheus-Scrape-Timeout-Seconds') !== undefined,
+  }
 }
 
 function failed(deps: ScrapeDeps, response: Response, error: unknown): void {
