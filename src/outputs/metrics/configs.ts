@@ -40,7 +40,7 @@ export function configFamilies(labels: TopicLabels, wantsTopic: (topic: string) 
     ),
     gauge(
       'kafka_ha_topic_config',
-      `With --topic.config: the effective value of a numeric topic config, in the unit of its key. A retention of -1 is unlimited. ${aggregation.max}`,
+      `With --topic.config: the effective value of a numeric topic config, in the unit of its key. A retention of -1 is unlimited, and a local retention of -2 equals the retention. ${aggregation.max}`,
       ['topic', 'key'],
       (state) => topicSettings(state, wantsTopic),
     ),
