@@ -52,6 +52,7 @@ describe('loadConfig', () => {
       logs: { kafka: [], zookeeper: [], positions: undefined, fromStart: false, timeZone: undefined },
       canary: { topic: '', createsTopic: false, intervalMs: 1_000 },
       labels: {},
+      exportedTopicKeys: [],
       topics: { filter: /.*/u, exclude: /^$/u },
       groups: { filter: /.*/u, exclude: /^$/u, granularity: 'partition', members: false, limits: defaultGroupLimits },
       sources: {

@@ -24,6 +24,7 @@ const VALUES: Partial<Record<OptionName, string>> = {
   'sasl.oauthbearer-scopes': 'a,b',
   'topic.filter': 'a|b',
   'topic.exclude': '^c',
+  'topic.config': 'retention.ms',
   'group.filter': 'd+',
   'group.exclude': '(?i)e',
   'group.granularity': 'topic',

@@ -166,6 +166,7 @@ describe('applyNewFact', () => {
     const { layout } = led(1).partitions
     const none = new Float64Array(1).fill(Number.NaN)
     const facts = { layout, latest: none, earliest: none, answeredBy: Int32Array.of(-1), observedAt: none }
-    expect(steps.arrives('offsets', facts).history).toEqual(history)
+    // No verdict reads the held offsets.
+    expect({ ...steps.arrives('offsets', facts).history, heldOffsets: undefined }).toEqual(history)
   })
 })
