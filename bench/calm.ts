@@ -114,12 +114,19 @@ async function bench(partitions: number, settings: Options): Promise<void> {
     const calmAt = performance.now() + calmAfterMs
     // Groups that do not commit meanwhile would begin the measurement as stuck.
     const advance = () => Promise.all(subjects.map(({ cluster }) => cluster.send({ do: 'advance', by: 100 })))
-    await (traffic[0] === 'idle' ? sleep(calmAfterMs) : repeat(writeEveryMs, calmAt, advance))
+    // The builds take turns, so that their scrapes do not compete for the cores.
+    const scrapeDelayMs = (i: number): number => (i * scrapeEveryMs) / subjects.length
+    // An exporter times its polls for a regular scraper, and should be in step before the measurement.
+    const scrapes = subjects.map(({ exporter }, i) =>
+      repeat(scrapeEveryMs, calmAt, async () => {
+        await sleep(scrapeDelayMs(i))
+        await timeRequest(exporter, '/metrics', settings.gzip).catch(() => undefined)
+      }),
+    )
+    await Promise.all([...scrapes, traffic[0] === 'idle' ? undefined : repeat(writeEveryMs, calmAt, advance)])
     for (const kind of traffic) {
       const runs = subjects.map(async (subject, i) => {
-        // The builds take turns, so that their scrapes do not compete for the cores.
-        const scrapeDelayMs = (i * scrapeEveryMs) / subjects.length
-        return { subject, usage: await measure(subject, kind, scrapeDelayMs, settings) }
+        return { subject, usage: await measure(subject, kind, scrapeDelayMs(i), settings) }
       })
       for (const { subject, usage } of await Promise.all(runs))
         printRow([`${partitions}`, kind, ...cellsOf(usage), subject.exporter.name])
