@@ -15,7 +15,7 @@ import { usageOf } from './peers/measure.ts'
 
 const help = `The built exporter on one fake cluster of 30 brokers: healthy, while a broker is dead, and after it has come back.
 Asks for the status every second, and scrapes every 5 s. A scrape is whole if it has both offsets of every partition.
-Offsets are absent until a new leader has reported them, so each state also prints when its first whole scrape began.
+Held offsets count, so a scrape lacks them only after 2 minutes without a poll. Each state also prints when its first whole scrape began.
 
   npm run bench -- limits [--partitions N] [--fleet] [--seconds N] [--check] [--command 'NODE MAIN']
 
