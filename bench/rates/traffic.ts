@@ -29,11 +29,13 @@ export async function startTraffic(cluster: Cluster): Promise<Traffic> {
   const startedAt = Date.now()
   const stopping = new AbortController()
   async function produce(): Promise<void> {
-    for (let sent = 0; !stopping.signal.aborted; await sleep(sendEveryMs)) {
+    let sent = 0
+    while (!stopping.signal.aborted) {
       const due = Math.floor(((Date.now() - startedAt) * perSecond) / 1_000)
       const messages = Array.from({ length: due - sent }, () => ({ value: 'record' }))
       if (messages.length > 0) await producer.send({ topic, acks: -1, messages })
       sent = due
+      await sleep(sendEveryMs)
     }
   }
   const producing = produce()
