@@ -51,9 +51,7 @@ describe('the lists', () => {
   it('have no additions under a released version', () => {
     const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { readonly version: string }
     const additions = `${version}.txt` in releases ? entriesOf(unreleased) : []
-    expect(additions, `${version} is released: start the next version (contributing/recipes.md#a-release)`).toEqual(
-      [],
-    )
+    expect(additions, `${version} is released: start the next version (contributing/recipes.md#a-release)`).toEqual([])
   })
 
   it('have each entry once', () => {
