@@ -3,12 +3,12 @@
  * those are. Verdicts use the current facts instead.
  */
 import type { GroupLayout } from '../../model/facts/groups.ts'
-import type { Layout } from '../../model/facts/topology.ts'
+import { mapRows, type Layout } from '../../model/facts/topology.ts'
+import { memoize } from '../../model/helpers/memoize.ts'
 import type { Situation } from '../situation.ts'
 import { isValid, type Age } from '../subjects/held/age.ts'
 import type { HeldGroup } from '../subjects/held/commits.ts'
 import { downBrokers, validCommits } from './groups/commits.ts'
-import { currentOffsets } from './partitions/current-offsets.ts'
 
 /** In all of these, NaN means unknown. */
 interface Column {
@@ -47,6 +47,33 @@ export function topicHeldSeconds(situation: Situation, maxAgeMs: number): Column
   }
   return { layout, valueAt }
 }
+
+/**
+ * Returns a test for the rows of the newest topology. An offset is current only while the broker that reported it still
+ * leads the partition and is not down. It is not current if it is older than `maxAgeMs`, or if ListOffsets returned an
+ * error for the partition.
+ */
+function currentOffsets({ view, judgement, at }: Situation, maxAgeMs: number): (row: number) => boolean {
+  const partitions = view.topology?.value.partitions
+  const offsets = view.offsets?.value
+  if (partitions === undefined || offsets === undefined) return () => false
+  const { layout, leader } = partitions
+  const { answeredBy, observedAt } = offsets
+  // Map each partition's current index to its index when the offsets were read, because topics may have been created or
+  // deleted since then.
+  const rowIn = rowMaps(offsets.layout, layout)
+  const answering = new Set([...judgement.brokers].flatMap(([id, { state }]) => (state === 'down' ? [] : [id])))
+  return (row) => {
+    const from = rowIn[row] ?? -1
+    const leaderId = leader[row] ?? -1
+    const readAt = observedAt[from]
+    const isFresh = readAt !== undefined && at.mono - readAt <= maxAgeMs
+    return isFresh && answeredBy[from] === leaderId && answering.has(leaderId)
+  }
+}
+
+/** Memoized, because each scrape needs the map. The key is the older layout, so that none is kept alive. */
+const rowMaps = memoize((from: Layout, to: Layout) => mapRows(from, to))
 
 export function groupOffsets({ history, at }: Situation): GroupOffsets | undefined {
   if (history.heldGroups === undefined) return undefined
