@@ -125,6 +125,14 @@ describe('a turn', () => {
     },
   )
 
+  it('stays held if the broker registers again without failing a probe, as after a session expiry', () => {
+    const cluster = running().turn([1])
+    cluster.poll(500, { unlisted: [1], epoch: 1 })
+    cluster.poll(1_000, { outOfSync: [1], epoch: 1 })
+    cluster.poll(2_000, { epoch: 2 })
+    expect([cluster.phases, held(cluster)]).toEqual([['running'], [1]])
+  })
+
   it("stays held until metadata is read after the broker's return", () => {
     const cluster = running().turn([1]).poll(500, stopped)
     cluster.pass(1_000).receives('liveness', liveness({ 1: up(), 2: up(), 3: up() }))
