@@ -24,7 +24,7 @@ import {
 import { compareScrapeTimes } from './peers/scrape-times.ts'
 
 /** The deadline of the whole benchmark. All child processes exit with this process. */
-const wholeDeadlineMs = 475_000
+const wholeDeadlineMs = 1_200_000
 const scrapeEveryMs = 15_000
 const paceSeconds = 15
 const refreshes = 5
