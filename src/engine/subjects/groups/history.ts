@@ -8,7 +8,7 @@ import { isUnsettled, type Group, type Groups } from '../../../model/facts/group
 import type { Observed, View } from '../../../model/view.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import { resumptionOf, vanishedPositions, type Resumption } from './expired-offsets.ts'
-import { noTopicTotals, totalsOf } from './lag-totals.ts'
+import { totalsOf } from './lag-totals.ts'
 import { lagTrendOf, nextMarks, overGap, type LagMarks } from './lag-trend.ts'
 import { expectedGroups, limitsOfAll, limitsOfGroup, type LimitOf } from './limits.ts'
 import { measureTopics, type LimitFacts } from './over-limit.ts'
@@ -18,7 +18,14 @@ import { sumOfSkips, type Skip } from './skips.ts'
 import type { StalledGroup } from './stalled-groups.ts'
 import { linkSuccessors, stemOf } from './succession.ts'
 import { keepSkippedMs, maxBatchMs, newsMs, pausedMs, pollMs, settledMs } from './times.ts'
-import { ifExpired, nextTopicUse, withoutGroup, type TopicFacts, type TopicUse } from './topic-use.ts'
+import {
+  ifExpired,
+  nextTopicUse,
+  withoutAssignment,
+  withoutGroup,
+  type TopicFacts,
+  type TopicUse,
+} from './topic-use.ts'
 import {
   excusedMsOf,
   isEndless,
@@ -261,8 +268,7 @@ function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll:
     const expired = ifExpired(gone, before.type, poll)
     if (expired !== undefined) found.topics.push(group.assignment?.size ? { ...expired, isDropped: true } : expired)
     // Without a commit, only the assignment shows the topic, and a rebalance hides that.
-    else if (gone.partitions === 0 && !group.assignment?.size)
-      found.topics.push({ ...gone, ...noProgress, totals: noTopicTotals, missingAt: gone.expired && nowMs })
+    else if (gone.partitions === 0 && !group.assignment?.size) found.topics.push(withoutAssignment(gone, group, poll))
   }
   return found
 }

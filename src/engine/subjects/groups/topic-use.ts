@@ -176,6 +176,15 @@ export function withoutGroup(use: TopicUse, nowMs: number): TopicUse {
   return { ...use, ...noProgress, totals: noTopicTotals, expiredAt: nowMs }
 }
 
+/**
+ * For a topic without a commit, while the group rebalances or is empty. Members may already have chosen their positions,
+ * so only an empty group's log ends are updated.
+ */
+export function withoutAssignment(before: TopicUse, { members }: Group, facts: TopicFacts): TopicUse {
+  const use = { ...before, ...noProgress, totals: noTopicTotals, missingAt: before.expired && facts.nowMs }
+  return members === 0 && use.expired !== undefined ? stillMissing(use, facts) : use
+}
+
 function stillMissing(use: TopicUse, { offsets, nowMs }: TopicFacts): TopicUse {
   return { ...use, expired: use.expired && withLogEnds(use.expired, use.topic, offsets), missingAt: nowMs }
 }

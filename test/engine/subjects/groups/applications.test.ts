@@ -194,6 +194,18 @@ describe('a restart after the offsets have expired', () => {
     expect([pass(15).loss, commandsOf(story)]).toEqual([undefined, []])
   })
 
+  it('is a skip in a partition whose records arrived after the consumers had left again', () => {
+    const story = new Story().run(60).stop()
+    const group = { assignment: new Map([['orders', [0, 1]]]) }
+    story.set({ end: 10_500 }, 0)
+    story.runQuietly(7 * 86_400, 86_400).with({ exists: false })
+    story.runQuietly(15).with({ exists: true, group }).set({ committed: Number.NaN })
+    story.runQuietly(30).stop().set({ end: 10_560 }, 1)
+    story.runQuietly(30).resume().set({ committed: 10_500 }, 0).set({ committed: 10_560 }, 1)
+    expect(story.runQuietly(15).loss).toMatchObject({ records: 940 })
+    expect(commandsOf(story)).toEqual([expect.stringContaining(reset)])
+  })
+
   it('is forgotten once the offsets are deleted', () => {
     const story = skipped().stop().set({ committed: Number.NaN }).run(15)
     expect([story.verdict?.losses, commandsOf(story)]).toEqual([[], []])
