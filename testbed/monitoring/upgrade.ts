@@ -26,8 +26,15 @@ both exporters get the same flags and state file. Takes about 10 minutes.
 Exit code: 1 if the upgrade or the rollback changes an answer, an alert or a panel.`
 
 const DEADLINE_MS = 300_000
-/** Longer than an alert outlasts its fault, plus a scrape, so that a lost alert has resolved by then. */
+/** Longer than an alert outlasts its fault, plus a scrape, so that an alert that the exporter ends has resolved by then. */
 const HOLD_MS = 120_000
+
+/** The rules keep an alert for 5 minutes after its series have vanished, so a firing alert does not prove these. */
+const requiredSeries = {
+  'the exporter does not fire the alert': 'kafka_ha_alert_state{alertname="KafkaPartitionsLeaderless"} == 2',
+  'the rules find no text for the alert': 'kafka_ha:alert:firing{alertname="KafkaPartitionsLeaderless"} > 0',
+  'the state file is not in use': 'kafka_ha_state_file_up == 1',
+}
 
 const status = z.object({
   level: z.string(),
@@ -127,6 +134,7 @@ async function play(cluster: Cluster, earlier: string, directory: string): Promi
   console.log(`  ${answers}\n  ${queries.length} queries of the dashboards have data`)
 
   const findings: string[] = []
+  if (queries.length === 0) findings.push('no query of the earlier dashboards has data')
   for (const [name, main] of Object.entries({ upgrade: BUILT, rollback: mainOf(earlier) })) {
     console.log(name)
     await replaceWith(main)
@@ -134,8 +142,8 @@ async function play(cluster: Cluster, earlier: string, directory: string): Promi
     if (after !== answers) findings.push(`the ${name} changed the answers to ${after}`)
     const kept = await queriesWithData(prometheus, queries)
     findings.push(...queries.filter((query) => !kept.includes(query)).map((query) => `${name}: no data for ${query}`))
-    const isSaving = (await seriesOf(prometheus, 'kafka_ha_state_file_up == 1')) > 0
-    if (!isSaving) findings.push(`after the ${name}, the state file is not in use`)
+    for (const [finding, query] of Object.entries(requiredSeries))
+      if ((await seriesOf(prometheus, query)) === 0) findings.push(`after the ${name}, ${finding}`)
   }
   if (messages.some(({ resolved }) => isAboutOutage(resolved))) findings.push('the alert resolved during the outage')
   if (pages().some(({ firing }) => firing.length === 0)) findings.push("the pager's incident closed during the outage")
