@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util'
 
 export const HELP = `kafka-ha-exporter and kafka_exporter side by side on one real cluster (three ZooKeeper servers, three brokers, RF 2): time,
-requests, CPU and memory, healthy and with two of three brokers killed. Takes about seven minutes.
+requests, CPU and memory, healthy and with two of three brokers killed. Takes about ten minutes.
 
   npm run bench -- peers --peer PATH [options]
 
