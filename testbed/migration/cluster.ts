@@ -6,6 +6,7 @@ import { atExit } from '../helpers/at-exit.ts'
 import { propertiesOf, writeZookeeperConfig, type Settings } from '../servers/config-files.ts'
 import { getDistribution } from '../servers/distribution.ts'
 import { compileClient } from '../clients/java-client.ts'
+import { fetchMetadata, type Partition } from '../drills/kafka.ts'
 import { controllerId, loopbackNodes, unitDirectoryOf, type Node } from '../servers/layout.ts'
 import { clearLeftovers, createDirectory, recordedProcesses, releaseDirectory } from '../servers/ledger.ts'
 import { classArchives } from '../nights/oracle/class-archives.ts'
@@ -21,6 +22,7 @@ import { zookeeperShell } from './zookeeper-shell.ts'
 export const BROKERS = [1, 2, 3]
 const CLUSTER_ID = 'MAAAAAAAQACAAAAAAAAAAA'
 const DEADLINE_MS = 90_000
+const REQUEST_DEADLINE_MS = 10_000
 const SHUTDOWN_MS = 40_000
 const GAUGED_CONTROLLER = fileURLToPath(new URL('GaugedController.java', import.meta.url))
 /** By the gauges ActiveControllerCount and ZkMigrationState. */
@@ -202,6 +204,16 @@ export class MigratingCluster {
       this.zkMigrationState === 'MIGRATION' &&
       /"kraft_metadata_offset":\d/.test(await zookeeperShell(this.layout.zookeeper, 'get /migration'))
     await waitUntil('the controller copies the metadata', isCopied, DEADLINE_MS, 500)
+  }
+
+  /** As any broker reports them to the testbed's own client. All brokers must be running. */
+  async underReplicated(): Promise<readonly Partition[]> {
+    const views = await Promise.all(
+      this.layout.nodes.map(({ host, kafkaPort }) => fetchMetadata({ host, port: kafkaPort }, REQUEST_DEADLINE_MS)),
+    )
+    return views
+      .flatMap(({ partitions }) => [...partitions.values()])
+      .filter(({ isr, replicas }) => isr.length < replicas.length)
   }
 
   #member(id: number): Member {

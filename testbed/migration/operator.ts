@@ -15,6 +15,8 @@ import { SETUPS, type Setup, type Watcher } from './watcher.ts'
 
 const GATE_DEADLINE_MS = 35_000
 const RECOVERY_DEADLINE_MS = 60_000
+/** A restarted broker is usually in sync within 2 s. */
+const CATCH_UP_MS = 20_000
 /** A clean stop that works pauses writes for about a second. One that does not, until the server is back. */
 const MAX_STALL_MS = 12_000
 
@@ -97,6 +99,25 @@ export class Operator {
 
   async awaitWrites(): Promise<void> {
     if (!(await this.#takesWrites(RECOVERY_DEADLINE_MS))) throw new Error('writes do not recover')
+  }
+
+  /**
+   * The KRaft controller takes over just as the last broker rejoins the ISRs. On 3.9.1, a leader can then leave that broker
+   * out of its ISRs until the leadership moves. The exporters must refuse the leader's stop, so it is made without a yes.
+   */
+  async completeIsrs(): Promise<void> {
+    const { cluster, timeline } = this.#site
+    const areComplete = async (): Promise<boolean> => (await cluster.underReplicated()).length === 0
+    await waitUntil('complete ISRs', areComplete, CATCH_UP_MS, 500).catch(() => undefined)
+    const [stuck] = await cluster.underReplicated()
+    if (stuck === undefined) return
+    const { topic, partition, leader, isr } = stuck
+    timeline.note(`TRUTH the ISR of ${topic}-${partition} stays at ${isr.join()} under leader ${leader}`)
+    await this.expectRefusal(leader)
+    await cluster.stop(leader)
+    await cluster.start(leader, 'migrating')
+    await waitUntil("complete ISRs after the leader's restart", areComplete, RECOVERY_DEADLINE_MS, 500)
+    await this.awaitWrites()
   }
 
   /** Creates a topic with the cluster's defaults, and tries to delete it. */

@@ -33,8 +33,9 @@ async function startHybrid(cluster: MigratingCluster): Promise<void> {
   await cluster.awaitCopy()
 }
 
-async function expectHybrid({ cluster, observers }: Site): Promise<void> {
+async function expectHybrid({ cluster, observers }: Site, operator: Operator): Promise<void> {
   await cluster.awaitCopy()
+  await operator.completeIsrs()
   await observers.expectPhase('hybrid', /Restart brokers 1, 2 and 3 in KRaft mode/)
 }
 
@@ -51,7 +52,7 @@ async function beginAnew(site: Site, operator: Operator): Promise<void> {
   for (const id of BROKERS) if (cluster.modeOf(id) === 'migrating') await operator.restart(id, 'zookeeper')
   await cluster.provision('migrating')
   for (const id of BROKERS) await operator.restart(id, 'migrating')
-  await expectHybrid(site)
+  await expectHybrid(site, operator)
 }
 
 async function loseZookeeper({ cluster, observers, timeline }: Site, operator: Operator): Promise<void> {
@@ -83,7 +84,7 @@ const forward: Trial = {
     await operator.restart(1, 'migrating')
     await observers.expectPhase('initial', /Restart brokers 2 and 3 with zookeeper.metadata.migration.enable=true/)
     for (const id of [2, 3]) await operator.restart(id, 'migrating')
-    await expectHybrid(site)
+    await expectHybrid(site, operator)
     for (const id of BROKERS) await operator.restart(id, 'kraft')
     await observers.expectPhase('dual_write', FINALIZE)
     await observers.duringFault(['zookeeper_lost'], () => loseZookeeper(site, operator))
@@ -115,10 +116,10 @@ const rollback: Trial = {
       const [, version = ''] = instruction.exec(await observers.expectStep(instruction)) ?? []
       await operator.restart(2, 'migrating', { settings: { 'inter.broker.protocol.version': version } })
     })
-    await expectHybrid(site)
+    await expectHybrid(site, operator)
     // The KRaft controller stamps its epoch only on the partitions that change.
     await operator.restart(1, 'migrating')
-    await expectHybrid(site)
+    await expectHybrid(site, operator)
     await observers.duringFault([...CONTROLLERS_LOST, 'stale_controller_epoch'], async () => {
       await cluster.stopControllers()
       await operator.runCommands(await observers.expectStep(/Start .*If you are rolling the migration back/))
@@ -145,7 +146,7 @@ const revert: Trial = {
     const { cluster, observers } = site
     await observers.expectPhase('dual_write', FINALIZE)
     for (const id of BROKERS) await operator.restart(id, 'migrating')
-    await expectHybrid(site)
+    await expectHybrid(site, operator)
     await cluster.stopControllers()
     // About the time that zookeeper-shell.sh takes to start.
     await sleep(3_000)
@@ -224,7 +225,7 @@ const faults: Trial = {
   prepare: startHybrid,
   async play(site, operator) {
     const { cluster, observers } = site
-    await expectHybrid(site)
+    await expectHybrid(site, operator)
     await observers.duringFault([...CONTROLLERS_LOST, ...OUTAGE], async () => {
       await cluster.stop(CONTROLLER, 'kill')
       await operator.expectRefusal(3)
@@ -270,7 +271,7 @@ const settings: Trial = {
       await observers.expectAlert(['controller_settings'])
       await operator.restart(CONTROLLER, 'migrating')
     })
-    await expectHybrid(site)
+    await expectHybrid(site, operator)
     await operator.expectNewTopic('after', AS_ON_BROKERS)
   },
 }
