@@ -26,7 +26,7 @@ both exporters get the same flags and state file. Takes about 10 minutes.
 Exit code: 1 if the upgrade or the rollback changes an answer, an alert or a panel.`
 
 const DEADLINE_MS = 300_000
-/** Longer than an alert outlasts its fault, plus a scrape, so that an alert that the exporter ends has resolved by then. */
+/** Long enough for a wrongly ended alert to resolve in Prometheus. */
 const HOLD_MS = 120_000
 
 /** The rules keep an alert for 5 minutes after its series have vanished, so a firing alert does not prove these. */
