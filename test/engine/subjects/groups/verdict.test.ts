@@ -44,6 +44,12 @@ const rebalancing = () =>
     .with({ group: { state: 'Reconciling' } })
     .set({ reads: 0 })
     .run(75)
+/** Without the ACL Read, records from before the exporter's start have no age. */
+const stuckWithoutAge = (story: Story) =>
+  story
+    .with({ ageOf: () => NaN })
+    .set({ reads: 0 })
+    .run(3 * hour, 600)
 const grow = (story: Story) => story.with({ partitions: [...story.partitions, partition('orders', NaN)] }).run(120)
 
 const stories: readonly (readonly [string, string, () => Story])[] = [
@@ -91,6 +97,13 @@ const stories: readonly (readonly [string, string, () => Story])[] = [
   ],
   ['slow consumers', 'too_slow, alerts', () => running(minute).set({ reads: 0.2 }).run(180)],
   ['a limit in records', 'too_slow, alerts', () => running({ maxRecords: 50 }).set({ reads: 0.4 }).run(180)],
+  ['a stall on records without an age', 'unknown, not known', () => stuckWithoutAge(new Story(named))],
+  ['the same with a limit in records', 'not_committing, alerts', () => stuckWithoutAge(new Story({ maxRecords: 50 }))],
+  [
+    'the same with an age from the state file',
+    'not_committing, alerts',
+    () => stuckWithoutAge(running().set({ reads: 0 }).run(60).restart(true)),
+  ],
   ['a replay', 'catching_up, silent', () => running().set({ committed: 7_000, reads: 6 }).run(120)],
   [
     'the first commit after a stall',
