@@ -9,6 +9,11 @@ import type { ServerPod, World } from './world.ts'
 
 const PORT = 9092
 const REPLICAS = 3
+/**
+ * Like a JVM's start, this outlasts a probe's interval and deadline. After a faster start, the probe may simply reconnect
+ * to the next pod, so that the exporter misses the restart and keeps the turn.
+ */
+const START_MS = 5_000
 
 export interface Timing {
   /** Until the broker listens, and its pod is ready. */
@@ -67,7 +72,7 @@ export class FakeKafka {
     cluster.state.brokers = []
     const kafka = new FakeKafka(world, cluster, options)
     await world.startServers({ name: kafka.#name, replicas: brokers, podSpec, start: (pod) => kafka.#run(pod) })
-    kafka.timing = { startMs: 1_000, catchUpMs: 2_000, shutdownMs: 1_000 }
+    kafka.timing = { startMs: START_MS, catchUpMs: 2_000, shutdownMs: 1_000 }
     kafka.lowestIsr = Math.min(REPLICAS, brokers)
     return kafka
   }

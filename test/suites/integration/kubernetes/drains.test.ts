@@ -36,11 +36,6 @@ import {
 
 const createWorld = useWorlds()
 const UNUSED_TURN_MS = 15_000
-/**
- * A caller's turn ends only after a probe has failed. By default the fake broker restarts within one probe's deadline, so
- * the probe may simply reconnect to the next pod.
- */
-const JVM_START_MS = 5_000
 
 /** Deletes all exporters at once, so that none can hand anything to a successor. */
 async function replaceExporters(world: World): Promise<void> {
@@ -258,7 +253,6 @@ describe.concurrent('drains', scenarioOptions, () => {
     expect(after).toMatchObject({ holder: 'alice', reason: 'disk', isHeld: true, servers: before.servers })
     expect(Math.abs(Date.parse(after.until) - Date.parse(before.until))).toBeLessThan(5_000)
     await expectRefusal(world, 'kafka-1', /alice/)
-    kafka.timing = { ...kafka.timing, startMs: JVM_START_MS }
     await world.deletePod('kafka-0')
     await evict(world, 'kafka-1')
     await expectSafeEnd(world, kafka)
