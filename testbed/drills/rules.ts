@@ -345,6 +345,11 @@ export class LeaderWatch {
     }
   }
 
+  /** False while the exporter is behind Kafka, or may be ahead of the drill. Only later scrapes can show whether it is right. */
+  get isSettled(): boolean {
+    return this.#late.size === 0 && this.#suspects.length === 0 && this.#awaitingElection.length === 0
+  }
+
   /** Handles a leader that Kafka has reported again since `returnedAt`, such as a broker that was fenced briefly. */
   #noteReturn(key: string, returnedAt: number): void {
     const missed = this.#late.get(key)

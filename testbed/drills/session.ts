@@ -23,13 +23,12 @@ interface Watch {
 }
 
 function watchesOf(scenario: Scenario, sessionTimeoutMs: number, mode: Cluster['mode']): readonly Watch[] {
-  const { bounds, holds = [], announced = [], logs = [], leaderWithinS = 1, exporterKnows } = scenario
+  const { bounds, holds = [], announced = [], logs = [], exporterKnows } = scenario
   return [
     ...bounds.map((bound) => new BoundWatch(bound)),
     ...holds.map((hold) => new HoldWatch(hold)),
     ...announced.map((expiry) => new AnnouncedWatch(expiry)),
     ...rules(exporterKnows !== 'brokers').map((rule) => new RuleWatch(rule)),
-    new LeaderWatch(leaderWithinS),
     ...logs.filter(({ only = mode }) => only === mode).map((expected) => new InLogsWatch(expected, sessionTimeoutMs)),
   ]
 }
@@ -40,6 +39,7 @@ export class Session {
   readonly writers = new Writers()
   readonly logs: LogFiles
   readonly failovers: FailoverWatch
+  readonly leaders: LeaderWatch
   readonly rows: Row[] = []
   readonly #print: (row: Row) => void
   readonly #scrapeEveryMs: number | undefined
@@ -64,7 +64,8 @@ export class Session {
     this.truth = truthOf(cluster)
     this.logs = new LogFiles(cluster)
     this.failovers = new FailoverWatch(scenario.failovers ?? [])
-    this.#watches = watchesOf(scenario, sessionTimeoutMs, cluster.mode)
+    this.leaders = new LeaderWatch(scenario.leaderWithinS ?? 1)
+    this.#watches = [...watchesOf(scenario, sessionTimeoutMs, cluster.mode), this.leaders]
     const { brokers, zookeepers, controllers } = cluster
     const addresses = [
       ...brokers.map((server) => ['kafka', server] as const),

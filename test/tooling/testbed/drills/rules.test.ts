@@ -150,6 +150,36 @@ describe('the leaders on /metrics', () => {
   })
 
   it.each([
+    [1400, true],
+    [2400, false],
+  ])('are settled once the exporter has caught up; at %i ms the check passes: %s', (shownAt, ok) => {
+    const { watch, say, show } = drill()
+    expect(watch.isSettled).toBe(true)
+    say(2, 2, 1000, 1)
+    show(1, 1100)
+    expect(watch.isSettled).toBe(false)
+    show(2, shownAt)
+    expect(watch.isSettled).toBe(true)
+    expect(watch.checks()).toMatchObject([{ ok }, { ok: true }])
+  })
+
+  it.each([
+    [2, true],
+    [3, false],
+  ])('are settled once Kafka has caught up; if it elects %i the check passes: %s', (elected, ok) => {
+    const { watch, say, show } = drill()
+    show(2, 1000)
+    expect(watch.isSettled).toBe(false)
+    say(1, 1, 2900, 0)
+    show(1, 3000)
+    expect(watch.isSettled).toBe(false)
+    say(2, elected, 3100, 1)
+    show(elected, 3200)
+    expect(watch.isSettled).toBe(true)
+    expect(watch.checks()).toMatchObject([{ ok: true }, { ok }])
+  })
+
+  it.each([
     ['is not shown', 1200, [], [true, true]],
     ['is shown within the bound', 1200, [1400, 1500], [true, true]],
     ['is still shown after the bound', 1200, [1400, 2300], [true, false]],
