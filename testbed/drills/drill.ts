@@ -24,8 +24,8 @@ const EXPORTER_DEADLINE_S = 15
 const FOLLOWS_DEADLINE_S = 60
 /** How long the exporter gets to read the last log lines. */
 const LOGS_DEADLINE_S = 5
-/** How long scrapes continue for an election during the last step. It exceeds every time limit of `LeaderWatch`. */
-const LEADERS_DEADLINE_S = 12
+/** How long scrapes may continue after the last step. It exceeds every time limit of `LeaderWatch`. */
+const SETTLED_DEADLINE_S = 12
 /** How long the exporter gets to close its last failover record after the cluster has recovered. */
 const FAILOVERS_DEADLINE_MS = 15_000
 
@@ -343,9 +343,9 @@ class Drill {
       this.#checks.push(session.logs.check(session.moment))
     }
     // Kafka also elects on its own: with ZooKeeper, a new controller restores the preferred leaders after 5 s, which is
-    // about when a drill ends. The watch itself fails a leader that is late or still missing at the deadline.
-    const areSettled: Condition = { name: 'the leaders are settled', holds: () => session.leaders.isSettled }
-    await this.#until(areSettled, LEADERS_DEADLINE_S).catch(() => undefined)
+    // about when a drill ends. `LeaderWatch` fails a leader that is late or still missing at the deadline.
+    const areSettled: Condition = { name: 'the watches are settled', holds: () => session.isSettled }
+    await this.#until(areSettled, SETTLED_DEADLINE_S).catch(() => undefined)
     session.stop()
     if (exporter === undefined) return
     const ran = exporter.isRunning

@@ -1,6 +1,6 @@
 /** Invariants that must hold at every scrape of every drill: the exporter hides no outage and invents none. */
 import { seriesKey } from './exposition.ts'
-import { Lateness } from './retry.ts'
+import { Lateness, MAX_LATE_S } from './retry.ts'
 import type { Check, Moment } from './scenario.ts'
 import { SCRAPE_DEADLINE_MS, type Scrape } from './scrape.ts'
 import {
@@ -234,6 +234,11 @@ export class RuleWatch {
     if (wrong !== undefined) this.#suspects.push({ at, wrong, lateS })
   }
 
+  /** False while a violation awaits its confirmation. */
+  get isSettled(): boolean {
+    return this.#suspects.length === 0
+  }
+
   checks(): readonly Check[] {
     const [first] = this.#violations
     const found = `${this.#violations.length} of ${this.#scrapes} scrapes, first ${first}`
@@ -400,6 +405,8 @@ export class LeaderWatch {
     const name = 'Kafka names a new leader -> kafka_topic_partition_leader'
     const detail = late.length > 0 ? `never shown: ${late.join(', ')}` : `worst of ${this.#changes}: ${text}`
     const isLate = late.length === 0 && seconds > withinS
+    // Kafka's periodic rebalance closes no socket, so it can wait for a calm poll. A leader that is stale for longer is wrong.
+    const mayRetry = seconds <= Math.max(withinS, CALM_POLL_MS / 1000) + MAX_LATE_S
     const wrong = [...this.#wrong, ...this.#awaitingElection].sort((a, b) => a.at - b.at).map(describeMismatch)
     return [
       {
@@ -407,7 +414,7 @@ export class LeaderWatch {
         name,
         withinS,
         ok: late.length === 0 && !isLate,
-        ...(isLate && { failure: 'late' }),
+        ...(isLate && mayRetry && { failure: 'late' }),
         seconds,
         detail,
       },

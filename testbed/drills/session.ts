@@ -18,17 +18,20 @@ const MEMBERS_EVERY_MS = 250
 const OUTAGE_SCRAPES_EVERY_MS = 300
 
 interface Watch {
+  /** False while the watch needs further scrapes to judge what it has seen. */
+  readonly isSettled?: boolean
   step(moment: Moment): void
   checks(): readonly Check[]
 }
 
 function watchesOf(scenario: Scenario, sessionTimeoutMs: number, mode: Cluster['mode']): readonly Watch[] {
-  const { bounds, holds = [], announced = [], logs = [], exporterKnows } = scenario
+  const { bounds, holds = [], announced = [], logs = [], leaderWithinS = 1, exporterKnows } = scenario
   return [
     ...bounds.map((bound) => new BoundWatch(bound)),
     ...holds.map((hold) => new HoldWatch(hold)),
     ...announced.map((expiry) => new AnnouncedWatch(expiry)),
     ...rules(exporterKnows !== 'brokers').map((rule) => new RuleWatch(rule)),
+    new LeaderWatch(leaderWithinS),
     ...logs.filter(({ only = mode }) => only === mode).map((expected) => new InLogsWatch(expected, sessionTimeoutMs)),
   ]
 }
@@ -39,7 +42,6 @@ export class Session {
   readonly writers = new Writers()
   readonly logs: LogFiles
   readonly failovers: FailoverWatch
-  readonly leaders: LeaderWatch
   readonly rows: Row[] = []
   readonly #print: (row: Row) => void
   readonly #scrapeEveryMs: number | undefined
@@ -64,8 +66,7 @@ export class Session {
     this.truth = truthOf(cluster)
     this.logs = new LogFiles(cluster)
     this.failovers = new FailoverWatch(scenario.failovers ?? [])
-    this.leaders = new LeaderWatch(scenario.leaderWithinS ?? 1)
-    this.#watches = [...watchesOf(scenario, sessionTimeoutMs, cluster.mode), this.leaders]
+    this.#watches = watchesOf(scenario, sessionTimeoutMs, cluster.mode)
     const { brokers, zookeepers, controllers } = cluster
     const addresses = [
       ...brokers.map((server) => ['kafka', server] as const),
@@ -242,6 +243,10 @@ export class Session {
     }
     if (unit.startsWith(this.truth.coordinators.role)) this.truth.members.delete(node)
     this.#step('truth')
+  }
+
+  get isSettled(): boolean {
+    return this.#watches.every(({ isSettled = true }) => isSettled)
   }
 
   checks(): readonly Check[] {

@@ -69,7 +69,7 @@ export const STARTS_HEALTHY: Stage = {
   },
 }
 
-/** The last steps of every scenario. Leaders are not checked, because no preferred election has run. */
+/** The last steps of every scenario. They expect no particular leaders, because a preferred election may have run. */
 export const BACK_TO_HEALTHY: readonly Step[] = [
   { until: healthy, deadlineS: 120 },
   {

@@ -32,6 +32,16 @@ describe('rules', () => {
     expect(holds('its leader has died', [...moments, next])).toBe(true)
   })
 
+  it('are not settled until a violation in the last scrape is confirmed', () => {
+    const wrong = (one: Moment) => (one.at === 0 ? 'a wrong value' : undefined)
+    const watch = new RuleWatch({ name: 'a rule', graceS: 0, when: () => true, wrong })
+    for (const one of at([0, 400], truth())) watch.step(one)
+    expect(watch.isSettled).toBe(false)
+    for (const one of at([500], truth())) watch.step(one)
+    expect(watch.isSettled).toBe(true)
+    expect(watch.checks()).toMatchObject([{ ok: false }])
+  })
+
   it('reject an outage or a down broker in a healthy cluster', () => {
     const long = [0, 2100, 2700]
     expect(holds('no false outage', at(long, truth(LED_BY_1), 'kafka_ha_unavailable_partitions 1'))).toBe(false)
@@ -150,9 +160,11 @@ describe('the leaders on /metrics', () => {
   })
 
   it.each([
-    [1400, true],
-    [2400, false],
-  ])('are settled once the exporter has caught up; at %i ms the check passes: %s', (shownAt, ok) => {
+    [1400, 'in time', true, undefined],
+    [2400, 'late', false, 'late'],
+    [8000, 'late', false, 'late'],
+    [8100, 'a wrong value', false, undefined],
+  ])('are settled once the exporter has caught up, which at %i ms is %s', (shownAt, _, ok, failure) => {
     const { watch, say, show } = drill()
     expect(watch.isSettled).toBe(true)
     say(2, 2, 1000, 1)
@@ -161,6 +173,7 @@ describe('the leaders on /metrics', () => {
     show(2, shownAt)
     expect(watch.isSettled).toBe(true)
     expect(watch.checks()).toMatchObject([{ ok }, { ok: true }])
+    expect(watch.checks()[0]?.failure).toBe(failure)
   })
 
   it.each([
