@@ -130,6 +130,9 @@ const E_PAUSE: Scenario = {
   name: 'E-PAUSE',
   title: 'ZooKeeper servers 1 and 2 paused (SIGSTOP): they accept connections but never respond',
   plan: 'loopback',
+  // Sessions must outlast the pause. A leader expires overdue sessions until it notices that it has lost the quorum, and
+  // the next quorum may commit those expiries.
+  sessionTimeoutMs: 45_000,
   steps: [
     STARTS_WITH_3,
     { act: 'pause', on: ['zk1', 'zk2'], as: 'pause two' },

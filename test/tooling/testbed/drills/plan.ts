@@ -20,13 +20,14 @@ export const GATE: readonly ClusterPlan[] = [
 
 /** The remaining drills, for `npm run suite -- drills`. Those that cut the network or mount a disk fail without root. */
 export const OTHERS: readonly ClusterPlan[] = [
-  // The reference test on its own Kafka version. A to C keep its 18 s session timeout; the others use less to save time.
+  // The reference test on its own Kafka version. A to C keep its 18 s session timeout; most others use less to save time.
   { kafka: '2.6.0', drills: ['A', 'B', 'C'] },
   {
     kafka: '2.6.0',
-    drills: ['D', 'E', 'E-PAUSE', 'F', 'CALM', 'MINISR', 'TOTAL', 'NOZK-LATE', 'LATE'],
+    drills: ['D', 'E', 'F', 'CALM', 'MINISR', 'TOTAL', 'NOZK-LATE', 'LATE'],
     flags: sessions(9000),
   },
+  { kafka: '2.6.0', drills: ['E-PAUSE'] },
   { kafka: '2.6.0', drills: ['G'], flags: [...sessions(9000), '--whitelist', 'default'] },
   { kafka: '2.6.0', drills: ['H', 'I', 'ZOMBIE'], flags: sessions(12_000) },
 
