@@ -6,7 +6,6 @@ import type { Settings } from '../../servers/config-files.ts'
 import { hasManyLoopbackHosts } from '../../servers/layout.ts'
 import { freePorts } from '../../helpers/ports.ts'
 import type { Cluster, ClusterOptions, Mode, Server } from '../../types.ts'
-import { classArchives } from './class-archives.ts'
 import { Client, prepareClient } from './client.ts'
 import { ObservedExporter } from './exporter.ts'
 import { JUDGED_ALERTS, waitSecondsOf } from './judges/alerts.ts'
@@ -28,13 +27,12 @@ export interface Site {
 /** Build products that are cached on disk. Do not prepare two nights concurrently. */
 export interface Prepared {
   readonly client: readonly string[]
-  readonly jvmOptions: NonNullable<ClusterOptions['jvmOptions']>
 }
 
 const modeOf = ({ coordination }: Setup): Mode => (coordination === 'zookeeper' ? 'zookeeper' : 'kraft')
 
 export async function prepare(setup: Setup): Promise<Prepared> {
-  return { client: await prepareClient(), jvmOptions: await classArchives(setup.kafka, modeOf(setup)) }
+  return { client: await prepareClient() }
 }
 
 export interface Place {
@@ -57,7 +55,7 @@ export async function openSite(
     listensOn: (id) => listenerPorts[id - 1] ?? 0,
     advertises: (id) => (id === setup.proxied ? proxyPort : route.listensOn(id)),
   }
-  const cluster = await startCluster({ ...clusterOptions(setup, route), jvmOptions: prepared.jvmOptions })
+  const cluster = await startCluster(clusterOptions(setup, route))
   onClose(() => cluster.destroy())
 
   const client = new Client(prepared.client, cluster, record, join(directory, 'client.log'))
