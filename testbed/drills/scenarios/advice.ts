@@ -2,7 +2,7 @@
 import { electUnclean, fill } from '../cluster.ts'
 import { caughtUp, healthy, hasLeader, unregistered } from '../conditions.ts'
 import { fetchMetadata } from '../kafka.ts'
-import type { Scenario, Step } from '../scenario.ts'
+import type { Hold, Scenario, Step } from '../scenario.ts'
 import { longest, lostRecords } from '../writers.ts'
 import { BACK_TO_HEALTHY, createdTopic, deletedTopic } from './claims.ts'
 
@@ -71,6 +71,22 @@ const nothingLost: Step = {
   },
 }
 
+const TAKES_WRITES = { 'kafka_ha_broker_failure_margin{guarantee="acks_all",scope="all"}': '>= 0' } as const
+
+/**
+ * With ZooKeeper, a stopping broker can close its port before the others learn of the handover. A producer then waits
+ * for some tenths of a second, so a negative margin for writes is right in that moment.
+ */
+function takesWritesAfterStop(id: 1 | 2 | 3): Hold {
+  return {
+    name: `every partition takes writes once broker ${id} has handed over`,
+    since: { act: `stop kafka${id}`, truth: unregistered(id) },
+    afterS: 1,
+    until: id < 3 ? `stop kafka${id + 1}` : 'writes end',
+    shows: TAKES_WRITES,
+  }
+}
+
 const MAY_STOP: Scenario = {
   name: 'MAY-STOP',
   title: 'rolling restart gated only by may-stop, while producers write with acks=all and min ISR 2',
@@ -96,12 +112,28 @@ const MAY_STOP: Scenario = {
   leaderWithinS: 6,
   holds: [
     {
-      name: 'no partition is ever under min ISR, and no election is unclean',
+      name: 'every partition keeps a leader or an electable replica, and no outage is reported',
       since: { act: 'stop kafka1' },
       afterS: 0,
       until: 'writes end',
-      shows: { kafka_ha_under_min_isr_partitions: 0, 'kafka_ha_leader_changes_total{reason="unclean"}': 0 },
+      shows: {
+        'kafka_ha_broker_failure_margin{guarantee="leader",scope="all"}': '>= 0',
+        'kafka_ha_broker_failure_margin{guarantee="leader",scope="redundant"}': '>= 0',
+        kafka_ha_leaderless_partitions: 0,
+        kafka_ha_under_min_isr_partitions: 0,
+        'kafka_ha_leader_changes_total{reason="unclean"}': 0,
+        'kafka_ha_broker_awaited_partitions{broker="1"}': 0,
+      },
     },
+    {
+      name: 'every partition takes writes until a port closes',
+      since: { act: 'stop kafka1' },
+      afterS: 0,
+      until: 'writes end',
+      given: Object.fromEntries([1, 2, 3].map((id) => [`kafka_ha_broker_up{broker="${id}"}`, 1])),
+      shows: TAKES_WRITES,
+    },
+    ...([1, 2, 3] as const).map(takesWritesAfterStop),
   ],
 }
 

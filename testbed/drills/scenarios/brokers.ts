@@ -12,7 +12,7 @@ import {
   writesQuick,
   healthy,
 } from '../conditions.ts'
-import type { Bound, Hold, Moment, Scenario, Step } from '../scenario.ts'
+import type { Bound, Hold, Moment, Scenario } from '../scenario.ts'
 import {
   healthyAgain,
   BACK_TO_HEALTHY,
@@ -30,27 +30,6 @@ import {
 } from './claims.ts'
 import { partitionsBy, unreachableIsrs } from '../truth.ts'
 
-const A: Scenario = {
-  name: 'A',
-  title: 'broker 1 stopped cleanly, then started again',
-  plan: 'loopback',
-  controllers: 'separate',
-  steps: [
-    STARTS_HEALTHY,
-    { act: 'stop', on: ['kafka1'] },
-    { until: unregistered(1), deadlineS: 30 },
-    {
-      stage: 'broker 1 stopped',
-      kafkaTools: WITHOUT_1,
-      shows: { ...SHOWS_WITHOUT_1, 'kafka_ha_broker_down_reason{broker="1",reason="refused"}': 1 },
-    },
-    { act: 'start', on: ['kafka1'] },
-    ...BACK_TO_HEALTHY,
-  ],
-  bounds: [downAfterSilence('stop kafka1', 1), upAgain('start kafka1', 1), healthyAgain('start kafka1')],
-  logs: [...stoppedCleanly('stop kafka1', 'start kafka1'), ...brokerStarts('start kafka1')],
-}
-
 const AWAITS_2 = {
   'kafka_ha_broker_awaited_partitions{broker="2"}': 1,
   'kafka_ha_broker_awaited_partitions{broker="1"}': 0,
@@ -65,7 +44,11 @@ const B: Scenario = {
     STARTS_HEALTHY,
     { act: 'stop', on: ['kafka1'] },
     { until: unregistered(1), deadlineS: 30 },
-    { stage: 'broker 1 stopped', kafkaTools: WITHOUT_1, shows: SHOWS_WITHOUT_1 },
+    {
+      stage: 'broker 1 stopped',
+      kafkaTools: WITHOUT_1,
+      shows: { ...SHOWS_WITHOUT_1, 'kafka_ha_broker_down_reason{broker="1",reason="refused"}': 1 },
+    },
     // The controlled shutdown cannot move partition 2, and retries for 15 to 20 s.
     { act: 'stop', on: ['kafka2'] },
     { until: unregistered(1, 2), deadlineS: 30 },
@@ -418,64 +401,6 @@ const PAUSE_KILL: Scenario = {
   logs: [...sessionExpires('pause kafka1', 'start kafka1'), ...brokerStarts('start kafka1')],
 }
 
-function restarted(id: 1 | 2 | 3): readonly Step[] {
-  return [
-    { act: 'stop', on: [`kafka${id}`] },
-    { until: unregistered(id), deadlineS: 30 },
-    { seconds: 4, why: 'longer than the grace periods of the rules' },
-    { act: 'start', on: [`kafka${id}`] },
-    { until: healthy, deadlineS: 60 },
-    { seconds: 3, why: 'an operator pauses before the next broker' },
-  ]
-}
-
-const TAKES_WRITES = { 'kafka_ha_broker_failure_margin{guarantee="acks_all",scope="all"}': '>= 0' } as const
-
-/**
- * With ZooKeeper, a stopping broker can close its port before the others learn of the handover. A producer then waits
- * for some tenths of a second, so a negative margin for writes is right in that moment.
- */
-function takesWritesAfterStop(id: 1 | 2 | 3): Hold {
-  return {
-    name: `every partition takes writes once broker ${id} has handed over`,
-    since: { act: `stop kafka${id}`, truth: unregistered(id) },
-    afterS: 1,
-    ...(id < 3 && { until: `stop kafka${id + 1}` }),
-    shows: TAKES_WRITES,
-  }
-}
-
-const ROLLING: Scenario = {
-  name: 'ROLLING',
-  title: 'rolling restart of all brokers: no partition goes offline or under min ISR',
-  plan: 'loopback',
-  steps: [STARTS_HEALTHY, ...restarted(1), ...restarted(2), ...restarted(3), ...BACK_TO_HEALTHY],
-  bounds: [],
-  holds: [
-    {
-      name: 'every partition keeps a leader or an electable replica, and no outage is reported',
-      since: { act: 'stop kafka1' },
-      afterS: 0,
-      shows: {
-        'kafka_ha_broker_failure_margin{guarantee="leader",scope="all"}': '>= 0',
-        'kafka_ha_broker_failure_margin{guarantee="leader",scope="redundant"}': '>= 0',
-        kafka_ha_leaderless_partitions: 0,
-        kafka_ha_under_min_isr_partitions: 0,
-        'kafka_ha_leader_changes_total{reason="unclean"}': 0,
-        'kafka_ha_broker_awaited_partitions{broker="1"}': 0,
-      },
-    },
-    {
-      name: 'every partition takes writes until a port closes',
-      since: { act: 'stop kafka1' },
-      afterS: 0,
-      given: Object.fromEntries([1, 2, 3].map((id) => [`kafka_ha_broker_up{broker="${id}"}`, 1])),
-      shows: TAKES_WRITES,
-    },
-    ...([1, 2, 3] as const).map(takesWritesAfterStop),
-  ],
-}
-
 const LATE: Scenario = {
   name: 'LATE',
   title: 'the exporter starts before the cluster',
@@ -528,4 +453,4 @@ const CALM: Scenario = {
   logs: [{ since: 'calm', nothingBut: ['kafka_preferred_election'] }],
 }
 
-export const BROKERS: readonly Scenario[] = [A, B, C, TOTAL, PAUSE, PAUSE_KILL, ROLLING, LATE, CALM]
+export const BROKERS: readonly Scenario[] = [B, C, TOTAL, PAUSE, PAUSE_KILL, LATE, CALM]
