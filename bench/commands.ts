@@ -5,15 +5,16 @@ import { parseArgs } from 'node:util'
 import { startFakeCluster } from '../testbed/fake-kafka/cluster/start.ts'
 import { waitUntil } from '../testbed/helpers/wait.ts'
 import { launchMeasured } from './launch.ts'
-import { formatSpread, formatTable, spreadOf } from './peers/report.ts'
+import { formatSpread, formatTable, spreadOf } from './figures.ts'
 
-const help = `CPU time (user and system) of status, may-stop and --help, against an exporter on a healthy fake cluster. The commands
+const help = `CPU time (user and system) of status, may-stop, --help and --version, against an exporter on a healthy fake cluster. The commands
 run without NODE_EXTRA_CA_CERTS, with which Node 20 parses all CA certificates before any script starts. Needs bash.
 
-  npm run bench -- commands [--node PATH] [--beside DIR]...
+  npm run bench -- commands [--node PATH] [--beside DIR]... [--peer PATH]
 
   --node PATH   the Node.js binary that runs the commands
-  --beside DIR  another built checkout to compare with`
+  --beside DIR  another built checkout to compare with
+  --peer PATH   a kafka_exporter binary, for --help and --version`
 
 const rounds = 11
 const deadlineMs = 30_000
@@ -22,6 +23,7 @@ const { values } = parseArgs({
   options: {
     node: { type: 'string', default: process.execPath },
     beside: { type: 'string', multiple: true, default: [] },
+    peer: { type: 'string' },
     help: { type: 'boolean' },
   },
 })
@@ -35,14 +37,23 @@ async function bench(builds: readonly string[]): Promise<void> {
   const exporter = await launchMeasured(servers)
   try {
     const url = new URL(exporter.url).origin
-    const isHealthy = () => Promise.resolve(run(['dist/main.js', 'status', url]).code === 0)
+    const isHealthy = () => Promise.resolve(run([values.node, 'dist/main.js', 'status', url]).code === 0)
     await waitUntil('a healthy status', isHealthy, deadlineMs, 500)
-    const rows = [['status', url], ['may-stop', '--ask', `--url=${url}`, '1'], ['--help']].map((args) => [
-      args[0] ?? '',
-      ...compare(builds.map((build) => [join(build, 'dist/main.js'), ...args])),
-    ])
-    const baseline = ['empty script', ...compare([['-e', '0']])]
-    console.log(formatTable([['min / median / max', ...builds], ...rows, baseline]).join('\n'))
+    const ours = builds.map((build) => [values.node, join(build, 'dist/main.js')])
+    const peers = values.peer === undefined ? [] : [[values.peer]]
+    const row = (programs: readonly string[][], first: string, ...rest: string[]): string[] => [
+      first,
+      ...compare(programs.map((program) => [...program, first, ...rest])),
+    ]
+    const rows = [
+      ['min / median / max', ...builds, ...peers.flat()],
+      row(ours, 'status', url),
+      row(ours, 'may-stop', '--ask', `--url=${url}`, '1'),
+      row([...ours, ...peers], '--help'),
+      row([...ours, ...peers], '--version'),
+      ['empty script', ...compare([[values.node, '-e', '0']])],
+    ]
+    console.log(formatTable(rows).join('\n'))
   } finally {
     await exporter.stop()
     await cluster.stop()
@@ -59,8 +70,8 @@ function compare(commands: readonly (readonly string[])[]): readonly string[] {
   })
 }
 
-function run(args: readonly string[]): { readonly code: number | null; readonly cpuMs: number } {
-  const { status, stderr } = spawnSync('bash', ['-c', 'time "$@" &>/dev/null', 'bash', values.node, ...args], {
+function run(command: readonly string[]): { readonly code: number | null; readonly cpuMs: number } {
+  const { status, stderr } = spawnSync('bash', ['-c', 'time "$@" &>/dev/null', 'bash', ...command], {
     env: { PATH: process.env['PATH'], TIMEFORMAT: '%U %S' },
     stdio: ['ignore', 'ignore', 'pipe'],
     encoding: 'utf8',

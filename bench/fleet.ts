@@ -7,10 +7,10 @@ import { parseArgs } from 'node:util'
 import type { Exporter } from '../testbed/exporter/exporter.ts'
 import { startFakeCluster, type RunningFake } from '../testbed/fake-kafka/cluster/start.ts'
 import { waitUntil } from '../testbed/helpers/wait.ts'
-import { cpuSeconds } from './cpu-time.ts'
 import { detectKill, slowestOf, type Detection } from './fleet/detection.ts'
-import { clusterName, clustersAt, FleetExporter, mebibyte, memoryOf, smallCluster } from './fleet/exporter.ts'
+import { clusterName, clustersAt, FleetExporter, smallCluster } from './fleet/exporter.ts'
 import { launchMeasured } from './launch.ts'
+import { cpuSeconds, mebibyte, memoryOf } from './usage.ts'
 
 const help = `One exporter on many fake clusters (3 brokers, 60 partitions and 5 groups each, with moving offsets), each scraped every
 15 s: memory and CPU at calm pace, and the time until a killed broker is shown.
@@ -24,6 +24,7 @@ const help = `One exporter on many fake clusters (3 brokers, 60 partitions and 5
 
 const alertLastsMs = 60_000
 const scrapeEveryMs = 15_000
+const peerDeadlineMs = 60_000
 const maxPeers = 20
 const kills = 5
 
@@ -118,8 +119,8 @@ async function scrapeFor(
     if (index === 0) await exporter.text('/metrics')
     scrapes.count++
     if (!(await hasLag(exporter.text(`/clusters/${clusterName(index)}/metrics`)))) scrapes.oursIncomplete++
-    const url = peers[index]?.url
-    if (url !== undefined && !(await hasLag(scrapePeer(url)))) scrapes.theirsIncomplete++
+    const peer = peers[index]
+    if (peer !== undefined && !(await hasLag(peer.text('/metrics', peerDeadlineMs)))) scrapes.theirsIncomplete++
     await sleep(Math.max(0, startedAt + ((turn + 1) * scrapeEveryMs) / count - performance.now()))
   }
   return scrapes
@@ -136,11 +137,7 @@ async function startPeers(program: string, { servers }: RunningFake): Promise<re
       return launchMeasured(flags, { name: 'kafka_exporter', command: [program] })
     }),
   )
-  for (const { url } of peers) await waitUntil(url, async () => (await scrapePeer(url)) !== '', 30_000)
+  for (const peer of peers)
+    await waitUntil(peer.url, async () => (await peer.text('/metrics', peerDeadlineMs)) !== '', 30_000)
   return peers
-}
-
-async function scrapePeer(url: string): Promise<string> {
-  const response = await fetch(url, { signal: AbortSignal.timeout(60_000) })
-  return response.text()
 }

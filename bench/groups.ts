@@ -2,18 +2,19 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
+import { z } from 'zod'
 import { startCluster } from '../testbed/cluster.ts'
 import type { Exporter } from '../testbed/exporter/exporter.ts'
 import { exitWithNpm } from '../testbed/helpers/parent.ts'
 import { freePorts } from '../testbed/helpers/ports.ts'
 import { PermanentFailure, waitUntil } from '../testbed/helpers/wait.ts'
-import { compareBuilds } from './groups/against.ts'
 import { commit, coordinators } from './groups/commit.ts'
 import { compareGrowth } from './groups/growth.ts'
 import { launchMeasured } from './launch.ts'
 import { runPhase, scrape, untilCalm, type PhaseResult } from './peers/measure.ts'
-import { spreadOf } from './peers/report.ts'
+import { spreadOf } from './figures.ts'
+import { mebibyte } from './usage.ts'
+import { positive, readOptions } from './options.ts'
 
 const HELP = `Many consumer groups on one real cluster (three ZooKeeper servers, three brokers): how long it takes until a commit shows, CPU and
 memory, compared with kafka_exporter and klag-exporter. Takes about five minutes.
@@ -29,12 +30,17 @@ memory, compared with kafka_exporter and klag-exporter. Takes about five minutes
 
   npm run bench -- groups --fake [--groups N]
 
-The cost of one poll of N groups, and of ten times as many, on a fake cluster.
+The cost of one poll of N groups, and of ten times as many, on a fake cluster.`
 
-  npm run bench -- groups --against DIR [--groups N] [--partitions N] [--entries N] [--rounds N]
-
-This build with --entries in group.limits (default 200), beside the built checkout in DIR without any: ratios of CPU, memory,
-requests and series. Each build has a fake cluster whose groups have members and keep committing. Takes 65 s, and 30 s a round.`
+const options = z.object({
+  peer: z.string().optional(),
+  klag: z.string().optional(),
+  kafka: z.string().default('3.9.1'),
+  groups: positive.int().default(2_000),
+  partitions: positive.int().default(50),
+  rounds: positive.int().default(4),
+  fake: z.boolean().default(false),
+})
 
 const topic = 'bench-groups'
 const everyMs = 30_000
@@ -96,38 +102,15 @@ function report(course: PhaseResult, shownAfter: number): string {
     `Kafka polled in ${pollSeconds(course).toFixed(2)} s`,
     `scrape ${((took?.median ?? Number.NaN) / 1_000).toFixed(2)} s (median of ${scrapes.length}, ${failures} failed)`,
     `CPU ${((cpuSeconds * 60) / seconds).toFixed(2)} s a minute`,
-    `memory ${(end.peakBytes / 1024 ** 2).toFixed(0)} MiB at most`,
+    `memory ${(end.peakBytes / mebibyte).toFixed(0)} MiB at most`,
   ].join(' | ')
 }
 
 async function main(): Promise<void> {
-  const { values } = parseArgs({
-    options: {
-      peer: { type: 'string' },
-      klag: { type: 'string' },
-      kafka: { type: 'string', default: '3.9.1' },
-      groups: { type: 'string', default: '2000' },
-      partitions: { type: 'string', default: '50' },
-      rounds: { type: 'string', default: '4' },
-      against: { type: 'string' },
-      entries: { type: 'string', default: '200' },
-      fake: { type: 'boolean' },
-      help: { type: 'boolean' },
-    },
-  })
-  if (values.help === true) {
-    console.log(HELP)
-    return
-  }
-  const [groups, partitions, rounds] = [values.groups, values.partitions, values.rounds].map(Number)
-  if (!groups || !partitions || !rounds) throw new Error('--groups, --partitions and --rounds are numbers above 0')
-  if (values.fake === true) {
+  const values = readOptions(HELP, options)
+  const { groups, partitions, rounds } = values
+  if (values.fake) {
     await compareGrowth(groups)
-    return
-  }
-  if (values.against !== undefined) {
-    if (!/^\d+$/.test(values.entries)) throw new Error('--entries is a whole number')
-    await compareBuilds(values.against, { groups, partitions, entries: Number(values.entries) }, rounds * everyMs)
     return
   }
   const ids = Array.from({ length: groups }, (_, i) => `group-${i}`)

@@ -1,5 +1,5 @@
 /** `npm run bench -- idle`: the exporter's start-up time, CPU and memory on a healthy cluster of three brokers. */
-import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
+import { spawn, type ChildProcess } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,9 +9,8 @@ import { startCluster } from '../testbed/cluster.ts'
 import { commandOf } from '../testbed/exporter/exporter.ts'
 import { createTestTopic } from '../testbed/clients/test-topic.ts'
 import { waitUntil } from '../testbed/helpers/wait.ts'
-import { cpuSeconds } from './cpu-time.ts'
 import { launchMeasured } from './launch.ts'
-import { usageOf } from './peers/measure.ts'
+import { cpuSeconds, usageOf, mebibyte } from './usage.ts'
 
 const help = `CPU and memory that the exporter takes on three real brokers, at alert pace (the first minute) and at calm pace, and how
 long it takes to start. CPU is also given as a multiple of a bare Node process that sends the same probes.
@@ -63,11 +62,10 @@ async function bench(kafka: string, seconds: number, logs: number): Promise<void
   const cluster = await startCluster({ kafka })
   const directory = mkdtempSync(join(tmpdir(), 'idle-'))
   const ourCommand = commandOf()
-  const builds: readonly Program[] = [
+  const programs: Program[] = [
     { name: ours, command: ourCommand },
     ...values.beside.map((name): Program => ({ name, command: name.split(' ') as [string, ...string[]] })),
   ]
-  const programs = [...builds]
   if (logs > 0) programs.push({ name: following, command: [...ourCommand, ...quietLogs(directory, logs)] })
   if (values.peer !== undefined) programs.push({ name: 'kafka_exporter', command: [values.peer] })
   const running: Running[] = []
@@ -81,19 +79,6 @@ async function bench(kafka: string, seconds: number, logs: number): Promise<void
     await measure('alert pace', running, 30)
     await sleep(settlesMs)
     await measure('calm pace', running, seconds)
-    const url = new URL(running[0]?.url ?? '').origin
-    for (const program of programs.filter(({ name }) => name !== following)) {
-      const subcommands = builds.includes(program)
-        ? [
-            ['status', url],
-            ['may-stop', '1', `--url=${url}`],
-          ]
-        : []
-      const times = [['--version'], ['--help'], ...subcommands].map(
-        (args) => `${args[0]} ${commandSeconds(program, args)}`,
-      )
-      print('commands', program.name, `${times.join(', ')} s of CPU`)
-    }
   } finally {
     for (const { child } of running) child.kill('SIGTERM')
     await cluster.destroy()
@@ -119,18 +104,6 @@ async function start({ name, command }: Program, servers: readonly string[], run
     name,
     `${took.toFixed(2)} s until the first leader is shown, ${cpuSeconds(child.pid).toFixed(2)} s of CPU`,
   )
-}
-
-/** The median CPU time of seven runs, as reported by the shell's `time`. */
-function commandSeconds({ command }: Program, args: readonly string[]): string {
-  const timed = ['-c', 'TIMEFORMAT="%U %S"; time "$@" >/dev/null 2>&1', 'bash', ...command, ...args]
-  const runs = Array.from({ length: 7 }, () => {
-    const [user = NaN, system = NaN] = spawnSync('bash', timed, { encoding: 'utf8', timeout: startsWithinMs })
-      .stderr.split(' ')
-      .map(Number)
-    return user + system
-  })
-  return (runs.sort((a, b) => a - b)[3] ?? NaN).toFixed(2)
 }
 
 /** Creates `count` log files, half for brokers and half for ZooKeeper, and returns the flags that follow them. */
@@ -165,7 +138,7 @@ async function measure(phase: string, children: readonly Running[], seconds: num
   for (const { name, child } of children) {
     const share = shares.get(name) ?? NaN
     const times = (share / (shares.get(bare) ?? NaN)).toFixed(1)
-    const memory = (usageOf(child.pid ?? 0).rssBytes / 2 ** 20).toFixed(0)
+    const memory = (usageOf(child.pid ?? 0).rssBytes / mebibyte).toFixed(0)
     print(phase, name, `${share.toFixed(3)} % of a core = ${times} times the bare probe, ${memory} MiB`)
   }
   const [without = NaN, followingShare = NaN] = [shares.get(ours), shares.get(following)]

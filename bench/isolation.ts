@@ -7,10 +7,10 @@ import { parseArgs } from 'node:util'
 import { waitUntil } from '../testbed/helpers/wait.ts'
 import { startFakeCluster, type RunningFake } from '../testbed/fake-kafka/cluster/start.ts'
 import { detectKill, slowestOf, type Detection } from './fleet/detection.ts'
-import { clusterName, clustersAt, FleetExporter, mebibyte, smallCluster, type Settings } from './fleet/exporter.ts'
+import { clusterName, clustersAt, FleetExporter, smallCluster, type Settings } from './fleet/exporter.ts'
 import { cases, troubled, type Case } from './isolation/cases.ts'
 import { isInNamespaces, rerunInNamespaces, searchDomain, startNameServer } from '../testbed/servers/name-server.ts'
-import { usageOf } from './peers/measure.ts'
+import { mebibyte, usageOf } from './usage.ts'
 
 const help = `One exporter watches a troubled cluster and three others. While the trouble lasts, a broker of the first is killed again
 and again, the second stays healthy, and the third is added by a reload, under host names that were never resolved before.

@@ -5,8 +5,7 @@ import { fetchText } from '../testbed/exporter/fetch-text.ts'
 import { FakeKafka } from '../testbed/kubernetes/fake-kafka.ts'
 import { Plane } from '../testbed/kubernetes/plane.ts'
 import { World } from '../testbed/kubernetes/world.ts'
-import { cpuSeconds } from './cpu-time.ts'
-import { usageOf } from './peers/measure.ts'
+import { cpuSeconds, usageOf, mebibyte } from './usage.ts'
 
 const help = `Memory, CPU and requests to a real API server in calm times. Releases of the chart run side by side, with and without
 the rights for the Lease and the pods. Each has two replicas, the webhook and a fake cluster, and is scraped every 15 s.
@@ -20,7 +19,6 @@ Figures are the mean of the two replicas. Needs root on Linux.
 const scrapeEverySeconds = 15
 const warmUpSeconds = 60
 const replicas = 2
-const mebibyte = 1_048_576
 
 interface Release {
   readonly title: string

@@ -7,6 +7,7 @@ import { createWebServer } from '../src/outputs/web/http/server.ts'
 import { groupsOf } from '../testbed/scenes/consumer-groups.ts'
 import { cpuMsSince } from '../testbed/helpers/cpu.ts'
 import { brokersOfAThird, hugeCluster } from '../testbed/scenes/page-scenes.ts'
+import { median } from './figures.ts'
 
 const help = `The server's CPU time and the size of each page for a simulated cluster of 100 brokers and 100,000
 partitions: when it is calm, with one broker down, and with a third of the partitions offline.
@@ -93,9 +94,9 @@ interface Measured {
 }
 
 function report({ path, times, bytes }: Measured): void {
-  const median = times.toSorted((a, b) => a - b)[times.length >> 1] ?? Number.NaN
-  const isMissed = !(median <= budget.ms && bytes <= budget.bytes)
-  const figures = `median ${median.toFixed(1)} ms, first ${(times[0] ?? 0).toFixed(0)} ms, ${Math.round(bytes / 1_000)} kB`
+  const medianMs = median(times)
+  const isMissed = !(medianMs <= budget.ms && bytes <= budget.bytes)
+  const figures = `median ${medianMs.toFixed(1)} ms, first ${(times[0] ?? 0).toFixed(0)} ms, ${Math.round(bytes / 1_000)} kB`
   console.log(`${path.padEnd(28)} ${figures}${isMissed ? '  OVER BUDGET' : ''}`)
   if (isMissed && values.check) process.exitCode = 1
 }

@@ -7,7 +7,7 @@ import type { Cluster } from '../testbed/types.ts'
 import { PermanentFailure, waitUntil } from '../testbed/helpers/wait.ts'
 import { launchMeasured } from './launch.ts'
 import { createTopics, lostWith } from './peers/cluster.ts'
-import { paceCost, untilCalm, runPhase, watchRefreshes, scrape, requestsDuring, usageOf } from './peers/measure.ts'
+import { paceCost, untilCalm, runPhase, watchRefreshes, scrape, requestsDuring } from './peers/measure.ts'
 import { HELP, parseOptions, UsageError, type Options } from './peers/options.ts'
 import { killAndWatch, killed, untilLeaderless, untilLed } from './peers/outage.ts'
 import {
@@ -22,6 +22,7 @@ import {
   type StateFigures,
 } from './peers/report.ts'
 import { compareScrapeTimes } from './peers/scrape-times.ts'
+import { usageOf } from './usage.ts'
 
 /** The deadline of the whole benchmark. All child processes exit with this process. */
 const wholeDeadlineMs = 1_200_000

@@ -2,7 +2,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { parseArgs } from 'node:util'
 import { z } from 'zod'
 import { startCluster } from '../testbed/cluster.ts'
 import { commandOf, mainOf, type Exporter, type LaunchOptions } from '../testbed/exporter/exporter.ts'
@@ -14,9 +13,9 @@ import { commit, coordinators } from './groups/commit.ts'
 import { launchMeasured } from './launch.ts'
 import { createTopics } from './peers/cluster.ts'
 import { untilLed } from './peers/outage.ts'
-import { formatTable } from './peers/report.ts'
 import { startTraffic, steady, type Traffic } from './rates/traffic.ts'
-import { median } from './requests.ts'
+import { formatTable, median } from './figures.ts'
+import { count, positive, readOptions } from './options.ts'
 
 const help = `A producer and a consumer move ${steady.perSecond} records a second on a real cluster, and a real Prometheus scrapes. Prints the range of
 irate() for the end offset and the committed offset, and how old each was at its scrape. Each interval has its own exporters.
@@ -35,12 +34,12 @@ irate() for the end offset and the committed offset, and how old each was at its
 const options = z.object({
   peer: z.string().optional(),
   beside: z.string().optional(),
-  every: z.array(z.coerce.number().int().positive()),
-  pair: z.boolean(),
-  partitions: z.coerce.number().int().nonnegative(),
-  groups: z.coerce.number().int().nonnegative(),
-  seconds: z.coerce.number().int().positive(),
-  kafka: z.string(),
+  every: z.array(positive.int()).default([5, 10, 15, 30]),
+  pair: z.boolean().default(false),
+  partitions: count.default(0),
+  groups: count.default(0),
+  seconds: positive.int().default(150),
+  kafka: z.string().default('3.9.1'),
 })
 type Options = z.infer<typeof options>
 
@@ -155,24 +154,7 @@ async function measure(cluster: Cluster, given: Options, exporters: Exporter[]):
 }
 
 async function main(): Promise<void> {
-  const { values } = parseArgs({
-    options: {
-      peer: { type: 'string' },
-      beside: { type: 'string' },
-      every: { type: 'string', default: '5,10,15,30' },
-      pair: { type: 'boolean', default: false },
-      partitions: { type: 'string', default: '0' },
-      groups: { type: 'string', default: '0' },
-      seconds: { type: 'string', default: '150' },
-      kafka: { type: 'string', default: '3.9.1' },
-      help: { type: 'boolean' },
-    },
-  })
-  if (values.help === true) {
-    console.log(help)
-    return
-  }
-  const given = options.parse({ ...values, every: values.every.split(',') })
+  const given = readOptions(help, options)
   const exporters: Exporter[] = []
   const cluster = await startCluster({ kafka: given.kafka })
   try {

@@ -1,12 +1,11 @@
 /** Runs the built exporter with a configuration file, for the benches that watch many clusters. Linux only. */
-import { once } from 'node:events'
-import { createWriteStream, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { createWriteStream, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Status } from '../../src/answers/status/status-json.ts'
 import { commandOf, Exporter } from '../../testbed/exporter/exporter.ts'
-import { waitUntil, withDeadline } from '../../testbed/helpers/wait.ts'
+import { waitUntil } from '../../testbed/helpers/wait.ts'
+import { probe, probeFlags, type Probed } from '../probe.ts'
 
-export const mebibyte = 1_048_576
 /** Prometheus' default scrape_timeout. */
 const requestDeadlineMs = 10_000
 const startsWithinMs = 120_000
@@ -24,16 +23,6 @@ export interface ClusterSummary extends Pick<Status, 'level' | 'summary' | 'advi
   readonly name: string
 }
 
-/** What probe.mjs measures inside the exporter, after a full garbage collection. */
-export interface Probed {
-  readonly heapBytes: number
-  readonly externalBytes: number
-  /** Sockets, timers and pending requests. */
-  readonly handles: number
-  /** The longest delay of a timer since the previous measurement. */
-  readonly longestGapMs: number
-}
-
 export interface ExporterOptions {
   /** Gets the configuration file and the log. */
   readonly directory: string
@@ -42,6 +31,8 @@ export interface ExporterOptions {
   readonly isProbed?: boolean
   /** What comes before the exporter's flags. Default: this Node and dist/main.js. */
   readonly command?: readonly string[] | undefined
+  /** The directory of an existing control group to run in. */
+  readonly cgroup?: string | undefined
   /** Variables in addition to those of this process. */
   readonly env?: Readonly<Record<string, string>> | undefined
   readonly onLog?: (line: LogLine) => void
@@ -60,14 +51,15 @@ export class FleetExporter {
 
   /** Resolves when the exporter responds. */
   static async start(options: ExporterOptions): Promise<FleetExporter> {
-    const { directory, settings, isProbed = false, command = commandOf(), env, onLog } = options
+    const { directory, settings, isProbed = false, command = commandOf(), cgroup, env, onLog } = options
     mkdirSync(directory, { recursive: true })
     const file = join(directory, 'exporter.yaml')
     writeSettings(file, settings)
-    const probe = isProbed ? ['--expose-gc', '--import', new URL('probe.mjs', import.meta.url).href] : []
+    // The process joins the cgroup before exec, so that start-up allocations count and Node sizes its heap by the limit.
+    const wrapper = cgroup === undefined ? [] : ['sh', '-c', 'echo $$ >"$0/cgroup.procs" && exec "$@"', cgroup]
     const log = createWriteStream(join(directory, 'exporter.log'))
     const exporter = await Exporter.launch([`--config.file=${file}`, '--log.format=json'], {
-      command: command.toSpliced(1, 0, ...probe),
+      command: [...wrapper, ...(isProbed ? command.toSpliced(1, 0, ...probeFlags) : command)],
       env,
       hasIpc: true,
       output(line) {
@@ -119,12 +111,8 @@ export class FleetExporter {
     this.#exporter.child.kill('SIGHUP')
   }
 
-  /** With `snapshot`, also writes a heap snapshot to that path, which stops the exporter for seconds. */
-  async probe(snapshot?: string): Promise<Probed> {
-    const answer = once(this.#exporter.child, 'message')
-    this.#exporter.child.send({ snapshot })
-    const [probed] = (await withDeadline('the probe', answer, startsWithinMs)) as [Probed]
-    return probed
+  probe(snapshot?: string): Promise<Probed> {
+    return probe(this.#exporter, snapshot)
   }
 
   async stop(): Promise<void> {
@@ -145,18 +133,6 @@ function parseLogLine(line: string): LogLine {
   } catch {
     return { level: 'error', msg: line }
   }
-}
-
-export interface Memory {
-  readonly rssBytes: number
-  /** Counts a page that N processes share as 1/N, so the sum over processes is what they take together. */
-  readonly pssBytes: number
-}
-
-export function memoryOf(pid: number): Memory {
-  const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8')
-  const bytes = (field: string): number => Number(new RegExp(`^${field}: +(\\d+) kB`, 'm').exec(rollup)?.[1]) * 1_024
-  return { rssBytes: bytes('Rss'), pssBytes: bytes('Pss') }
 }
 
 /** The flags of the fake for a small cluster: 3 brokers, 10 topics with 6 partitions each, and 5 consumer groups. */

@@ -3,6 +3,9 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { startFakeCluster } from '../../testbed/fake-kafka/cluster/start.ts'
 import { Exporter, longestSlice } from '../refresh/measure.ts'
+import { mebibyte } from '../usage.ts'
+import { median } from '../figures.ts'
+import { cpuMsSince } from '../../testbed/helpers/cpu.ts'
 
 /** The cost of polling the groups of a fake cluster. Times are medians of CPU time, in ms. */
 interface PollCost {
@@ -27,8 +30,7 @@ async function measure(groups: number): Promise<PollCost> {
     const cpuOf = async (): Promise<number> => {
       const before = process.cpuUsage()
       await exporter.poll('groups')
-      const { user, system } = process.cpuUsage(before)
-      return (user + system) / 1e3
+      return cpuMsSince(before)
     }
     const medianOf = async (advance: boolean, measureOne: () => Promise<number>): Promise<number> => {
       const all: number[] = []
@@ -36,7 +38,7 @@ async function measure(groups: number): Promise<PollCost> {
         if (advance) await fake.send({ do: 'advance', by: 1_000 })
         all.push(await measureOne())
       }
-      return all.sort((a, b) => a - b)[polls >> 1] ?? Number.NaN
+      return median(all)
     }
     // Two liveness polls probe every broker once. Before the first topology poll only the bootstrap servers are known.
     const first = ['liveness', 'liveness', 'topology', 'liveness', 'liveness', 'offsets'] as const
@@ -70,7 +72,7 @@ export async function compareGrowth(groups: number): Promise<void> {
     rows.push(row)
     console.log(
       `${row.groups} groups, ${row.commits} commits | CPU of a poll ${row.moving.toFixed(0)} ms when all moves, ` +
-        `${row.resting.toFixed(0)} ms at rest | longest event loop slice ${row.gap.toFixed(0)} ms | memory ${(row.rssBytes / 1024 ** 2).toFixed(0)} MiB`,
+        `${row.resting.toFixed(0)} ms at rest | longest event loop slice ${row.gap.toFixed(0)} ms | memory ${(row.rssBytes / mebibyte).toFixed(0)} MiB`,
     )
   }
   const [few, many] = rows

@@ -5,6 +5,7 @@ import { get, type IncomingMessage } from 'node:http'
 const deadlineMs = 60_000
 const newline = 0x0a
 const ofSources = /^kafka_ha_source_(up|duration_seconds|errors_total)\{.*source="(offsets|topology)".*\} (?!0$).*$/gm
+const ofGroupsPoll = /^kafka_ha_source_duration_seconds\{.*source="groups".*\} (\S+)$/m
 
 export interface Scrape {
   readonly ms: number
@@ -14,12 +15,14 @@ export interface Scrape {
   readonly withOffsets: number
   /** Explains missing offsets: the exporter's series on its polls, or the error of the request. */
   readonly detail: string
+  /** The duration of the groups' last poll. */
+  readonly groupsPollMs?: number | undefined
 }
 
 export async function scrape(url: string): Promise<Scrape> {
   const startedAt = performance.now()
   let [bytes, newest, oldest] = [0, 0, 0]
-  const details: string[] = []
+  let withSources = ''
   try {
     const request = get(url, { agent: false, signal: AbortSignal.timeout(deadlineMs) })
     const [response] = (await once(request, 'response')) as [IncomingMessage]
@@ -32,13 +35,22 @@ export async function scrape(url: string): Promise<Scrape> {
       rest = all.subarray(lines.length)
       newest += occurrences(lines, 'kafka_topic_partition_current_offset{')
       oldest += occurrences(lines, 'kafka_topic_partition_oldest_offset{')
-      if (lines.includes('kafka_ha_source_')) details.push(...(lines.match(ofSources) ?? []))
+      if (lines.includes('kafka_ha_source_')) withSources += lines
     }
   } catch (error) {
     return { ms: performance.now() - startedAt, bytes, hasFailed: true, withOffsets: 0, detail: String(error) }
   }
-  const detail = details.slice(0, 8).join(', ').replaceAll('kafka_ha_source_', '')
-  return { ms: performance.now() - startedAt, bytes, hasFailed: false, withOffsets: Math.min(newest, oldest), detail }
+  const detail = (withSources.match(ofSources) ?? []).slice(0, 8).join(', ').replaceAll('kafka_ha_source_', '')
+  const poll = ofGroupsPoll.exec(withSources)?.[1]
+  const groupsPollMs = poll === undefined ? undefined : Number(poll) * 1_000
+  return {
+    ms: performance.now() - startedAt,
+    bytes,
+    hasFailed: false,
+    withOffsets: Math.min(newest, oldest),
+    detail,
+    groupsPollMs,
+  }
 }
 
 function occurrences(text: string, part: string): number {

@@ -1,12 +1,12 @@
 /** Measures an exporter from outside: scrape time, CPU, memory and the number of requests to Kafka. */
 import { execFile } from 'node:child_process'
-import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { Metrics, parseExposition } from '../../testbed/drills/exposition.ts'
 import type { Exporter } from '../../testbed/exporter/exporter.ts'
 import { fetchText } from '../../testbed/exporter/fetch-text.ts'
-import { sum, spreadOf, type Spread } from './report.ts'
+import { sum, spreadOf, type Spread } from '../figures.ts'
+import { usageOf, type Usage } from '../usage.ts'
 
 /** Much longer than Prometheus' default of 10 s, so that slow scrapes can be measured. */
 const scrapeDeadlineMs = 60_000
@@ -55,46 +55,6 @@ export function answerOf(text: string): Answer {
     namedLeaders: leaders.filter(({ value }) => value >= 0).length,
     metrics,
   }
-}
-
-/** The resources that a process has used so far. */
-interface Usage {
-  readonly cpuSeconds: number
-  readonly rssBytes: number
-  /** The peak resident memory. */
-  readonly peakBytes: number
-}
-
-/** The unit of /proc/PID/stat on every Linux that Node runs on. */
-const ticksPerSecond = 100
-
-/** User plus system time of a process, including threads that have exited. Undefined if the text cannot be parsed. */
-export function parseCpuSeconds(stat: string): number | undefined {
-  // The command name is in parentheses, and may itself contain spaces and parentheses.
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-  const ticks = Number(fields[11]) + Number(fields[12])
-  return Number.isFinite(ticks) ? ticks / ticksPerSecond : undefined
-}
-
-/** `VmRSS` and the like of /proc/PID/status, in bytes. */
-export function parseMemory(status: string, key: 'VmRSS' | 'VmHWM'): number | undefined {
-  const kilobytes = new RegExp(`^${key}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1]
-  return kilobytes === undefined ? undefined : Number(kilobytes) * 1_024
-}
-
-/** Throws if the process has exited. */
-export function usageOf(pid: number): Usage {
-  const status = readFileSync(`/proc/${pid}/status`, 'utf8')
-  return {
-    cpuSeconds: known(parseCpuSeconds(readFileSync(`/proc/${pid}/stat`, 'utf8')), pid),
-    rssBytes: known(parseMemory(status, 'VmRSS'), pid),
-    peakBytes: known(parseMemory(status, 'VmHWM'), pid),
-  }
-}
-
-function known(value: number | undefined, pid: number): number {
-  if (value === undefined) throw new Error(`process ${pid} has exited, or /proc has an unknown format`)
-  return value
 }
 
 const packetsEveryMs = 50

@@ -1,38 +1,8 @@
 /** The statistics, budgets and tables of `npm run bench -- peers`. */
 import type { PaceCost, PhaseResult, Refreshes } from './measure.ts'
 import type { Second } from './outage.ts'
-
-export interface Spread {
-  readonly count: number
-  readonly min: number
-  readonly median: number
-  readonly max: number
-}
-
-/** Undefined if there are no values. */
-export function spreadOf(values: readonly number[]): Spread | undefined {
-  const sorted = [...values].sort((a, b) => a - b)
-  const at = (index: number): number => sorted[index] ?? NaN
-  const half = sorted.length >> 1
-  if (sorted.length === 0) return undefined
-  const median = sorted.length % 2 === 1 ? at(half) : (at(half - 1) + at(half)) / 2
-  return { count: sorted.length, min: at(0), median, max: at(sorted.length - 1) }
-}
-
-export function sum(values: Iterable<number>): number {
-  let total = 0
-  for (const value of values) total += value
-  return total
-}
-
-/** Formats as `12 / 15 / 31 ms`, or in seconds if the maximum is a second or more. */
-export function formatSpread(spread: Spread | undefined): string {
-  if (spread === undefined) return '-'
-  const { min, median, max } = spread
-  const inSeconds = max >= 1_000
-  const texts = [min, median, max].map((ms) => (inSeconds ? (ms / 1_000).toFixed(2) : ms.toFixed(ms < 10 ? 1 : 0)))
-  return `${texts.join(' / ')} ${inSeconds ? 's' : 'ms'}`
-}
+import { formatSpread, formatTable, spreadOf, type Spread } from '../figures.ts'
+import { mebibyte } from '../usage.ts'
 
 /** Everything measured in one state of the cluster. */
 export interface StateFigures {
@@ -134,7 +104,7 @@ export function scrapeBudget({ state, peer, ours }: StateFigures): Budget {
 
 /** The bound is the limit in Strimzi's example for kafka_exporter. */
 export function memoryBudget(peakBytes: number): Budget {
-  return { what: 'peak RSS in MiB', measured: peakBytes / 1_048_576, bound: 128, kind: 'at most' }
+  return { what: 'peak RSS in MiB', measured: peakBytes / mebibyte, bound: 128, kind: 'at most' }
 }
 
 export function isMet({ measured, bound, kind }: Budget): boolean {
@@ -148,17 +118,6 @@ function ratio(dividend: number | undefined, divisor: number | undefined): numbe
 
 function total(a: number | undefined, b: number | undefined): number | undefined {
   return a === undefined || b === undefined ? undefined : a + b
-}
-
-/** Pads each column to its widest cell. */
-export function formatTable(rows: readonly (readonly string[])[]): readonly string[] {
-  const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => (row[column] ?? '').length)))
-  return rows.map((row) =>
-    row
-      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-      .join('  ')
-      .trimEnd(),
-  )
 }
 
 export function formatState(figures: StateFigures): readonly string[] {
@@ -233,5 +192,5 @@ function polls(perMinute: number): string {
 }
 
 function mebibytes(bytes: number): string {
-  return (bytes / 1_048_576).toFixed(0)
+  return (bytes / mebibyte).toFixed(0)
 }

@@ -2,8 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Exporter } from '../../testbed/exporter/exporter.ts'
 import type { Cluster } from '../../testbed/types.ts'
-import { median, timeRequests } from '../requests.ts'
+import { timeRequests } from '../requests.ts'
 import { killed } from './outage.ts'
+import { median } from '../figures.ts'
 
 const scrapeEveryMs = 5_000
 const calmSeconds = 30
@@ -16,7 +17,7 @@ export async function compareScrapeTimes(cluster: Cluster, exporters: readonly E
     Promise.all(
       exporters.map(async (exporter, i) => {
         await sleep((i * scrapeEveryMs) / exporters.length)
-        return timeRequests(exporter, '/metrics', scrapeEveryMs, seconds)
+        return timeRequests(exporter, { path: '/metrics', everyMs: scrapeEveryMs, seconds, gzip: true })
       }),
     )
   const calm = await scrapeAll(calmSeconds)

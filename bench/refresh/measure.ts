@@ -7,6 +7,7 @@ import type { State } from '../../src/engine/store.ts'
 import { startFakeCluster } from '../../testbed/fake-kafka/cluster/start.ts'
 import type * as partsModule from './parts.ts'
 import type { Scenario } from './scenarios.ts'
+import { cpuMsSince } from '../../testbed/helpers/cpu.ts'
 
 /** Bundle the sources as the build does, because code compiled by tsx is slower than the code that users run. */
 const bundle = new URL('../../dist/bench-refresh.js', import.meta.url)
@@ -200,7 +201,7 @@ async function refresh(exporter: Exporter, between: () => Promise<void>): Promis
   const cpu = process.cpuUsage()
   await exporter.poll('topology')
   await exporter.poll('offsets')
-  const used = process.cpuUsage(cpu)
+  const used = cpuMsSince(cpu)
   const wall = performance.now() - startedAt
   const asked = {
     metadata: exporter.sent('topology', 'Metadata') - metadata,
@@ -213,7 +214,7 @@ async function refresh(exporter: Exporter, between: () => Promise<void>): Promis
     await exporter.poll('topology')
     await exporter.poll('offsets')
   }
-  return { wall, cpu: milliseconds(used), gap: await longestSlice(again), busy, ...asked }
+  return { wall, cpu: used, gap: await longestSlice(again), busy, ...asked }
 }
 
 /**
@@ -225,7 +226,7 @@ export async function longestSlice(work: () => Promise<unknown>): Promise<number
   let last = process.cpuUsage()
   let next: NodeJS.Immediate
   const onSlice = (): void => {
-    longest = Math.max(longest, milliseconds(process.cpuUsage(last)))
+    longest = Math.max(longest, cpuMsSince(last))
     last = process.cpuUsage()
     next = setImmediate(onSlice)
   }
@@ -234,8 +235,4 @@ export async function longestSlice(work: () => Promise<unknown>): Promise<number
   await new Promise(setImmediate)
   clearImmediate(next)
   return longest
-}
-
-function milliseconds({ user, system }: NodeJS.CpuUsage): number {
-  return (user + system) / 1e3
 }

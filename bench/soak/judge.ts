@@ -3,9 +3,9 @@ import { maxTopics } from '../../src/answers/incidents/availability.ts'
 import { maxIncidentRecords } from '../../src/answers/incidents/recorder.ts'
 import { maxSegments } from '../../src/answers/incidents/timeline.ts'
 import { maxFailoverRecords as maxFailovers } from '../../src/engine/tracking/failovers/failovers.ts'
-import { mebibyte } from '../fleet/exporter.ts'
 import { hasExited, type Sample, type SoakRecord } from './records.ts'
 import { judgeTrends, resourceMeasures, type Measure, type Outcome } from './trends.ts'
+import { mebibyte } from '../usage.ts'
 
 type TimedSample = Sample & { readonly seconds: number }
 

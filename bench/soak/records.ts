@@ -1,7 +1,7 @@
 /** The file into which a soak writes as it goes, so that a run that has not ended can be judged too. */
 import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Probed } from '../fleet/exporter.ts'
+import type { Probed } from '../probe.ts'
 import type { StateSizes } from './state-sizes.ts'
 
 export interface Sample extends Probed {

@@ -5,15 +5,15 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { commandOf } from '../../testbed/exporter/exporter.ts'
 import { waitUntil } from '../../testbed/helpers/wait.ts'
-import { cpuSeconds } from '../cpu-time.ts'
 import type { Command } from '../../testbed/fake-kafka/cluster/commands.ts'
 import { startFakeCluster, type RunningFake } from '../../testbed/fake-kafka/cluster/start.ts'
-import { clusterName, FleetExporter, memoryOf, smallCluster, type LogLine, type Settings } from '../fleet/exporter.ts'
+import { clusterName, FleetExporter, smallCluster, type LogLine, type Settings } from '../fleet/exporter.ts'
 import { fullHistory } from './full-history.ts'
 import { clusterCount, clustersAfter, faultOf, reloads, roles } from './plan.ts'
 import { startReceiver, type AlertLabels } from './receiver.ts'
 import { appendRecord, hasExited, type Entry, type Sample } from './records.ts'
 import { stateSizesOf } from './state-sizes.ts'
+import { cpuSeconds, memoryOf } from '../usage.ts'
 
 const scrapeEveryMs = 15_000
 /** Long and short faults alternate. A long one lasts until its alerts fire. */

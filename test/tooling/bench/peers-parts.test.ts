@@ -5,16 +5,15 @@ import {
   requestsPerPoll,
   sampleOf,
   type SourceSample,
-  parseCpuSeconds,
-  parseMemory,
   answerOf,
   mergeSent,
   parseSegments,
   segmentsSince,
 } from '../../../bench/peers/measure.ts'
 import { parseOptions, UsageError } from '../../../bench/peers/options.ts'
-import { formatSpread, spreadOf } from '../../../bench/peers/report.ts'
 import { lostWith, replicasOf } from '../../../bench/peers/cluster.ts'
+import { parseCpuSeconds, parseMemory } from '../../../bench/usage.ts'
+import { formatSpread, spreadOf } from '../../../bench/figures.ts'
 
 describe('options', () => {
   it('has the defaults of the budgets: 4,000 partitions', () => {

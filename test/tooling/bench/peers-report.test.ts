@@ -6,12 +6,11 @@ import {
   formatBudgets,
   formatSeconds,
   formatState,
-  formatTable,
   figuresOf,
   type Figures,
   type StateFigures,
-  spreadOf,
 } from '../../../bench/peers/report.ts'
+import { formatTable, spreadOf } from '../../../bench/figures.ts'
 
 function figures(name: string, scrapeMs: readonly number[]): Figures {
   return {

@@ -1,4 +1,4 @@
-// Preloaded into the measured exporter, which needs --expose-gc. Answers the questions of exporter.ts over IPC.
+// Preloaded into the measured exporter, which needs --expose-gc. Answers the questions of probe.ts over IPC.
 import { performance } from 'node:perf_hooks'
 import { setInterval } from 'node:timers'
 import { writeHeapSnapshot } from 'node:v8'
