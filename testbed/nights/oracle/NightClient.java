@@ -51,6 +51,13 @@ public class NightClient {
     return new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
   }
 
+  /** Has Kafka's default timeouts and retries, so that a change of leader fails no write and excuses no alarm. */
+  static Producer<String, String> retryingProducer() {
+    Properties settings = defaults();
+    settings.putAll(Map.of("acks", "all", "linger.ms", "0", "enable.idempotence", "false"));
+    return new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+  }
+
   static void consume() {
     Properties settings = consumerSettings();
     settings.put("group.id", "night");
@@ -89,6 +96,7 @@ public class NightClient {
     try {
       switch (words[1]) {
         case "produce": for (TopicPartition partition : partitions) background(() -> Witness.produce(producer("all", bootstrap), partition)); break;
+        case "produce-with-retries": for (TopicPartition partition : partitions) background(() -> Witness.produce(retryingProducer(), partition)); break;
         case "consume": background(NightClient::consume); break;
         case "transact": transact(); break;
         case "fill": fill(partitionOf(words[2])); break;
@@ -244,8 +252,7 @@ public class NightClient {
 
   /** Short pauses, so that a client notices a recovery within a second. */
   static Properties common() {
-    Properties settings = new Properties();
-    settings.put("bootstrap.servers", bootstrap);
+    Properties settings = defaults();
     settings.put("request.timeout.ms", "" + REQUEST_TIMEOUT_MS);
     settings.put("retry.backoff.ms", "200");
     settings.put("retry.backoff.max.ms", "400");
@@ -254,6 +261,12 @@ public class NightClient {
     settings.put("socket.connection.setup.timeout.ms", "1000");
     settings.put("socket.connection.setup.timeout.max.ms", "1000");
     settings.put("metadata.recovery.strategy", "rebootstrap");
+    return settings;
+  }
+
+  static Properties defaults() {
+    Properties settings = new Properties();
+    settings.put("bootstrap.servers", bootstrap);
     settings.put("enable.metrics.push", "false");
     settings.put("auto.include.jmx.reporter", "false");
     return settings;
@@ -264,13 +277,19 @@ public class NightClient {
     return new TopicPartition(name.substring(0, dash), Integer.parseInt(name.substring(dash + 1)));
   }
 
-  /** A client whose thread has died would look like an outage, so the whole process exits. */
-  static void background(Runnable work) {
-    Thread thread = new Thread(work);
-    thread.setUncaughtExceptionHandler((dead, error) -> {
-      error.printStackTrace();
-      Runtime.getRuntime().halt(1);
-    });
-    thread.start();
+  interface Work {
+    void run() throws Exception;
+  }
+
+  /** A dead thread would look like an outage, or let a workload pass without having run, so the whole process exits. */
+  static void background(Work work) {
+    new Thread(() -> {
+      try {
+        work.run();
+      } catch (Throwable error) {
+        error.printStackTrace();
+        Runtime.getRuntime().halt(1);
+      }
+    }).start();
   }
 }

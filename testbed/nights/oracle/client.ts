@@ -1,4 +1,5 @@
-/** Runs NightClient.java, and adds the results of its writes and commits to the night's record. */
+/** Runs NightClient.java and LoadClient.java, and adds what they report to the night's record. */
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
 import { startClient, type ClientProcess } from '../../clients/client-process.ts'
@@ -6,10 +7,11 @@ import { compileClient, WITNESS_SOURCE } from '../../clients/java-client.ts'
 import { javaCommand } from '../../helpers/java.ts'
 import type { Cluster } from '../../types.ts'
 import { withDeadline } from '../../helpers/wait.ts'
-import { partitionsOf, type MinIsrChange } from './plan.ts'
+import { partitionsOf, type MinIsrChange, type TopicPlan, type Workload } from './plan.ts'
 import { COMMITS, type Recorder } from './record.ts'
 
 const SOURCE = fileURLToPath(new URL('NightClient.java', import.meta.url))
+const LOAD_SOURCE = fileURLToPath(new URL('LoadClient.java', import.meta.url))
 const COMMAND_DEADLINE_MS = 40_000
 
 const attempt = { sentAt: z.number(), doneAt: z.number(), error: z.string().optional() }
@@ -25,39 +27,47 @@ const line = z.discriminatedUnion('type', [
   z.object({ type: z.literal('burst'), ...write }),
   z.object({ type: z.literal('commit'), ...attempt }),
   z.object({ type: z.literal('consumed'), numbers: z.array(z.number()) }),
+  z.object({ type: z.literal('progress'), what: z.string(), count: z.number() }),
   answer,
 ])
 type CommandAnswer = z.infer<typeof answer>
 
 export const prepareClient = (): Promise<string[]> => compileClient(SOURCE, { furtherSources: [WITNESS_SOURCE] })
+export const prepareLoadClient = (): Promise<string[]> =>
+  compileClient(LOAD_SOURCE, { furtherSources: [SOURCE, WITNESS_SOURCE] })
 
 export class Client {
   readonly #child: ClientProcess
+  readonly #cluster: Cluster
+  readonly #directory: string
   readonly #record: Recorder
   readonly #waiting = new Map<number, (answer: CommandAnswer) => void>()
   /** The streams that have had an acknowledgement. Errors before it come from the client's own start. */
   readonly #started = new Set<string>()
   #commands = 0
-  #hasExited = false
+  #failure: string | undefined
 
-  /** `java` is the JVM arguments that `prepareClient` returned. */
-  constructor(java: readonly string[], cluster: Cluster, record: Recorder, logFile: string) {
+  /** `java` is the JVM arguments that `prepareClient` returned. The logs go into `directory`. */
+  constructor(java: readonly string[], cluster: Cluster, record: Recorder, directory: string) {
+    this.#cluster = cluster
+    this.#directory = directory
     this.#record = record
     const partitions = partitionsOf(record.plan.setup).map(({ name }) => name)
-    this.#child = startClient(javaCommand(), [...java, cluster.bootstrap.join(','), ...partitions], {
-      cluster,
-      logFile,
-      onReport: (report) => this.#take(report),
-      onExit: () => (this.#hasExited = true),
-    })
+    this.#child = this.#start(java, partitions, 'client.log')
   }
 
-  get hasExited(): boolean {
-    return this.#hasExited
+  /** Set once a JVM has exited. */
+  get failure(): string | undefined {
+    return this.#failure
+  }
+
+  /** `java` is the JVM arguments that `prepareLoadClient` returned. The workload runs until the cluster is destroyed. */
+  startWorkload(java: readonly string[], workload: Workload, { name, assignment }: TopicPlan): void {
+    this.#start(java, [workload, name, `${assignment.length}`], `${workload}.log`)
   }
 
   async startProducers(): Promise<void> {
-    await this.#command('produce')
+    await this.#command(this.#record.plan.setup.load === undefined ? 'produce' : 'produce-with-retries')
   }
 
   async startGroup(): Promise<void> {
@@ -113,6 +123,15 @@ export class Client {
     this.#child.kill('SIGKILL')
   }
 
+  #start(java: readonly string[], args: readonly string[], log: string): ClientProcess {
+    return startClient(javaCommand(), [...java, this.#cluster.bootstrap.join(','), ...args], {
+      cluster: this.#cluster,
+      logFile: join(this.#directory, log),
+      onReport: (report) => this.#take(report),
+      onExit: () => (this.#failure ??= `a Java client exited; see ${log}`),
+    })
+  }
+
   async #command(...words: readonly (string | number)[]): Promise<CommandAnswer> {
     const id = ++this.#commands
     const answered = new Promise<CommandAnswer>((resolve) => this.#waiting.set(id, resolve))
@@ -126,6 +145,7 @@ export class Client {
     const parsed = line.parse(report)
     if (parsed.type === 'answer') this.#waiting.get(parsed.id)?.(parsed)
     else if (parsed.type === 'consumed') this.#record.consumed.push(...parsed.numbers)
+    else if (parsed.type === 'progress') this.#record.add({ kind: 'progress', what: parsed.what, count: parsed.count })
     else {
       const { type, ...fields } = parsed
       const result = { stream: COMMITS, ...fields, ...(type === 'burst' && { isBurst: true }) }

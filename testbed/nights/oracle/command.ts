@@ -1,14 +1,14 @@
 /**
- * `npm run trial -- nights --oracle` plays nights, and `--judge` reads the saved records of earlier nights. `--analyze` checks
+ * `npm run trial -- nights` plays nights, and `--judge` reads the saved records of earlier nights. `--analyze` checks
  * `analyze` on their logs. All print the results of the oracle's checks.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { drawNight, type Overrides } from './draw.ts'
 import { analyzeLogs } from './incidents.ts'
 import { INCIDENT_STATEMENTS } from './judges/finding.ts'
 import { judgeIncidentsInLogs } from './judges/incidents.ts'
 import { judgeNight, type Judgement } from './judges/judge.ts'
+import type { NightPlan } from './plan.ts'
 import { playOracleNight } from './play.ts'
 import type { Event, NightRecord } from './record.ts'
 import {
@@ -24,8 +24,7 @@ import { prepare } from './site.ts'
 
 export interface OracleOptions {
   readonly out: string
-  readonly seeds: readonly number[]
-  readonly overrides: Overrides
+  readonly plans: readonly NightPlan[]
   readonly build: string
   readonly parallel: number
   readonly lingerMs: number
@@ -33,18 +32,17 @@ export interface OracleOptions {
 }
 
 export async function playNights(options: OracleOptions): Promise<number> {
-  const { out, seeds, overrides, parallel, lingerMs, isQuiet } = options
+  const { out, plans, parallel, lingerMs, isQuiet } = options
   const build = resolve(options.build)
   if (!existsSync(join(build, 'dist/main.js'))) throw new Error(`${build} has no dist/main.js: run npm run build there`)
   const queue = []
-  for (const plan of seeds.map((seed) => drawNight(seed, overrides)))
-    queue.push({ plan, prepared: await prepare(plan.setup) })
+  for (const plan of plans) queue.push({ plan, prepared: await prepare(plan.setup) })
   const waiting = queue.values()
   const judgements: Judgement[] = []
   // The workers share one iterator, so each night goes to the first idle worker.
   const player = async (): Promise<void> => {
     for (const { plan, prepared } of waiting) {
-      const directory = resolve(out, `seed-${plan.seed}`)
+      const directory = resolve(out, directoryNameOf(plan))
       const startedAt = Date.now()
       const print = (text: string): void => {
         if (!isQuiet)
@@ -61,6 +59,11 @@ export async function playNights(options: OracleOptions): Promise<number> {
   }
   await Promise.all(Array.from({ length: parallel }, player))
   return conclude(judgements)
+}
+
+function directoryNameOf({ seed, setup: { load, hasCanary } }: NightPlan): string {
+  if (load === undefined) return `seed-${seed}`
+  return `${load.workloads.join('+')}-${hasCanary === true ? 'canary' : 'plain'}-${seed}`
 }
 
 export function judgeNights(directories: readonly string[], isQuiet: boolean): number {

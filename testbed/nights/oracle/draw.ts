@@ -10,15 +10,18 @@ import {
   type BrokerPlan,
   type Coordination,
   type Episode,
+  type Load,
   type Move,
   type NightPlan,
   type Setup,
   type TopicPlan,
 } from './plan.ts'
+import { LOAD_TOPIC, MOVED_TOPIC } from './workloads.ts'
 
 const VERSIONS = ['2.6.0', '3.9.1', '4.1.1', '4.4.0']
 export const DEFAULT_EPISODES = 5
 const DEFAULT_SESSION_MS = 4_000
+const KAFKA_SESSION_MS = { zookeeper: 18_000, combined: 9_000, separate: 9_000 }
 /** Time for the exporter to see the outage, before its restart and again after it. */
 const AROUND_RESTART_MS = 4_000
 
@@ -48,6 +51,23 @@ export function drawNight(seed: number, overrides: Overrides = {}): NightPlan {
     return index > 0 ? afterCalm(episode, overrides.calmMs) : episode
   })
   return { seed, setup: { ...setup, hasCanary: overrides.hasCanary ?? setup.hasCanary }, episodes }
+}
+
+/** Nothing of the cluster is random. The seed draws only the delays of the slow link. */
+export function nightWithLoad(seed: number, load: Load, overrides: Overrides): NightPlan {
+  const { kafka = '3.9.1', coordination = coordinationsOf(kafka)[0] ?? 'combined', hasCanary } = overrides
+  const setup: Setup = {
+    kafka,
+    coordination,
+    sessionMs: overrides.sessionMs ?? KAFKA_SESSION_MS[coordination],
+    brokers: [1, 2, 3].map((id) => ({ id, minIsr: 1 })),
+    topics: load.workloads.includes('reassignment') ? [LOAD_TOPIC, MOVED_TOPIC] : [LOAD_TOPIC],
+    watchesQuorum: true,
+    alertWaitSeconds: 0,
+    hasCanary,
+    load,
+  }
+  return { seed, setup, episodes: [] }
 }
 
 function drawScript(dice: Prng, overrides: Overrides): Omit<NightPlan, 'seed'> {

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { parseSelector } from '../../drills/exposition.ts'
 import { commandOf, Exporter, mainOf } from '../../exporter/exporter.ts'
 import { CANARY_TOPIC } from './plan.ts'
-import type { Answer, Recorder, Scrape, Status } from './record.ts'
+import type { Answer, Recorder, Scrape, Signal, Status } from './record.ts'
 
 const START_DEADLINE_MS = 60_000
 const EXIT_DEADLINE_MS = 20_000
@@ -124,6 +124,10 @@ export class ObservedExporter {
     return readScrape(await this.exposition())
   }
 
+  async signals(): Promise<Signal[]> {
+    return signalsOf(...(await Promise.all([this.exposition(), this.statusJson()])))
+  }
+
   exposition(): Promise<string> {
     return this.#request('GET', '/metrics')
   }
@@ -171,4 +175,25 @@ export function readScrape(exposition: string): Scrape {
     truncated,
     ...(Object.keys(degraded).length > 0 && { degraded }),
   }
+}
+
+const RAISED = /^kafka_ha_(?:stalled_partitions|broker_degraded|trouble_overdue)[{ ].*$/gm
+
+export function signalsOf(exposition: string, status: { readonly level: string; readonly summary: string }): Signal[] {
+  const ofMetrics = [...exposition.matchAll(RAISED)].flatMap(([line]): Signal[] => {
+    const series = parseSelector(line)
+    if (typeof series === 'string') throw new Error(`${series}: ${line}`)
+    if (Number(series.rest) === 0) return []
+    const { reason = '', trouble = '' } = series.labels
+    const broker = brokerOf(series.labels)
+    if (series.name === 'kafka_ha_stalled_partitions') return [{ kind: 'stall', name: 'partitions' }]
+    if (series.name === 'kafka_ha_broker_degraded') return [{ kind: 'degraded', name: reason, broker }]
+    return [{ kind: 'overdue', name: trouble, broker }]
+  })
+  if (status.level === 'ok') return ofMetrics
+  return [...ofMetrics, { kind: 'level', name: status.level, text: status.summary }]
+}
+
+export function brokerOf({ broker = '' }: Readonly<Record<string, string>>): number | undefined {
+  return broker === '' ? undefined : Number(broker)
 }

@@ -104,7 +104,7 @@ export function votersUp(record: NightRecord, at: number): Process[] {
 export const MAJORITY = 2
 
 /** These events are frequent, and change nothing in the cluster. */
-const OBSERVATIONS: readonly Event['kind'][] = ['scrape', 'status', 'serving', 'critical', 'appended']
+const OBSERVATIONS: readonly Event['kind'][] = ['scrape', 'status', 'serving', 'critical', 'appended', 'signals']
 
 /** Whether the condition is true at `from`, and after every event up to `until`. */
 export function holdsThroughout(
@@ -155,7 +155,8 @@ export function isHealthy(record: NightRecord, at: number): boolean {
 }
 
 export function streamsOf({ plan }: NightRecord): string[] {
-  return [...partitionsOf(plan.setup).map(({ name }) => name), COMMITS]
+  const writes = partitionsOf(plan.setup).map(({ name }) => name)
+  return plan.setup.load === undefined ? [...writes, COMMITS] : writes
 }
 
 export function lastAttempt({ attempts }: NightRecord, stream: string, at: number): Attempt | undefined {

@@ -12,6 +12,7 @@ export interface TopicPlan {
   /** Absent: the brokers' value applies. */
   readonly minIsr?: number | undefined
   readonly allowsUncleanElection: boolean
+  readonly furtherConfig?: Readonly<Record<string, string>>
 }
 
 export interface BrokerPlan {
@@ -19,6 +20,15 @@ export interface BrokerPlan {
   readonly rack?: string | undefined
   /** `min.insync.replicas` in its server.properties. */
   readonly minIsr: number
+}
+
+export const WORKLOADS = ['saturation', 'bursts', 'transactions', 'reassignment', 'restarts', 'slow-link'] as const
+export type Workload = (typeof WORKLOADS)[number]
+
+/** Workloads that run at the same time on a healthy cluster. */
+export interface Load {
+  readonly workloads: readonly Workload[]
+  readonly minutes: number
 }
 
 export interface Setup {
@@ -31,7 +41,7 @@ export interface Setup {
   readonly watchesQuorum: boolean
   /** The broker that the exporter reaches through a proxy. Clients and other brokers reach it directly. */
   readonly proxied?: number | undefined
-  /** The value of `--alert.wait` for the alerts that a night can trigger. */
+  /** The value of `--alert.wait` for the alerts that a night can trigger. Ignored with `load`. */
   readonly alertWaitSeconds: number
   /** Whether the exporter writes to `CANARY_TOPIC`. */
   readonly hasCanary?: boolean | undefined
@@ -39,9 +49,16 @@ export interface Setup {
   readonly impairable?: { readonly requestThreads: number } | undefined
   /** Set in a night with operations. It begins with only these brokers, and without topics and clients. */
   readonly firstBrokers?: readonly number[] | undefined
+  /**
+   * Set in a night with workloads, which has no episodes and no consumer group. Kafka, the producers and the exporter
+   * keep their default timeouts and waits.
+   */
+  readonly load?: Load | undefined
 }
 
 export const hasOperations = ({ firstBrokers }: Setup): boolean => firstBrokers !== undefined
+
+export const hasWorkload = ({ load }: Setup, workload: Workload): boolean => load?.workloads.includes(workload) === true
 
 /** In a night with operations this broker is added later, so the exporter is not given its address. */
 export const ADDED_BROKER = 4

@@ -16,6 +16,7 @@ import { Recorder, type Event, type NightRecord } from './record.ts'
 import { recover } from './recovery.ts'
 import { createTopics, openSite, type Place, type Prepared, type Site } from './site.ts'
 import { messageOf, within } from './waiting.ts'
+import { playWorkloads } from './workloads.ts'
 
 const READY_DEADLINE_MS = 90_000
 
@@ -40,6 +41,8 @@ export async function playOracleNight(plan: NightPlan, options: PlayOptions): Pr
     undos.push(() => keepLogs(site.cluster, directory), startObservers(site))
     await (hasOperations(plan.setup) ? beginEmpty(site) : begin(site))
     for (const episode of plan.episodes) await playEpisode(site, episode)
+    if (plan.setup.load !== undefined) await playWorkloads(site, plan.setup.load, prepared)
+    requireProcesses(site)
     await within(lingerMs, () => !hasFiringAlerts(record), 1_000)
     await keepIncidents(site, directory)
     record.note('the night is over')
@@ -66,7 +69,7 @@ async function begin(site: Site): Promise<void> {
   const { record, cluster, client, exporter } = site
   await createTopics(cluster, record.plan.setup)
   await client.startProducers()
-  await client.startGroup()
+  if (record.plan.setup.load === undefined) await client.startGroup()
   const isReady = (now: number): boolean => {
     requireProcesses(site)
     return isHealthy(record, now) && failingStreams(record, now).length === 0
@@ -121,7 +124,7 @@ async function keepIncidents({ record, exporter }: Site, directory: string): Pro
 }
 
 function requireProcesses({ client, exporter }: Site): void {
-  if (client.hasExited) throw new Error('the Java client exited; see client.log')
+  if (client.failure !== undefined) throw new Error(client.failure)
   if (exporter.hasCrashed) throw new Error('the exporter exited by itself; see exporter.log')
 }
 

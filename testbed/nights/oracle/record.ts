@@ -99,6 +99,17 @@ export interface Scrape {
   readonly degraded?: Readonly<Record<string, string>> | undefined
 }
 
+/** Something that the exporter reports, and that would make an operator look. */
+export interface Signal {
+  /** `overdue`: a condition for which the Prometheus rules fire. `alert`: a direct alert that was sent. */
+  readonly kind: 'stall' | 'degraded' | 'level' | 'overdue' | 'alert'
+  /** The reason of a degraded broker, the level, the condition, or the alert's name. */
+  readonly name: string
+  readonly broker?: number | undefined
+  /** For a level: the headline. */
+  readonly text?: string | undefined
+}
+
 export interface Answer {
   readonly answer: 'yes' | 'no' | 'unknown'
   readonly text: string
@@ -190,6 +201,12 @@ export type Happening =
   | { readonly kind: 'serving'; readonly askedAt: number }
   /** The same for a response with the level `critical`. */
   | { readonly kind: 'critical'; readonly askedAt: number; readonly text: string }
+  /** Recorded at every poll while workloads run. */
+  | { readonly kind: 'signals'; readonly signals: readonly Signal[] }
+  /** What a workload did, such as opening a transaction. */
+  | { readonly kind: 'progress'; readonly what: string; readonly count: number }
+  /** A workload stopped the broker at `from`, and all its replicas are in sync again. */
+  | { readonly kind: 'restart'; readonly broker: number; readonly from: number }
   /** Recorded when Kafka has accepted the operation. */
   | { readonly kind: 'operation'; readonly operation: Operation }
   | { readonly kind: 'leftover'; readonly leftover: Leftover; readonly since: number; readonly isNamed: boolean }

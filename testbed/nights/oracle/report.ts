@@ -1,4 +1,6 @@
 /** Formats a night's events, its violations with the surrounding timeline, and the totals of all nights. */
+import { eventsOf } from './history.ts'
+import { latencyOf, writesUnderLoad } from './judges/false-alarms.ts'
 import { INCIDENT_STATEMENTS, STATEMENTS, STORY_STATEMENTS, type Finding, type Statement } from './judges/finding.ts'
 import type { Judgement } from './judges/judge.ts'
 import { describeImpairment, type Setup } from './plan.ts'
@@ -9,7 +11,7 @@ const AFTER_MS = 15_000
 const MAX_STATUS_LENGTH = 200
 
 export function describeSetup(setup: Setup): string {
-  const { kafka, coordination, brokers, topics, watchesQuorum, proxied, hasCanary, impairable } = setup
+  const { kafka, coordination, brokers, topics, watchesQuorum, proxied, hasCanary, impairable, load } = setup
   const racks = brokers.flatMap(({ rack }) => rack ?? []).join('')
   const ofTopics = topics.map(({ name, assignment, minIsr, allowsUncleanElection }) => {
     const minIsrText = minIsr === undefined ? '' : ` min ISR ${minIsr}`
@@ -22,6 +24,7 @@ export function describeSetup(setup: Setup): string {
     ...(proxied === undefined ? [] : [`a proxy in front of broker ${proxied}`]),
     ...(hasCanary === true ? ['with the canary'] : []),
     ...(impairable === undefined ? [] : [`${impairable.requestThreads} request threads`]),
+    ...(load === undefined ? [] : [`${load.workloads.join(' + ')} for ${load.minutes} min`]),
     ...ofTopics,
   ].join('; ')
 }
@@ -41,6 +44,8 @@ export function describeEvent(event: Event): string | undefined {
       return `incidents: ${event.incidents.map(({ id, kind, title }) => `${id} ${kind}, ${title}`).join('; ') || 'none'}`
     case 'operation':
       return `operation: ${Object.values(event.operation).join(' ')}`
+    case 'restart':
+      return `broker ${event.broker} is in sync again`
     case 'leftover':
       return `the ${event.leftover} is ${event.isNamed ? 'named' : 'not named'}`
     case 'leaders':
@@ -74,6 +79,8 @@ export function describeEvent(event: Event): string | undefined {
     case 'serving':
     case 'critical':
     case 'appended':
+    case 'signals':
+    case 'progress':
       return undefined
   }
 }
@@ -138,8 +145,25 @@ export function reportNight(record: NightRecord, judgement: Judgement, isQuiet =
     `seed ${seed}: ${result}; ${allowed} stops allowed, ${refused} refused, ${needless.length} of them needlessly`,
     `  ${describeSetup(setup)}`,
     ...(record.failure === undefined ? [] : [`  aborted: ${record.failure}`]),
-    ...findings.filter(({ outcome }) => outcome !== 'held').flatMap(describe),
+    ...(setup.load === undefined ? [] : describeLoad(record)),
+    ...findings
+      .filter(({ outcome, statement }) => outcome !== 'held' || statement === 'alarm under load')
+      .flatMap(describe),
     ...needless.map(({ at, query, text }) => `  needless, ${clock(at)}, ${query}: ${text}`),
+  ]
+}
+
+/** Shows that the workloads ran, since a night without any alarm has no finding about them. */
+function describeLoad(record: NightRecord): string[] {
+  const sums = new Map([['polls', eventsOf(record, 'signals').length]])
+  for (const { what, count } of eventsOf(record, 'progress')) sums.set(what, (sums.get(what) ?? 0) + count)
+  const writes = writesUnderLoad(record)
+  const latencies = writes.map(latencyOf).sort((a, b) => a - b)
+  const at = (share: number): number => latencies[Math.floor(share * (latencies.length - 1))] ?? 0
+  const failed = writes.filter(({ error }) => error !== undefined).length
+  return [
+    ...[...sums].map(([what, count]) => `  ${what}: ${count}`),
+    `  ${writes.length} writes, ${failed} failed; median ${at(0.5)} ms, 99th percentile ${at(0.99)} ms, slowest ${at(1)} ms`,
   ]
 }
 

@@ -62,11 +62,19 @@ export class Servers {
     })
   }
 
-  /** Starts a broker for the first time, and resolves when it responds. */
+  /** Starts a broker in planned work, and resolves when it responds. */
   async add(broker: Process): Promise<void> {
     this.#add('start', broker, 'operator')
     await this.#cluster.act('start', broker)
     this.#add('up', broker, 'operator')
+  }
+
+  /** Rejects if the shutdown hangs, because a kill would justify alarms. */
+  async restartCleanly(broker: Process): Promise<void> {
+    this.#add('stop', broker, 'operator')
+    await this.#cluster.act('stop', broker)
+    this.#add('exited', broker, 'operator')
+    await this.add(broker)
   }
 
   /** Neither a next step nor a recovery starts this broker. */

@@ -5,11 +5,11 @@ import { startCluster } from '../../cluster.ts'
 import type { Settings } from '../../servers/config-files.ts'
 import { hasManyLoopbackHosts } from '../../servers/layout.ts'
 import { freePorts } from '../../helpers/ports.ts'
-import type { Cluster, ClusterOptions, Mode, Server } from '../../types.ts'
-import { Client, prepareClient } from './client.ts'
+import type { Cluster, ClusterOptions, Mode, Server, SlowLink } from '../../types.ts'
+import { Client, prepareClient, prepareLoadClient } from './client.ts'
 import { ObservedExporter } from './exporter.ts'
 import { JUDGED_ALERTS, waitSecondsOf } from './judges/alerts.ts'
-import { ADDED_BROKER, CANARY_TOPIC, hasOperations, VOTER_NODES, type Setup } from './plan.ts'
+import { ADDED_BROKER, CANARY_TOPIC, hasOperations, hasWorkload, VOTER_NODES, type Setup } from './plan.ts'
 import { TcpProxy } from './proxy.ts'
 import { startReceiver } from './receiver.ts'
 import type { Recorder } from './record.ts'
@@ -22,17 +22,20 @@ export interface Site {
   readonly client: Client
   readonly exporter: ObservedExporter
   readonly proxy: TcpProxy | undefined
+  readonly slowLink: SlowLink | undefined
 }
 
 /** Build products that are cached on disk. Do not prepare two nights concurrently. */
 export interface Prepared {
   readonly client: readonly string[]
+  /** Empty in a night without workloads. */
+  readonly loadClient: readonly string[]
 }
 
 const modeOf = ({ coordination }: Setup): Mode => (coordination === 'zookeeper' ? 'zookeeper' : 'kraft')
 
 export async function prepare(setup: Setup): Promise<Prepared> {
-  return { client: await prepareClient() }
+  return { client: await prepareClient(), loadClient: setup.load === undefined ? [] : await prepareLoadClient() }
 }
 
 export interface Place {
@@ -58,7 +61,7 @@ export async function openSite(
   const cluster = await startCluster(clusterOptions(setup, route))
   onClose(() => cluster.destroy())
 
-  const client = new Client(prepared.client, cluster, record, join(directory, 'client.log'))
+  const client = new Client(prepared.client, cluster, record, directory)
   onClose(() => client.stop())
   const proxied = cluster.brokers.find(({ id }) => id === setup.proxied)
   const proxy = proxied && new TcpProxy(proxied.host, proxyPort, route.listensOn(proxied.id))
@@ -66,14 +69,17 @@ export async function openSite(
   onClose(() => proxy?.stop())
   const receiver = await startReceiver(record)
   onClose(() => receiver.stop())
+  const slowLink = hasWorkload(setup, 'slow-link') ? await cluster.faults.slowLink(0) : undefined
 
   const flags = [...addressFlags(cluster, setup, route), ...receiver.flags]
   flags.push(`--state.file=${join(directory, 'state.json')}`)
   if (setup.hasCanary === true) flags.push(`--canary.topic=${CANARY_TOPIC}`, '--canary.create-topic')
-  flags.push(...judgedAlertsOf(build).map((name) => `--alert.wait=${name}=${waitSecondsOf(setup, name)}s`))
+  if (setup.load === undefined)
+    flags.push(...judgedAlertsOf(build).map((name) => `--alert.wait=${name}=${waitSecondsOf(setup, name)}s`))
   const logFile = join(directory, 'exporter.log')
-  const exporter = new ObservedExporter({ build, port: webPort, flags, logFile, ledger: cluster.directory }, record)
-  return { record, cluster, servers: new Servers(cluster, record), client, exporter, proxy }
+  const options = { build, port: webPort, flags, logFile, ledger: cluster.directory, gid: slowLink?.gid }
+  const exporter = new ObservedExporter(options, record)
+  return { record, cluster, servers: new Servers(cluster, record), client, exporter, proxy, slowLink }
 }
 
 /** An older build refuses `--alert.wait` for an alert that it does not have. */
@@ -91,9 +97,21 @@ interface Route {
   advertises(id: number): number
 }
 
+/** Timeouts stay at Kafka's defaults. */
+const SETTINGS_WITH_LOAD: Settings = {
+  'auto.create.topics.enable': 'false',
+  'offsets.topic.replication.factor': '3',
+  'transaction.state.log.replication.factor': '3',
+  'transaction.state.log.min.isr': '2',
+  'transaction.state.log.num.partitions': '3',
+  'log.retention.check.interval.ms': '10000',
+  // Leaders return to a restarted broker before the next one stops, as a careful operator arranges it.
+  'leader.imbalance.check.interval.seconds': '15',
+}
+
 function clusterOptions(setup: Setup, route: Route): ClusterOptions {
   const { kafka, coordination, sessionMs, brokers } = setup
-  return {
+  const layout: ClusterOptions = {
     kafka,
     mode: modeOf(setup),
     ...(coordination === 'zookeeper' ? {} : { controllers: coordination }),
@@ -104,8 +122,13 @@ function clusterOptions(setup: Setup, route: Route): ClusterOptions {
     ...(setup.impairable === undefined
       ? { ownHosts: hasManyLoopbackHosts }
       : { plan: 'namespaces', freezableDisks: brokers.map(({ id }) => id) }),
-    quickStart: true,
+    // Only saturation needs the brokers' full throughput.
+    quickStart: !hasWorkload(setup, 'saturation'),
     copiesStorage: true,
+  }
+  if (setup.load !== undefined) return { ...layout, brokerConfig: SETTINGS_WITH_LOAD }
+  return {
+    ...layout,
     zookeeperConfig: { tickTime: '500', initLimit: '20', syncLimit: '6', maxSessionTimeout: '60000' },
     brokerConfig: commonSettings(setup),
     configOfBroker: (broker) => ownSettings(setup, route, broker),
@@ -162,11 +185,12 @@ function ownSettings(setup: Setup, route: Route, { id, host, port }: Pick<Server
 }
 
 export async function createTopics(cluster: Cluster, { topics }: Setup): Promise<void> {
-  const creations = topics.map(({ name, assignment, minIsr, allowsUncleanElection }) =>
+  const creations = topics.map(({ name, assignment, minIsr, allowsUncleanElection, furtherConfig }) =>
     cluster.createTopic({
       name,
       replicaAssignment: assignment.map((replicas) => replicas.join(':')).join(','),
       config: {
+        ...furtherConfig,
         'unclean.leader.election.enable': `${allowsUncleanElection}`,
         ...(minIsr === undefined ? {} : { 'min.insync.replicas': `${minIsr}` }),
       },

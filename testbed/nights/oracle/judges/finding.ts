@@ -16,6 +16,7 @@ export const STATEMENTS = [
   'alert is true',
   'alert comes',
   'alert resolves',
+  'alarm under load',
   'serving',
   'named broker',
   'canary topic',

@@ -5,6 +5,7 @@ import { judgeAlertComes } from './alert-comes.ts'
 import { judgeAlerts } from './alerts.ts'
 import { judgeDataLoss } from './data-loss.ts'
 import { judgeElectionLoss } from './election-loss.ts'
+import { judgeFalseAlarms } from './false-alarms.ts'
 import type { Finding } from './finding.ts'
 import { judgeIncidents } from './incidents.ts'
 import { judgeNamedBrokers } from './named-broker.ts'
@@ -35,6 +36,9 @@ const judges = [
   judgeLinks,
 ]
 
+/** The other judges assume faults, shortened waits, or producers that do not retry. */
+const judgesOfLoad = [judgeFalseAlarms, judgeImpacts, judgeCanaryTopic, judgeLinks]
+
 export interface Judgement extends GateCounts {
   /** A violation counts even if the night was aborted later. An aborted night never passes. */
   readonly result: 'passed' | 'violated' | 'not played'
@@ -42,7 +46,8 @@ export interface Judgement extends GateCounts {
 }
 
 export function judgeNight(record: NightRecord): Judgement {
-  const findings = judges.flatMap((judge) => judge(record)).sort((a, b) => a.at - b.at)
+  const applicable = record.plan.setup.load === undefined ? judges : judgesOfLoad
+  const findings = applicable.flatMap((judge) => judge(record)).sort((a, b) => a.at - b.at)
   const otherwise = record.failure === undefined ? 'passed' : 'not played'
   const result = findings.some(({ outcome }) => outcome === 'violated') ? 'violated' : otherwise
   return { result, findings, ...countAnswers(record) }

@@ -1,31 +1,37 @@
 import { describe, expect, test } from 'vitest'
-import { AlarmLog, signalsOf } from '../../../../testbed/false-alarms/alarms.ts'
-import { judgeAlarms } from '../../../../testbed/false-alarms/judge.ts'
-import type { Alarm, Restart, RunRecord, Signal, Write } from '../../../../testbed/false-alarms/record.ts'
-import { reportRun } from '../../../../testbed/false-alarms/report.ts'
+import { nightWithLoad } from '../../../../testbed/nights/oracle/draw.ts'
+import { signalsOf } from '../../../../testbed/nights/oracle/exporter.ts'
+import { judgeFalseAlarms, type Alarm } from '../../../../testbed/nights/oracle/judges/false-alarms.ts'
+import { judgeNight } from '../../../../testbed/nights/oracle/judges/judge.ts'
+import type { Attempt, Event, NightRecord, Signal } from '../../../../testbed/nights/oracle/record.ts'
+import { reportNight } from '../../../../testbed/nights/oracle/report.ts'
+import { outcomes } from './night-builder.ts'
 
 /** All times in seconds. */
-const alarm = (signal: Signal, from = 100, until = from): Alarm => ({
-  ...signal,
-  exporter: 'plain',
-  from: from * 1_000,
-  until: until * 1_000,
-})
-const write = (sentAt: number, took: number, error?: string): Write => ({
-  partition: 'load-0',
+const alarm = (signal: Signal, from = 100, until = from): Alarm => ({ ...signal, from, until })
+const poll = (at: number, ...signals: Signal[]): Event => ({ kind: 'signals', signals, at: at * 1_000 })
+const write = (sentAt: number, took: number, error?: string): Attempt => ({
+  stream: 'load-0',
   sentAt: sentAt * 1_000,
   doneAt: (sentAt + took) * 1_000,
   error,
 })
-const restart = (broker: number, from: number, until: number): Restart => ({
+const restart = (broker: number, from: number, until: number): Event => ({
+  kind: 'restart',
   broker,
   from: from * 1_000,
-  until: until * 1_000,
+  at: until * 1_000,
 })
 
-function run(raised: Alarm, writes: readonly Write[], restarts: readonly Restart[] = []): RunRecord {
-  const common = { cluster: 'Kafka', workloads: ['bursts'], from: 0, until: 600_000, progress: {} } as const
-  return { ...common, alarms: [raised], writes, restarts, polls: { plain: 10, canary: 10 } }
+function night(events: readonly Event[], attempts: readonly Attempt[] = []): NightRecord {
+  const plan = nightWithLoad(1, { workloads: ['bursts'], minutes: 10 }, {})
+  return { plan, events: [{ kind: 'episode', name: 'bursts', at: 0 }, ...events], attempts, consumed: [] }
+}
+
+function run({ from, until, ...signal }: Alarm, writes: readonly Attempt[], later: readonly Event[] = []): NightRecord {
+  const labels = { alertname: signal.name, broker: `${signal.broker ?? ''}` }
+  const sent: Event = { kind: 'alert', receiver: 'alertmanager', status: 'firing', labels, at: from * 1_000 }
+  return night([...(signal.kind === 'alert' ? [sent] : [poll(from, signal), poll(until, signal)]), ...later], writes)
 }
 
 const stall: Signal = { kind: 'stall', name: 'partitions' }
@@ -35,7 +41,7 @@ const silent: Signal = { kind: 'level', name: 'critical', text: 'Writes wait for
 const down: Signal = { kind: 'alert', name: 'KafkaBrokerDown', broker: 2 }
 
 describe('an alarm', () => {
-  test.each<readonly [string, Alarm, readonly Write[], boolean]>([
+  test.each<readonly [string, Alarm, readonly Attempt[], boolean]>([
     ['a stall while writes are quick', alarm(stall), [write(99, 0.01)], false],
     ['a stall while a write waits', alarm(stall), [write(98, 3)], true],
     ['a stall one poll after a write waited', alarm(stall), [write(93, 2)], true],
@@ -47,10 +53,10 @@ describe('an alarm', () => {
     ['a degraded broker after one pause', alarm(degraded), [write(98, 2)], false],
     ['a degraded broker during an outage', alarm(degraded), [write(90, 20)], true],
   ])('%s', (_, raised, writes, isTrue) => {
-    expect(judgeAlarms(run(raised, writes))).toMatchObject([{ isTrue }])
+    expect(outcomes(judgeFalseAlarms(run(raised, writes)))).toEqual([isTrue ? 'held' : 'violated'])
   })
 
-  test.each<readonly [string, Signal, Restart, boolean]>([
+  test.each<readonly [string, Signal, Event, boolean]>([
     ['justifies a warning', warning, restart(2, 95, 110), true],
     ['justifies no critical level', { kind: 'level', name: 'critical' }, restart(2, 95, 110), false],
     ['may look like a crash for a moment', silent, restart(2, 98, 110), true],
@@ -62,14 +68,15 @@ describe('an alarm', () => {
     ['that takes a minute justifies the alert', down, restart(2, 50, 110), true],
     ['justifies no alert about another broker', down, restart(1, 50, 110), false],
   ])('a restart %s', (_, signal, restarted, isTrue) => {
-    expect(judgeAlarms(run(alarm(signal), [], [restarted]))).toMatchObject([{ isTrue }])
+    expect(outcomes(judgeFalseAlarms(run(alarm(signal), [], [restarted])))).toEqual([isTrue ? 'held' : 'violated'])
   })
 
-  test('is reported with its evidence, and counted for its exporter', () => {
-    const record = run(alarm(stall, 100, 102), [write(99, 0.25)])
-    const lines = reportRun(record, judgeAlarms(record)).map((line) => line.replaceAll(/ +/g, ' ').trim())
-    expect(lines).toContain('FALSE 100.0 s for 2.0 s plain: stall partitions (slowest write 250 ms)')
-    expect(lines).toContain('plain 10 1 of 1 0 of 0 0 of 0 0 of 0 0 of 0')
+  test('that is false fails the night even on a starved machine, and is reported with its evidence', () => {
+    const record = run(alarm(stall, 100, 102), [write(99, 0.25)], [{ kind: 'stall', ms: 3_000, at: 102_000 }])
+    const report = reportNight(record, judgeNight(record)).join('\n')
+    expect(report).toContain('seed 1: violated')
+    expect(report).toContain('polls: 2')
+    expect(report).toContain('alarm under load: stall partitions for 2.0 s; slowest write 250 ms')
   })
 })
 
@@ -89,13 +96,11 @@ kafka_ha_trouble_overdue{trouble="writes_stalled",broker=""} 1
 })
 
 test('consecutive polls form one alarm, even if a figure in the headline changes', () => {
-  const log = new AlarmLog('canary')
-  log.take([{ ...warning, text: '3 replicas lag.' }], 1)
-  log.take([{ ...warning, text: '12 replicas lag.' }], 2)
-  log.take([], 3)
-  log.take([{ ...warning, text: '3 replicas lag.' }], 4)
-  expect(log.alarms).toMatchObject([
-    { from: 1, until: 2 },
-    { from: 4, until: 4 },
+  const lagging = (count: number): Signal => ({ ...warning, text: `${count} replicas lag.` })
+  expect(
+    judgeFalseAlarms(night([poll(1, lagging(3)), poll(2, lagging(12)), poll(3), poll(4, lagging(3))])),
+  ).toMatchObject([
+    { at: 1_000, text: 'level warning "3 replicas lag." for 1.0 s; slowest write 0 ms' },
+    { at: 4_000, text: 'level warning "3 replicas lag." for 0.0 s; slowest write 0 ms' },
   ])
 })

@@ -3,12 +3,12 @@ import java.util.concurrent.*;
 import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.*;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.serialization.*;
 
 /**
- * The Kafka clients of a false-alarm run. Arguments: the bootstrap servers, a role, a topic, its number of partitions.
+ * One workload of a night, in its own JVM so that its garbage collection does not delay the oracle's producers.
+ * Arguments: the bootstrap servers, the workload, a topic, its number of partitions.
  * Prints one JSON object per line on stdout, and exits when stdin closes. Kafka's default timeouts and retries apply.
  */
 public class LoadClient {
@@ -19,44 +19,28 @@ public class LoadClient {
   static final int BACKLOG_SECONDS = 240;
   static final byte[] KILOBYTE = new byte[1_000];
 
-  static String bootstrap;
   static String topic;
   static int partitions;
 
-  interface Work {
-    void run() throws Exception;
-  }
-
   public static void main(String[] args) throws Exception {
-    bootstrap = args[0];
+    NightClient.bootstrap = args[0];
     topic = args[2];
     partitions = Integer.parseInt(args[3]);
     switch (args[1]) {
-      case "witness":
-        for (int i = 0; i < partitions; i++) {
-          int partition = i;
-          background(() -> witness(partition));
-        }
-        break;
       case "saturation":
-        for (int i = 0; i < SATURATING_PRODUCERS; i++) background(LoadClient::saturate);
+        for (int i = 0; i < SATURATING_PRODUCERS; i++) NightClient.background(LoadClient::saturate);
         break;
-      case "bursts": background(LoadClient::bursts); break;
+      case "bursts": NightClient.background(LoadClient::bursts); break;
       case "transactions":
-        background(() -> transactions("short", 2_000));
-        background(() -> transactions("medium", 45_000));
-        background(() -> transactions("long", 780_000));
+        NightClient.background(() -> transactions("short", 2_000));
+        NightClient.background(() -> transactions("medium", 45_000));
+        NightClient.background(() -> transactions("long", 780_000));
         break;
-      case "reassignment": background(LoadClient::reassign); break;
+      case "reassignment": NightClient.background(LoadClient::reassign); break;
       default: throw new IllegalArgumentException(args[1]);
     }
     while (System.in.read() >= 0) {}
     Runtime.getRuntime().halt(0);
-  }
-
-  static void witness(int partition) {
-    Map<String, Object> settings = withCommon(Map.of("acks", "all", "linger.ms", "0", "enable.idempotence", "false"));
-    Witness.produce(new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer()), new TopicPartition(topic, partition));
   }
 
   /** Writes without a pause. The records are small, so that the CPU is used up long before the disk is full. */
@@ -111,10 +95,10 @@ public class LoadClient {
       int records = THROTTLE_BYTES_PER_SECOND / KILOBYTE.length * BACKLOG_SECONDS;
       for (int i = 0; i < records * partitions; i++) producer.send(new ProducerRecord<>(topic, i % partitions, null, KILOBYTE));
     }
-    Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap));
+    Admin admin = Admin.create(NightClient.defaults());
     List<Integer> brokers = new ArrayList<>();
     for (Node node : admin.describeCluster().nodes().get()) brokers.add(node.id());
-    throttle(admin, brokers);
+    NightClient.throttle(topic, brokers.stream().map(String::valueOf).toArray(String[]::new), "" + THROTTLE_BYTES_PER_SECOND);
     while (true) {
       Map<TopicPartition, Optional<NewPartitionReassignment>> moves = new HashMap<>();
       for (TopicPartitionInfo info : admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic).partitions()) {
@@ -138,46 +122,13 @@ public class LoadClient {
     }
   }
 
-  static void throttle(Admin admin, List<Integer> brokers) throws Exception {
-    Map<ConfigResource, Collection<AlterConfigOp>> changes = new HashMap<>();
-    for (int id : brokers)
-      changes.put(new ConfigResource(ConfigResource.Type.BROKER, "" + id), onBothSides("rate", "" + THROTTLE_BYTES_PER_SECOND));
-    changes.put(new ConfigResource(ConfigResource.Type.TOPIC, topic), onBothSides("replicas", "*"));
-    admin.incrementalAlterConfigs(changes).all().get();
-  }
-
-  static List<AlterConfigOp> onBothSides(String key, String value) {
-    List<AlterConfigOp> changes = new ArrayList<>();
-    for (String side : List.of("leader", "follower"))
-      changes.add(new AlterConfigOp(new ConfigEntry(side + ".replication.throttled." + key, value), AlterConfigOp.OpType.SET));
-    return changes;
-  }
-
-  static Producer<byte[], byte[]> producer(Map<String, String> settings) {
-    return new KafkaProducer<>(withCommon(settings), new ByteArraySerializer(), new ByteArraySerializer());
-  }
-
-  static Map<String, Object> withCommon(Map<String, String> settings) {
-    Map<String, Object> all = new HashMap<>(settings);
-    all.put("bootstrap.servers", bootstrap);
-    all.put("enable.metrics.push", "false");
-    all.put("auto.include.jmx.reporter", "false");
-    return all;
+  static Producer<byte[], byte[]> producer(Map<String, String> changes) {
+    Properties settings = NightClient.defaults();
+    settings.putAll(changes);
+    return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
   }
 
   static void progress(String what, int count) {
-    System.out.println("{\"type\":\"progress\",\"what\":\"" + what + "\",\"count\":" + count + "}");
-  }
-
-  /** A workload whose thread has died would pass without having run, so the whole process exits. */
-  static void background(Work work) {
-    new Thread(() -> {
-      try {
-        work.run();
-      } catch (Throwable error) {
-        error.printStackTrace();
-        Runtime.getRuntime().halt(1);
-      }
-    }).start();
+    Witness.report("progress", "\"what\":\"" + what + "\",\"count\":" + count);
   }
 }
