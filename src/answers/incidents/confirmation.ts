@@ -33,13 +33,19 @@ const isOnlySilent = ({ hasEnded, lastReason }: Loss): boolean => !hasEnded && l
 
 /** A broker that exits or hangs says nothing about those that have only been silent since `from`, nor they about it. */
 export function isOwnFailure(loss: Loss, from: number, losses: readonly Loss[]): boolean {
-  if (isOnlySilent(loss)) return false
+  return !isOnlySilent(loss) && beganWithSilence(from, losses)
+}
+
+function beganWithSilence(from: number, losses: readonly Loss[]): boolean {
   const first = losses.filter(({ kind, lostAt }) => kind === 'broker' && Math.abs(lostAt - from) < simultaneousWithinMs)
   return first.length > 0 && first.every(isOnlySilent)
 }
 
-const brokersOf = ({ from }: Doubt, losses: readonly Loss[]): readonly Loss[] =>
-  losses.filter((loss) => loss.kind === 'broker' && loss.lostAt >= from && !isOwnFailure(loss, from, losses))
+/** The broker losses since the doubt began, without those for which `isOwnFailure` holds. */
+function brokersOf({ from }: Doubt, losses: readonly Loss[]): readonly Loss[] {
+  const since = losses.filter(({ kind, lostAt }) => kind === 'broker' && lostAt >= from)
+  return beganWithSilence(from, losses) ? since.filter(isOnlySilent) : since
+}
 
 export function doubtedBrokers(doubt: Doubt, losses: readonly Loss[]): ReadonlySet<number> {
   return new Set(brokersOf(doubt, losses).map(({ id }) => Number(id)))
