@@ -18,7 +18,6 @@ const hourMs = 3_600_000
 /** This much of every second hour is played, before its story if it has one. */
 export const calmSeconds = 8
 const scrapeEveryMs = 60_000
-const writeDeadlineMs = 60_000
 
 export class Days {
   readonly findings: string[] = []
@@ -39,14 +38,15 @@ export class Days {
   constructor(setup: Setup, stateFile: string) {
     this.#cluster = createCluster({ setup, acts: [] })
     const pollers = new Pollers(this.#cluster, new Prng(0), true)
-    const exporterSetup = {
+    this.#pollers = pollers
+    this.exporter = new LastingExporter({
       clock: () => instantAt(pollers.now),
       bootstrapServers: this.#cluster.brokers.map(({ id }) => brokerAddress(id)),
       canaryTopic,
       refresh: () => pollers.refresh(),
-    }
-    this.#pollers = pollers
-    this.exporter = new LastingExporter(exporterSetup, stateFile, (text) => this.#find(text))
+      stateFile,
+      keepsJournal: true,
+    })
     this.exporter.addSource('groups')
     pollers.exporters.push(this.exporter)
     pollers.start()
@@ -59,7 +59,7 @@ export class Days {
       await this.#playCalm()
       const story = storiesOf(day).find((each) => each.hour === hour)
       if (story !== undefined) await this.#playStory(story)
-      if (story !== undefined || hour === 22) await this.exporter.stateFile.flush(writeDeadlineMs)
+      if (story !== undefined || hour === 22) await this.exporter.writeStateFile()
     }
   }
 

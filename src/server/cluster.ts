@@ -25,7 +25,7 @@ import { labelText, type Family } from '../outputs/metrics/family.ts'
 import { render } from '../outputs/metrics/render.ts'
 import { mntrFamilies } from '../outputs/metrics/zookeeper.ts'
 import { addressText } from '../model/helpers/address.ts'
-import { systemClock as clock } from '../model/time/instant.ts'
+import { systemClock, type Clock } from '../model/time/instant.ts'
 import { memoize } from '../model/helpers/memoize.ts'
 import { selectorOf } from '../model/settings/name-filter.ts'
 import type { PodReader } from '../model/facts/pods.ts'
@@ -106,14 +106,25 @@ export interface WatchedCluster {
    * Loads the state file and the Lease. Await this before serving, so that the first response already includes them.
    */
   restore(knownClusterId?: string): Promise<void>
+  /** Starts the sources, and a timer that calls `tick` and keeps the state file current. */
   start(): void
+  /** The work of one second. Resolves when its direct alerts have been sent, and never rejects. */
+  tick(): Promise<unknown>
+  /** Writes what has changed to the state file, if there is one. */
+  saveState(deadlineMs: number): Promise<void>
   /** Applies reloaded settings, and keeps the history, the turns and the open alerts. Calls must not overlap. */
   reconfigure(config: Config): Promise<void>
   /** Stops the sources, and writes the state file one last time. Open alerts are not resolved. */
   stop(): Promise<void>
-  /** The number of direct alerts that are firing. */
-  openAlerts(): number
+  /** Undefined if no receiver is configured. */
+  directAlerts(): Pick<AlertSender, 'openAlerts' | 'receivers'> | undefined
 }
+
+/** What a cluster needs of its sources. They report their facts to the store. */
+export type Sources = Pick<
+  RunningSources,
+  'start' | 'stop' | 'reconfigure' | 'refresh' | 'pollOnChanges' | 'noteScrape' | 'canary' | 'isHandingOver'
+>
 
 export interface ClusterDeps extends Pick<RunningSourcesDeps, 'onOtherCluster'> {
   readonly logger: Logger
@@ -122,6 +133,13 @@ export interface ClusterDeps extends Pick<RunningSourcesDeps, 'onOtherCluster'> 
   /** The turns of all clusters of the process. */
   readonly sharedTurns?: SharedTurns | undefined
   readonly podReader?: PodReader | undefined
+  /** Simulations and replays bring their own time and facts, and call `tick` instead of `start`. */
+  readonly clock?: Clock
+  readonly createSources?: (config: Config, store: Store, deps: RunningSourcesDeps) => Sources
+  /** Makes the ids of alert texts differ between exporters. Default: random. */
+  readonly salt?: string
+  /** Gets the journal's entries with their kinds, which the log omits. */
+  readonly onJournal?: ((entries: readonly Entry[]) => void) | undefined
 }
 
 /**
@@ -134,6 +152,8 @@ export interface ClusterDeps extends Pick<RunningSourcesDeps, 'onOtherCluster'> 
  */
 export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluster {
   const { logger, build, disk, onOtherCluster, podReader, sharedTurns = new SharedTurns() } = deps
+  const { clock = systemClock, salt = randomUUID(), onJournal } = deps
+  const createSources = deps.createSources ?? ((...args) => new RunningSources(...args))
   let config = initial
   let isStopped = false
   let failedAt = -Infinity
@@ -155,7 +175,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
   const warn = (message: string, fields: object): void => logger.warn(fields, message)
 
   const store = new Store({ clock, ...storeSettings(config) })
-  const running = new RunningSources(config, store, {
+  const running = createSources(config, store, {
     clock,
     warn,
     onOtherCluster,
@@ -165,7 +185,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
   const newSender = (): AlertSender | undefined =>
     config.alerts && new AlertSender(config, config.alerts, warn, { version: build.version, incidents })
   let alerts = newSender()
-  const forRules = new AlertsForRules(randomUUID(), () => config.ruleWaits)
+  const forRules = new AlertsForRules(salt, () => config.ruleWaits)
   const sections = [
     outageSection(store, clock),
     failoverSection(store),
@@ -191,6 +211,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
   const changes = new ChangeLog()
   const record = (entries: readonly Entry[]): void => {
     changes.take(entries, store.state.at.wall)
+    onJournal?.(entries)
     for (const { level, message, fields } of entries) logger[level](fields, message)
   }
   const lagHistory = new LagHistory()
@@ -239,7 +260,8 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     forRules,
     ...ruleLinksOf(config, incidents),
   })
-  const tick = (): void => {
+  const tick = (): Promise<unknown> => {
+    let sending: Promise<void> | undefined
     contain('verdicts', () => {
       store.tickIfDue()
       if (alerts?.isDue(clock()) === true) store.catchUp()
@@ -247,9 +269,9 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     contain('lease', () => lease?.tick())
     contain('pods', () => pods?.tick())
     contain('incidents', () => incidents.tick(alerts !== undefined))
-    contain('alerts', () => alerts?.tick(store.state))
+    contain('alerts', () => (sending = alerts?.tick(store.state)))
     contain('alerts', () => forRules.tick(store.state))
-    contain('state file', () => stateFile?.tick())
+    return Promise.allSettled([sending])
   }
   const logFollowedLogs = (): void => {
     if (config.sources.logs) logger.info(followedLogs(config.logs), 'following logs')
@@ -275,9 +297,14 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
     },
     start() {
       logFollowedLogs()
-      ticker = setInterval(tick, tickMs)
+      ticker = setInterval(() => {
+        void tick()
+        contain('state file', () => stateFile?.tick())
+      }, tickMs)
       running.start()
     },
+    tick,
+    saveState: effects.save,
     async reconfigure(next) {
       const before = config
       config = next
@@ -296,7 +323,7 @@ export function createCluster(initial: Config, deps: ClusterDeps): WatchedCluste
       contain('verdicts', () => store.catchUp())
       await Promise.all([running.stop(), stateFile?.close(), lease?.stop()])
     },
-    openAlerts: () => alerts?.openAlerts ?? 0,
+    directAlerts: () => alerts,
   }
 }
 

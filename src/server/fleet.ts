@@ -221,7 +221,7 @@ class Member {
   }
 
   #warnOfOpenAlerts(): void {
-    const alerts = this.#cluster.openAlerts()
+    const alerts = this.#cluster.directAlerts()?.openAlerts.length ?? 0
     if (alerts > 0) this.#logger.warn({ alerts }, 'a cluster with firing alerts is no longer watched')
   }
 

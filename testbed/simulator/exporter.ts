@@ -1,38 +1,27 @@
 /**
- * The exporter as the simulator sees it: facts go in, and what users read comes out. Apart from month/ and consumers/,
+ * The exporter as the simulator sees it: facts go in, and what users read comes out. Apart from consumers/,
  * only this file of the simulator imports from src/ outside src/model/, and has to follow a change of the layout.
  */
-import { AlertSender } from '../../src/outputs/alerts/sender.ts'
+import { copyFileSync, existsSync } from 'node:fs'
 import { resultOf } from '../../src/commands/check/result.ts'
-import { familiesOf, viewOf } from '../../src/server/cluster.ts'
-import { loadConfig } from '../../src/config/load.ts'
+import { familiesOf, type ClusterView as View } from '../../src/server/cluster.ts'
+import type { Config } from '../../src/config/config.ts'
 import { isFiring, nextAlerts, type Alert } from '../../src/engine/tracking/alert-lifecycle/alerts.ts'
-import { Journal } from '../../src/answers/journal/journal.ts'
 import type { Entry } from '../../src/answers/journal/kinds.ts'
-import { createLogger } from '../../src/answers/journal/logger.ts'
 import { render } from '../../src/outputs/metrics/render.ts'
 import type { Clock, Instant } from '../../src/model/time/instant.ts'
 import { sources, type FactName, type Facts } from '../../src/model/sources.ts'
 import type { Layout } from '../../src/model/facts/topology.ts'
-import { availabilitySection } from '../../src/outputs/state-file/availability-section.ts'
-import { dataLossSection } from '../../src/outputs/state-file/data-loss.ts'
-import { failoverSection } from '../../src/outputs/state-file/failovers-section.ts'
-import { StateFile } from '../../src/outputs/state-file/file.ts'
-import { incidentSection } from '../../src/outputs/state-file/incidents-section.ts'
-import { outageSection } from '../../src/outputs/state-file/snapshot.ts'
-import { turnSection } from '../../src/outputs/state-file/turns-section.ts'
-import { IncidentLog } from '../../src/answers/incidents/incident-log.ts'
-import { Store } from '../../src/engine/store.ts'
+import type { Store } from '../../src/engine/store.ts'
 import { riskReportOf } from '../../src/answers/risks/report.ts'
 import { progressSources } from '../../src/engine/questions/what-if/freshness.ts'
 import { readMessage } from '../nights/oracle/receiver.ts'
 import type { EventOf } from '../nights/oracle/record.ts'
-import { clusterId } from './sources/world.ts'
+import { build, configOf, SteppedExporter } from '../exporter/stepped-exporter.ts'
 
 export { createParser } from '../../src/collect/logs/parse/line-parser.ts'
 export { refresh } from '../../src/collect/sources/refresh.ts'
 
-type View = ReturnType<typeof viewOf>
 /** `at` is in Unix ms. */
 export type JournalEntry = Entry & { readonly at: number }
 export type Status = ReturnType<View['status']>
@@ -49,31 +38,9 @@ const familyNames = new Set(
   ].map((name) => `kafka_ha_${name}`),
 )
 
-const writeDeadlineMs = 60_000
-const build = { version: 'simulated', revision: '', node: '' }
-const logger = createLogger({ level: 'error', format: 'logfmt' })
-// No source runs and the webhook's `send` is replaced, so nothing connects to these addresses.
-const loaded = loadConfig(
-  [
-    '--kafka.server=simulated.invalid:9092',
-    '--alert.webhook=http://webhook.invalid/',
-    '--web.external-url=http://exporter.invalid',
-  ],
-  {},
-)
-if (!loaded.ok) throw new Error(loaded.message)
-const { config } = loaded
+const config = configOf(['--kafka.server=simulated.invalid:9092'])
 const families = familiesOf(config, build).filter(({ name }) => familyNames.has(name))
 if (families.length !== familyNames.size) throw new Error('a metric family that the simulator reads is gone')
-
-/** Every request makes the store judge. The invariants ask many questions at one instant, for which once is enough. */
-class OnceJudgingStore extends Store {
-  isJudged = false
-
-  override tick(): void {
-    if (!this.isJudged) super.tick()
-  }
-}
 
 export interface ExporterSetup {
   readonly clock: Clock
@@ -81,38 +48,33 @@ export interface ExporterSetup {
   readonly canaryTopic: string | undefined
   /** Polls the sources on which a turn depends. */
   readonly refresh: (readTwice: readonly FactName[]) => Promise<void>
+  readonly stateFile: string
   readonly keepsJournal?: boolean
 }
 
 export class Exporter {
   /** What the webhook has received. */
   readonly messages: EventOf<'message'>[] = []
-  readonly #sender: AlertSender
-  readonly #store: OnceJudgingStore
+  protected readonly stepped: SteppedExporter
+  readonly #store: Store
   readonly #view: View
-  readonly #incidents: IncidentLog
   readonly #setup: ExporterSetup
   readonly #journal: JournalEntry[] = []
   #alerts: readonly Alert[] = []
 
   constructor(setup: ExporterSetup) {
+    const { clock, keepsJournal = false } = setup
     this.#setup = setup
-    this.#store = new OnceJudgingStore({ clock: setup.clock, ...this.#settings(setup.canaryTopic) })
-    const incidents = new IncidentLog(this.#store)
-    this.#incidents = incidents
-    this.#sender = this.#senderOf(incidents)
-    const effects = {
+    this.stepped = new SteppedExporter(this.#configWith(setup.canaryTopic), {
+      clock,
       refresh: () => Promise.resolve().then(() => setup.refresh(progressSources(this.#store.state))),
-      save: () => Promise.resolve(),
-      record: () => undefined,
-      shortenCanaryInterval: () => undefined,
-    }
-    this.#view = viewOf(config, this.#store, logger, build, undefined, undefined, effects, incidents.recorder)
-    if (setup.keepsJournal !== true) return
-    const journal = new Journal()
-    this.#store.subscribe((after, before) => {
-      for (const entry of journal.entries(before, after)) this.#journal.push({ ...entry, at: after.at.wall })
+      webhook: (body) => this.messages.push({ ...readMessage(body), at: clock().wall }),
+      onJournal: (entries) => {
+        if (keepsJournal) for (const entry of entries) this.#journal.push({ ...entry, at: this.#store.state.at.wall })
+      },
     })
+    this.#store = this.stepped.store
+    this.#view = this.stepped.cluster.view
   }
 
   /** The entries since the last call. */
@@ -120,50 +82,24 @@ export class Exporter {
     return this.#journal.splice(0)
   }
 
+  /** Shuts down, and copies the state file to `path`. A process that has never judged leaves none. */
   async saveState(path: string): Promise<void> {
-    this.#store.catchUp()
-    await this.stateFileAt(path, fail).flush(writeDeadlineMs)
+    await this.stepped.stop()
+    if (existsSync(this.#setup.stateFile)) copyFileSync(this.#setup.stateFile, path)
   }
 
   async loadState(path: string): Promise<void> {
-    await this.stateFileAt(path, fail).load()
+    if (existsSync(path)) copyFileSync(path, this.#setup.stateFile)
+    await this.stepped.restore()
   }
 
-  protected stateFileAt(path: string, onWarning: (text: string) => void): StateFile {
-    const [store, { clock }, { recorder }] = [this.#store, this.#setup, this.#incidents]
-    const sections = [
-      outageSection(store, clock),
-      failoverSection(store),
-      incidentSection(recorder, store),
-      availabilitySection(recorder.availability),
-      dataLossSection(store, clock),
-      turnSection(store, clock),
-      this.#sender.section,
-    ]
-    const warn = (message: string, fields: object): void => onWarning(`${message} ${JSON.stringify(fields)}`)
-    return new StateFile(path, sections, { clock, clusterId: () => clusterId, warn })
-  }
-
-  protected get parts() {
-    const store: Store = this.#store
-    return { store, incidents: this.#incidents, sender: this.#sender, view: this.#view }
-  }
-
-  #senderOf(incidents: IncidentLog): AlertSender {
-    if (config.alerts === undefined) throw new Error('the flags name no receiver')
-    const sender = new AlertSender(config, config.alerts, () => undefined, { incidents })
-    for (const { endpoint } of sender.receivers) {
-      endpoint.send = ({ body }) => {
-        this.messages.push({ ...readMessage(body), at: this.#setup.clock().wall })
-        return Promise.resolve({ ok: true, json: undefined, aheadMs: 0 })
-      }
-    }
-    return sender
-  }
-
-  #settings(canaryTopic: string | undefined) {
-    const { bootstrapServers } = this.#setup
-    return { bootstrapServers, brokerRetentionMs: config.kafka.brokerRetentionMs, canaryTopic }
+  #configWith(canaryTopic: string | undefined): Config {
+    const { bootstrapServers, stateFile } = this.#setup
+    return configOf([
+      ...bootstrapServers.map((address) => `--kafka.server=${address}`),
+      ...(canaryTopic === undefined ? [] : [`--canary.topic=${canaryTopic}`]),
+      `--state.file=${stateFile}`,
+    ])
   }
 
   get pace(): 'calm' | 'alert' {
@@ -188,25 +124,16 @@ export class Exporter {
     return this.#store.state.history.topology?.partitions.layout
   }
 
-  async tick(): Promise<void> {
-    this.#store.tickIfDue()
-    if (this.#sender.isDue(this.#setup.clock())) this.#store.catchUp()
-    await this.#sender.tick(this.#store.state)
+  tick(): Promise<void> {
+    return this.stepped.tick()
   }
 
   reload(canaryTopic: string | undefined): void {
-    this.#store.reconfigure(this.#settings(canaryTopic))
+    this.stepped.reload(this.#configWith(canaryTopic))
   }
 
-  /** Judges once, and lets `read` ask any number of questions. */
   atOneInstant(read: () => void): void {
-    this.#store.tick()
-    this.#store.isJudged = true
-    try {
-      read()
-    } finally {
-      this.#store.isJudged = false
-    }
+    this.stepped.atOneInstant(read)
   }
 
   status(): Status {
@@ -218,12 +145,11 @@ export class Exporter {
   }
 
   async takeTurn(query: string): Promise<StopAnswer> {
-    const caller = { name: 'operator', signal: new AbortController().signal }
-    return understood(query, await this.#view.takeTurn(new URLSearchParams(query), caller))
+    return understood(query, await this.stepped.takeTurn(query, 'operator'))
   }
 
   async releaseTurn(query: string): Promise<void> {
-    await this.#view.releaseTurn(new URLSearchParams(query), { name: 'operator' })
+    await this.stepped.releaseTurn(query, 'operator')
   }
 
   async restartPlan(): Promise<RestartPlan> {
@@ -272,10 +198,6 @@ export class Exporter {
     this.#alerts = nextAlerts(this.#alerts, state, state.at)
     return this.#alerts.filter(isFiring)
   }
-}
-
-function fail(text: string): never {
-  throw new Error(text)
 }
 
 function understood(query: string, answer: StopAnswer | undefined): StopAnswer {

@@ -89,6 +89,8 @@ export async function play(story: Story, options: PlayOptions = {}): Promise<rea
     checker.checkRestart(await watch.restartAtEnd())
   } catch (error) {
     checker.record('error', [String(error), error instanceof Error ? (error.stack ?? '') : ''])
+  } finally {
+    watch.close()
   }
   return [...checker.violations.values()]
 }

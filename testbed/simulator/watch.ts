@@ -17,6 +17,8 @@ export class Watch {
   pollers: Pollers
   readonly #truth: Truth
   readonly #newPollers: () => Pollers
+  readonly #directory = mkdtempSync(join(tmpdir(), 'simulator-state-'))
+  #files = 0
   #hasCanary = false
   #restart: { readonly at: number; readonly stopped: Exporter; readonly keepsState: boolean } | undefined
 
@@ -44,6 +46,7 @@ export class Watch {
         .map(({ id }) => brokerAddress(id)),
       canaryTopic: hasCanary ? canaryTopic : undefined,
       refresh: (readTwice) => pollers.refresh(readTwice),
+      stateFile: this.#newFile(),
       keepsJournal: this.exporters.length === 0,
     })
     this.exporters.push(exporter)
@@ -81,7 +84,7 @@ export class Watch {
     const started = this.#add(this.#hasCanary)
     this.pollers.register()
     if (keepsState) {
-      onRestored(await handOver(stopped, started))
+      onRestored(await this.#handOver(stopped, started))
       this.pollers.brokers.rememberAddresses(before.brokers)
     }
     this.pollers.pollFirst()
@@ -93,19 +96,23 @@ export class Watch {
     const [stopped] = this.exporters
     if (stopped === undefined || stopped.incidents().every(({ until }) => until === undefined))
       return { before: [], after: [] }
-    return handOver(stopped, this.#add(this.#hasCanary))
+    return this.#handOver(stopped, this.#add(this.#hasCanary))
   }
-}
 
-/** The clock of the stopped exporter stands still, so it writes the file as it would have at its exit. */
-async function handOver(stopped: Exporter, started: Exporter): Promise<Restart> {
-  const directory = mkdtempSync(join(tmpdir(), 'simulator-state-'))
-  try {
-    await stopped.saveState(join(directory, 'state.json'))
-    await started.loadState(join(directory, 'state.json'))
+  close(): void {
+    rmSync(this.#directory, { recursive: true })
+  }
+
+  /** The clock of the stopped exporter has not advanced, so it writes the file as it would have at its exit. */
+  async #handOver(stopped: Exporter, started: Exporter): Promise<Restart> {
+    const path = this.#newFile()
+    await stopped.saveState(path)
+    await started.loadState(path)
     started.messages.push(...stopped.messages)
     return { before: stopped.incidents(), after: started.incidents() }
-  } finally {
-    rmSync(directory, { recursive: true })
+  }
+
+  #newFile(): string {
+    return join(this.#directory, `${++this.#files}.json`)
   }
 }

@@ -116,8 +116,8 @@ export class AlertSender {
     this.section = withWebhooks(firing, () => this.receivers)
   }
 
-  get openAlerts(): number {
-    return this.#alerts.filter(isFiring).length
+  get openAlerts(): readonly Alert[] {
+    return this.#alerts.filter(isFiring)
   }
 
   /** Applies reloaded settings or renewed credentials. No alert resolves or fires again because of it. */

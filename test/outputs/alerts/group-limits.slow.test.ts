@@ -117,7 +117,7 @@ it('a flood crowds out neither a critical alert nor a team, and Prometheus gets 
   const flood = Array.from({ length: 150 }, (_, i) => ({ ...behind, id: `g${i}` }))
   await pass(5, ...flood.slice(50))
   await pass(5, ...flood, behind, { ...behind, id: 'z' })
-  expect(sender.openAlerts).toBe(102)
+  expect(sender.openAlerts).toHaveLength(102)
   expect(series('deferred').filter((row) => /"g[1-4]?\d".*too_many/.test(row.labels))).toHaveLength(50)
 })
 
@@ -198,7 +198,7 @@ it.each([
   reload('{labels: {team: b}}')
   await pass(900, group)
   expect(sent()).toMatchObject([{ labels: { team: 'b', severity: 'warning' } }])
-  expect(sender.openAlerts).toBe(1)
+  expect(sender.openAlerts).toHaveLength(1)
   expect(texts().join()).not.toMatch(/resolved/i)
   await pass(100, caughtUp)
   expect(sent()).toMatchObject([{ status: 'resolved' }, { status: 'resolved' }])
@@ -222,7 +222,7 @@ it('new labels resolve nothing while the lag is unknown', async () => {
   await pass(5, behind)
   reload('')
   await pass(400, { id: 'pay', offsets: [{ lag: Number.NaN }] })
-  expect(sender.openAlerts).toBe(1)
+  expect(sender.openAlerts).toHaveLength(1)
 })
 
 it.each([
@@ -355,7 +355,7 @@ it.each([
   setCluster({ topics: calm })
   await pass(300, caughtUp)
   expect(texts().slice(before)).toEqual([expect.stringMatching(/resolved.*consumer group pay/i)])
-  expect([sender.openAlerts, states()]).toEqual([0, []])
+  expect([sender.openAlerts.length, states()]).toEqual([0, []])
 })
 
 it.each([

@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { setFlagsFromString } from 'node:v8'
 import { compileFunction } from 'node:vm'
 import { build } from 'esbuild'
+import { optimizeLater } from '../../../testbed/helpers/v8-flags.ts'
 import type { StartExporter } from './exporter.ts'
 
 export const thisCheckout = fileURLToPath(new URL('../../..', import.meta.url))
@@ -41,8 +42,7 @@ export async function bundleProduct(checkout: string, directory: string): Promis
 
 /** Compiles the bundle here, because tsx would transform a file that is imported, and so shift its coverage. */
 export function loadProduct(bundle: string): StartExporter {
-  // As in cli/serve.ts: on Node 20, compiling the code that seldom runs costs more than it saves.
-  if (process.version.startsWith('v20.')) setFlagsFromString('--interrupt-budget=500000')
+  for (const flag of optimizeLater) setFlagsFromString(flag)
   const loaded = { exports: {} }
   const run = compileFunction(readFileSync(bundle, 'utf8'), ['module', 'require'], { filename: bundle })
   Reflect.apply(run, undefined, [loaded, createRequire(import.meta.url)])
@@ -52,7 +52,7 @@ export function loadProduct(bundle: string): StartExporter {
 /** Unpacks a commit's src/ and product.ts. A commit from before the replay gets the first product.ts there was. */
 export function unpackCommit(commit: string, directory: string): void {
   const git = (...args: string[]): Buffer => execFileSync('git', args, { cwd: thisCheckout, maxBuffer: 2 ** 28 })
-  const paths = git('ls-tree', '--name-only', commit, 'src', ...adapters)
+  const paths = git('ls-tree', '--name-only', commit, 'src', 'testbed/exporter', ...adapters)
     .toString()
     .trim()
     .split('\n')

@@ -1,120 +1,30 @@
 /**
- * The only file of the replay that imports from src/. It wires the store and the outputs as `createCluster` does, with
- * the recording's clock, and without sources and sockets. It imports nothing else at run time, so that
- * `npm run replay -- --against` can take it from another commit.
+ * The only file of the replay that imports from src/. Beyond that it imports only the stepped exporter at run time, so
+ * that `npm run replay -- --against` can take both from another commit.
  */
-import { AlertsForRules } from '../../../src/outputs/alerts/for-rules.ts'
-import { ruleLinksOf } from '../../../src/outputs/alerts/links.ts'
-import { AlertSender } from '../../../src/outputs/alerts/sender.ts'
-import { viewOf, type ClusterView } from '../../../src/server/cluster.ts'
-import type { Config } from '../../../src/config/config.ts'
-import { loadConfig } from '../../../src/config/load.ts'
-import { Journal } from '../../../src/answers/journal/journal.ts'
-import type { Entry } from '../../../src/answers/journal/kinds.ts'
-import { createLogger } from '../../../src/answers/journal/logger.ts'
-import { addressText } from '../../../src/model/helpers/address.ts'
-import { incidentListJson } from '../../../src/outputs/report/json.ts'
-import { groupSection } from '../../../src/outputs/state-file/groups-section.ts'
-import { availabilitySection } from '../../../src/outputs/state-file/availability-section.ts'
-import { dataLossSection } from '../../../src/outputs/state-file/data-loss.ts'
-import { failoverSection } from '../../../src/outputs/state-file/failovers-section.ts'
-import { StateFile } from '../../../src/outputs/state-file/file.ts'
-import { IncidentLog } from '../../../src/answers/incidents/incident-log.ts'
-import { incidentSection } from '../../../src/outputs/state-file/incidents-section.ts'
-import { outageSection } from '../../../src/outputs/state-file/snapshot.ts'
-import { Store } from '../../../src/engine/store.ts'
-import { turnSection } from '../../../src/outputs/state-file/turns-section.ts'
-import { ChangeLog } from '../../../src/answers/status/changes.ts'
-import { LagHistory } from '../../../src/answers/status/lag-history.ts'
 import { restartPlanOf } from '../../../src/answers/may-stop/answers.ts'
+import type { SourceCounters } from '../../../src/collect/sources/source-status.ts'
+import { incidentListJson } from '../../../src/outputs/report/json.ts'
 import type { WebDeps } from '../../../src/outputs/web/contract.ts'
 import { groupsView } from '../../../src/outputs/web/pages/groups/view.ts'
 import { overviewView } from '../../../src/outputs/web/pages/overview/view.ts'
 import { risksView } from '../../../src/outputs/web/pages/risks-view.ts'
-import type { Routes, Setup, StartExporter, StoreInput } from './exporter.ts'
-import { migrationSection } from '../../../src/outputs/state-file/migration-section.ts'
+import type { WatchedCluster } from '../../../src/server/cluster.ts'
+import { configOf, SteppedExporter } from '../../../testbed/exporter/stepped-exporter.ts'
+import type { Routes, StartExporter, StoreInput } from './exporter.ts'
 
-const build = { version: '0.0.0', revision: 'replay', node: 'replay' }
-/** Every replay has this one receiver. Its `send` is replaced, so no request is made. */
-const alertFlags = ['--alert.webhook=http://webhook.invalid/', '--web.external-url=http://exporter.invalid']
-const diskDeadlineMs = 60_000
-
-function configOf(argv: readonly string[], configFile: string | undefined): Config {
-  const flags = argv.filter((flag) => !/^--(alert\.webhook|alertmanager\.url|state\.file)=/.test(flag))
-  const loaded = loadConfig([...flags, ...alertFlags], {}, () => Buffer.from(configFile ?? ''))
-  if (!loaded.ok) throw new Error(loaded.message)
-  return loaded.config
-}
-
-function storeSettings({ kafka, canary, sources }: Config) {
-  return {
-    bootstrapServers: kafka.servers.map(addressText),
-    brokerRetentionMs: kafka.brokerRetentionMs,
-    canaryTopic: sources.canary ? canary.topic : undefined,
-  }
-}
-
-function senderOf(config: Config, incidents: IncidentLog, { log, webhook }: Setup): AlertSender {
-  if (config.alerts === undefined) throw new Error('the flags name no receiver')
-  const sender = new AlertSender(config, config.alerts, (...line) => log('warn', ...line), { incidents })
-  for (const { endpoint } of sender.receivers) {
-    endpoint.send = ({ body }) => {
-      webhook(body)
-      return Promise.resolve({ ok: true, json: undefined, aheadMs: 0 })
-    }
-  }
-  return sender
-}
-
-export const startExporter: StartExporter = (setup) => {
-  const { argv, clock, log } = setup
-  let config = configOf(argv, setup.configFile)
-  const store = new Store({ clock, ...storeSettings(config) })
-  const counters = new Map<string, ReturnType<Store['addSource']>>()
-  const incidents = new IncidentLog(store)
-  const alerts = senderOf(config, incidents, setup)
-  const sections = [
-    outageSection(store, clock),
-    failoverSection(store),
-    incidentSection(incidents.recorder, store),
-    availabilitySection(incidents.recorder.availability),
-    dataLossSection(store, clock),
-    turnSection(store, clock),
-    groupSection(store, clock),
-    migrationSection(store),
-    alerts.section,
-  ]
-  const stateFile = new StateFile(setup.stateFile, sections, {
-    clock,
-    clusterId: () => store.state.view.topology?.value.clusterId,
-    warn: (...line) => log('warn', ...line),
-  })
-  const [journal, changes, lagHistory] = [new Journal(), new ChangeLog(), new LagHistory()]
-  const record = (entries: readonly Entry[]): void => {
-    changes.take(entries, store.state.at.wall)
-    for (const { level, message, fields } of entries) log(level, message, fields)
-  }
-  store.subscribe((after, before) => {
-    lagHistory.take(after)
-    record(journal.entries(before, after))
-  })
+export const startExporter: StartExporter = ({ argv, configFile, stateFile, ...setup }) => {
+  const recorded = argv.filter((flag) => !/^--(alert\.webhook|alertmanager\.url|state\.file)=/.test(flag))
+  const flags = [...recorded, `--state.file=${stateFile}`]
   let refreshing = Promise.resolve()
-  const effects = {
+  const exporter = new SteppedExporter(configOf(flags, configFile), {
+    ...setup,
+    salt: argv.join(' '),
     refresh: () => refreshing,
-    save: () => Promise.resolve(),
-    record,
-    shortenCanaryInterval: () => undefined,
-  }
-  const logger = createLogger({ level: 'error', format: 'logfmt' })
-  const forRules = new AlertsForRules(argv.join(' '))
-  const outputs = () => ({
-    forRules,
-    isStateKept: stateFile.isKept,
-    stateFileProblem: stateFile.problem,
-    ...ruleLinksOf(config, incidents),
   })
-  const view = viewOf(() => config, store, logger, build, changes, outputs, effects, incidents.recorder, lagHistory)
-  const routes = routesOf(view, alerts)
+  const { cluster, store } = exporter
+  const counters = new Map<string, SourceCounters>()
+  const routes = routesOf(cluster)
 
   function take(input: StoreInput): void {
     switch (input.kind) {
@@ -137,48 +47,29 @@ export const startExporter: StartExporter = (setup) => {
         store.tick()
         return
       case 'reload':
-        config = configOf(argv, input.configFile)
-        if (config.alerts !== undefined) alerts.reconfigure(config, config.alerts)
-        store.reconfigure(storeSettings(config))
+        exporter.reload(configOf(flags, input.configFile))
         return
     }
   }
 
   return {
     take,
-    async timer() {
-      store.tickIfDue()
-      if (alerts.isDue(clock())) store.catchUp()
-      incidents.tick(true)
-      await alerts.tick(store.state)
-      forRules.tick(store.state)
-    },
-    loadStateFile: () => stateFile.load(),
-    saveStateFile: () => stateFile.flush(diskDeadlineMs),
-    async stop() {
-      store.catchUp()
-      await stateFile.close()
-    },
+    timer: () => exporter.tick(),
+    loadStateFile: () => exporter.restore(),
+    saveStateFile: () => exporter.saveState(),
+    stop: () => exporter.stop(),
     takeTurn(query, name, refreshed) {
       refreshing = refreshed
-      return view.takeTurn(new URLSearchParams(query), { name, signal: new AbortController().signal })
+      return exporter.takeTurn(query, name)
     },
-    releaseTurn: (query, name) => view.releaseTurn(new URLSearchParams(query), { name }),
-    read: (reader) =>
-      view.atOneInstant(() => {
-        // Each may-stop query would judge the same instant again, which is a third of a replay's time.
-        store.tick = () => undefined
-        try {
-          return reader(routes)
-        } finally {
-          Reflect.deleteProperty(store, 'tick')
-        }
-      }),
+    releaseTurn: (query, name) => exporter.releaseTurn(query, name),
+    read: (reader) => exporter.atOneInstant(() => reader(routes)),
     view: () => store.state.view,
   }
 }
 
-function routesOf(view: ClusterView, alerts: AlertSender): Routes {
+function routesOf(cluster: WatchedCluster): Routes {
+  const { view } = cluster
   const deps: WebDeps = { ...view, telemetryPath: '/metrics', contentType: 'text/plain', onError: () => undefined }
   const [links, query] = [{ root: './', hasRunbook: false }, new URLSearchParams()]
   return {
@@ -188,7 +79,7 @@ function routesOf(view: ClusterView, alerts: AlertSender): Routes {
     restartPlan: () => restartPlanOf(view.state()),
     failovers: () => view.failovers(),
     incidents: () => incidentListJson(view.incidents(), view.now()).incidents,
-    alerts: () => alerts.section.write()?.parts['alerts'],
+    alerts: () => cluster.directAlerts()?.openAlerts.map(({ name, labels, startsAt }) => ({ name, labels, startsAt })),
     pages: () => ({
       overview: overviewView(deps, view.status(), links, query).body.toString(),
       risks: risksView(deps).body.toString(),

@@ -1,14 +1,8 @@
 /**
- * One exporter process in a story of consumers: the real source `groups`, store, alerts and section of the state file.
+ * One exporter process in a story of consumers: the stepped exporter with the real source `groups`.
  * SIMULATOR_SRC replaces this file with that of another checkout.
  */
-import {
-  isFiring,
-  nextAlerts,
-  withInherited,
-  type Alert,
-  type InheritedAlert,
-} from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
+import type { Config } from '../../../src/config/config.ts'
 import type { ConnectionOptions } from '../../../src/collect/kafka/connection.ts'
 import { notOffered, Pool } from '../../../src/collect/kafka/pool.ts'
 import { defaultGroupLimits, type GroupLimits } from '../../../src/model/settings/group-limits.ts'
@@ -16,10 +10,10 @@ import type { Clock } from '../../../src/model/time/instant.ts'
 import { failed } from '../../../src/model/helpers/result.ts'
 import { sources, type FactName, type Facts } from '../../../src/model/sources.ts'
 import { GroupsSource } from '../../../src/collect/sources/groups/groups.ts'
-import { groupSection } from '../../../src/outputs/state-file/groups-section.ts'
-import { Store } from '../../../src/engine/store.ts'
+import type { Store } from '../../../src/engine/store.ts'
 import { commandsFor } from '../../../src/answers/status/group-diagnosis.ts'
 import { verdictOnGroup } from '../../../src/engine/questions/groups/states.ts'
+import { configOf, SteppedExporter } from '../../exporter/stepped-exporter.ts'
 import { textOf } from '../../scenes/facts.ts'
 import { versions, wallAt, type Brokers } from './brokers.ts'
 import type { Story } from './story.ts'
@@ -35,54 +29,43 @@ export interface Answer {
   readonly alerts: readonly { readonly name: string; readonly group: string; readonly holds: boolean | undefined }[]
 }
 
-/** What outlasts a process. */
-export interface Saved {
-  readonly json: string
-  readonly writtenAt: number
-  readonly alerts: readonly InheritedAlert[]
-}
-
 const otherSources = ['liveness', 'topology', 'configs', 'offsets'] as const
 const { signal } = new AbortController()
 
 export class Exporter {
   readonly #brokers: Brokers
-  readonly #stories: readonly Story[]
+  readonly #config: Config
+  readonly #stepped: SteppedExporter
   readonly #clock: Clock
   readonly #store: Store
   #source: GroupsSource
-  #alerts: readonly Alert[]
 
-  constructor(brokers: Brokers, stories: readonly Story[], saved?: Saved) {
+  constructor(brokers: Brokers, stories: readonly Story[], stateFile: string) {
     this.#brokers = brokers
-    this.#stories = stories
+    this.#config = configFor(stories, stateFile)
     // Each process has a monotonic clock of its own.
     const startedAt = brokers.now - 1
     this.#clock = () => ({ mono: 1_000 * (brokers.now - startedAt), wall: wallAt(brokers.now) })
-    this.#store = new Store({ clock: this.#clock, ...settingsOf(stories) })
+    this.#stepped = new SteppedExporter(this.#config, { clock: this.#clock })
+    this.#store = this.#stepped.store
     for (const name of otherSources) this.#store.addSource(name, sources[name].pace.maxAgeMs)
     this.#source = this.#newSource()
-    this.#alerts = withInherited([], saved?.alerts ?? [], this.#clock())
-    if (saved !== undefined)
-      groupSection(this.#store, this.#clock).read(JSON.parse(saved.json) as Record<string, unknown>, saved.writtenAt)
+  }
+
+  restore(): Promise<void> {
+    return this.#stepped.restore()
   }
 
   /** A reload that replaces the source, as a change of credentials does. */
   reload(): void {
     this.#source.close()
-    this.#store.reconfigure(settingsOf(this.#stories))
+    this.#stepped.reload(this.#config)
     this.#source = this.#newSource()
   }
 
-  shutDown(): Saved {
+  shutDown(): Promise<void> {
     this.#source.close()
-    const { parts } = groupSection(this.#store, this.#clock).write() ?? {}
-    const withArrays = Object.entries(parts ?? {}).map(([name, part]) => [name, isIterable(part) ? [...part] : part])
-    return {
-      json: JSON.stringify(Object.fromEntries(withArrays)),
-      writtenAt: this.#clock().wall,
-      alerts: this.#alerts.filter(isFiring).map(({ name, labels, startsAt = 0 }) => ({ name, labels, startsAt })),
-    }
+    return this.#stepped.stop()
   }
 
   pollOtherSources(): void {
@@ -93,18 +76,19 @@ export class Exporter {
   async pollGroups(): Promise<void> {
     const { view } = this.#store.state
     this.#accept('groups', await withoutSockets(this.#brokers, () => this.#source.observe({ view, signal })))
-    this.#alerts = nextAlerts(this.#alerts, this.#store.state, this.#clock())
+    await this.#stepped.tick()
   }
 
   answerOn(world: World): Answer {
     const { state } = this.#store
+    const firing = this.#stepped.cluster.directAlerts()?.openAlerts ?? []
     const verdicts = world.groups.map(({ id }) => verdictOnGroup(state, id))
     const commands = verdicts.flatMap((verdict) => (verdict ? commandsFor(verdict.diagnosis, verdict, state) : []))
     return {
       diagnosis: verdicts.at(-1)?.diagnosis.kind ?? 'absent',
       skipped: verdicts.reduce((sum, verdict) => sum + (verdict?.use.skippedTotal ?? 0), 0),
       commands: commands.map(({ command }) => command),
-      alerts: this.#alerts.filter(isFiring).flatMap(({ name, labels: { consumergroup: group = '' }, holds }) => {
+      alerts: firing.flatMap(({ name, labels: { consumergroup: group = '' }, holds }) => {
         return world.groups.some(({ id }) => id === group) ? [{ name, group, holds }] : []
       }),
     }
@@ -123,11 +107,7 @@ export class Exporter {
   }
 }
 
-function isIterable(part: unknown): part is Iterable<unknown> {
-  return typeof part === 'object' && part !== null && Symbol.iterator in part
-}
-
-function settingsOf(stories: readonly Story[]) {
+function configFor(stories: readonly Story[], stateFile: string): Config {
   const entries = stories.map(({ name, limit }, i) => ({
     ...defaultGroupLimits.byDefault,
     ...(limit.selects === 'name' ? { groups: [name] } : { topics: [`${name}.*`] }),
@@ -136,8 +116,9 @@ function settingsOf(stories: readonly Story[]) {
     maxRecords: limit.maxRecords,
     waitMs: 1_000 * limit.wait,
   }))
-  const groupLimits: GroupLimits = { ...defaultGroupLimits, entries }
-  return { bootstrapServers: [textOf(1)], brokerRetentionMs: 86_400_000, groupLimits }
+  const limits: GroupLimits = { ...defaultGroupLimits, entries }
+  const config = configOf([`--kafka.server=${textOf(1)}`, `--state.file=${stateFile}`])
+  return { ...config, groups: { ...config.groups, limits } }
 }
 
 /**

@@ -1,6 +1,9 @@
 /** Plays a cluster's stories in front of one exporter, and records the truth beside its answer at each poll. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { Brokers } from './brokers.ts'
-import { Exporter, type Answer, type Saved } from './exporter.ts'
+import { Exporter, type Answer } from './exporter.ts'
 import { pollSeconds, type Cluster, type Disturbance, type Story } from './story.ts'
 import type { Truth } from './world.ts'
 
@@ -14,14 +17,25 @@ export interface Poll {
 
 /** An exporter that is down leaves no polls. */
 export async function play(cluster: Cluster, disturbance?: Disturbance): Promise<ReadonlyMap<Story, readonly Poll[]>> {
+  const directory = mkdtempSync(join(tmpdir(), 'simulator-state-'))
+  try {
+    return await playWith(join(directory, 'state.json'), cluster, disturbance)
+  } finally {
+    rmSync(directory, { recursive: true })
+  }
+}
+
+async function playWith(stateFile: string, cluster: Cluster, disturbance?: Disturbance): ReturnType<typeof play> {
   const brokers = new Brokers(cluster, disturbance)
   const polls = new Map<Story, Poll[]>(cluster.stories.map((story) => [story, []]))
   let exporter: Exporter | undefined
-  let saved: Saved | undefined
   for (let second = 0; brokers.running.length > 0; second += pollSeconds) {
     brokers.advanceTo(second - cluster.offsetsAge)
     if (brokers.gap === 'restart') continue
-    exporter ??= new Exporter(brokers, cluster.stories, saved)
+    if (exporter === undefined) {
+      exporter = new Exporter(brokers, cluster.stories, stateFile)
+      await exporter.restore()
+    }
     exporter.pollOtherSources()
     brokers.advanceTo(second)
     await exporter.pollGroups()
@@ -32,7 +46,7 @@ export async function play(cluster: Cluster, disturbance?: Disturbance): Promise
     brokers.advanceTo(disturbance.at)
     if (disturbance.kind === 'reload') exporter.reload()
     if (disturbance.kind === 'restart') {
-      saved = exporter.shutDown()
+      await exporter.shutDown()
       exporter = undefined
     }
   }
