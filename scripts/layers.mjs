@@ -1,4 +1,4 @@
-// The ESLint rule for the layers of src/: data flows one way, so a layer imports only from earlier layers. Finer rules
+// The lint rule for the layers of src/: data flows one way, so a layer imports only from earlier layers. Finer rules
 // narrow that for each folder, and order the floors of the engine. The rule resolves paths, so it also covers `import()`
 // and subfolders. It also keeps test/ and bench/ apart: what both need is in testbed/.
 import { dirname, join, relative, resolve, sep } from 'node:path'

@@ -1,4 +1,4 @@
-// The ESLint rule for memoized functions. A closure can read a value that the memo does not compare, and then returns a
+// The lint rule for memoized functions. A closure can read a value that the memo does not compare, and then returns a
 // stale result when only that value changes. A top-level function has nothing but its arguments.
 
 const isTopLevel = (scope) => scope.type === 'module' || scope.type === 'global'

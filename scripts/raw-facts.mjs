@@ -1,4 +1,4 @@
-// The ESLint rule that keeps raw facts (`view`) and memory (`history`) inside the engine. Code outside reads the model:
+// The lint rule that keeps raw facts (`view`) and memory (`history`) inside the engine. Code outside reads the model:
 // the judgement, and the queries in src/engine/. It would otherwise work out answers of its own, which then disagree.
 // The rule goes by the two property names, so outside the engine they must not be used for anything else.
 import { join, relative, sep } from 'node:path'

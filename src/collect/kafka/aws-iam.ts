@@ -106,6 +106,7 @@ async function findCredentials(region: string): Promise<AwsCredentials> {
   }
   // The region must be in both client configurations, or the SDK may call STS in another region.
   const clientConfig = { region, requestHandler }
+  // eslint-disable-next-line typescript/no-deprecated -- the SDK uses the tag to mark the option as internal
   const provider = defaultProvider({ clientConfig, parentClientConfig: clientConfig, ignoreCache: true })
   return explainingFailure(provider)
 }

@@ -20,7 +20,7 @@ const maxPartitionsOfFleet = 500_000
 /** Leaves room for one cluster of the largest size, however many small ones there are. */
 const maxReserved = maxPartitionsOfFleet - maxPartitionsOfMember
 
-/** The memory that a process needs without partitions, and for each partition at its peak: see bench/memory.ts. */
+/** The memory that a process needs without partitions, and for each partition at its peak: see bench/limits.ts. */
 const baseBytes = 128 * 2 ** 20
 const bytesPerPartition = 3_500
 /** A small cluster, with its connections: see bench/fleet.ts. */

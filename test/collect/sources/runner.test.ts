@@ -337,7 +337,7 @@ describe('the commit callback', () => {
 
   it('is awaited only up to the deadline, and its exception is reported', async () => {
     const defects: unknown[] = []
-    const answers = [never<void>, () => Promise.reject(new Error('disk full'))]
+    const answers = [never<undefined>, () => Promise.reject(new Error('disk full'))]
     const committed = () => answers.shift()?.() ?? Promise.resolve()
     const polls = new Polls(quick, { onUnexpectedError: (error) => defects.push(error) }, { committed })
     expect(seconds(await polls.started(14_000))).toEqual([0, 5, 10])

@@ -199,7 +199,12 @@ export function describeGroupsBody(
       }
       // The standby and warm-up tasks, then the target assignment.
       for (const lists of [2, 3]) {
-        for (let tasks = 0; tasks < lists; tasks++) each(1, () => (text('0'), ints(2), end()))
+        for (let tasks = 0; tasks < lists; tasks++)
+          each(1, () => {
+            text('0')
+            ints(2)
+            end()
+          })
         end()
       }
       writer.int8(0)

@@ -478,6 +478,7 @@ class LineParser implements LogParser {
     const head = this.#wrappedHead
     // Email and shells mark a line break with `=` or `\`.
     const pieces = wrapped.pieces.map((piece) => piece.replace(/[=\\]$/, ''))
+    // eslint-disable-next-line no-useless-assignment -- the compiler cannot know that the loop runs
     let text = ''
     let found: Found | undefined
     for (text of new Set([pieces.join(''), pieces.join(' ')])) {
