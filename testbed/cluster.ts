@@ -1,5 +1,6 @@
 /** Starts a real Kafka cluster on this machine. `types.ts` describes the options and the result. */
 import { Acts } from './servers/acts.ts'
+import { classArchives } from './servers/class-archives.ts'
 import { createTopic, produce, waitForBrokers } from './clients/client.ts'
 import { getDistribution, jettyJars, supportsZookeeper, type Distribution } from './servers/distribution.ts'
 import { atExit } from './helpers/at-exit.ts'
@@ -38,6 +39,20 @@ const ZOOKEEPER_SESSION_MS = 18_000
  * testbed left behind. The servers are killed when this process exits.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
+  if (options.quickStart !== true) return launch(options)
+  const archives = await archiveOptions(options.kafka, modeOf(options))
+  const of = (role: Role): string[] => [...(archives[role] ?? []), ...(options.jvmOptions?.[role] ?? [])]
+  return launch({ ...options, jvmOptions: { kafka: of('kafka'), controller: of('controller'), zk: of('zk') } })
+}
+
+/** The JVM options with which servers load their classes from an archive. */
+export async function archiveOptions(kafka: string, mode: Mode): ReturnType<typeof classArchives> {
+  // A missing tool or a failed download is an error of its own, and not a failed archive.
+  await getDistribution(kafka)
+  return classArchives(kafka, mode, (jvmOptions) => launch({ kafka, mode, nodes: 1, quickStart: true, jvmOptions }))
+}
+
+async function launch(options: ClusterOptions): Promise<Cluster> {
   const { kafka, nodes: count = 3, plan = 'loopback' } = options
   const mode = modeOf(options)
   const isSeparate = options.controllers === 'separate'

@@ -61,7 +61,7 @@ export interface ClusterOptions {
   readonly zookeeperConfig?: Readonly<Record<string, string>>
   /** Further classes for the servers: directories or jars. */
   readonly classPath?: readonly string[]
-  /** Runs brokers without the optimizing compiler. Each start takes a third less CPU time, but throughput is lower. */
+  /** Saves CPU time at each start: servers use class archives, and brokers no optimizing compiler. Throughput is lower. */
   readonly quickStart?: boolean
   /** Rotates logs by size. By default they rotate hourly, as in Kafka's own configuration. */
   readonly logsBySize?: LogsBySize

@@ -3,4 +3,4 @@ import { missingTools } from '../../testbed/servers/distribution.ts'
 import { QUICK } from './testbed/drills/plan.ts'
 import { optionalTools, skippedLine } from '../support/optional-tools.ts'
 
-process.stdout.write(`${skippedLine(optionalTools, await missingTools(QUICK[0]?.kafka))}\n`)
+process.stdout.write(`${skippedLine(optionalTools, await missingTools(QUICK.kafka))}\n`)

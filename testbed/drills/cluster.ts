@@ -40,15 +40,23 @@ export interface Kind {
   readonly isDegradable?: boolean
   /** The canary's topic stays in the cluster, so only drills with a canary can share it. */
   readonly hasCanary?: boolean
+  /** Turns off Kafka's return to the preferred leaders, whose moment would depend on the cluster's earlier drills. */
+  readonly isShared?: boolean
 }
 
 /** Starts a cluster with the topics of `TOPICS` and with __consumer_offsets. */
-export async function drillCluster({ whitelist, controllers, isDegradable, ...kind }: Kind): Promise<Cluster> {
+export async function drillCluster({
+  whitelist,
+  controllers,
+  isDegradable,
+  isShared = false,
+  ...kind
+}: Kind): Promise<Cluster> {
   const cluster = await startCluster({
     ...kind,
     ...(controllers === undefined ? {} : { controllers }),
-    ...(isDegradable === true ? { freezableDisks: [1, 2, 3], interBrokerListener: true } : {}),
-    brokerConfig: BROKER_CONFIG,
+    ...(isDegradable === true ? { freezableDisks: [1, 2, 3], interBrokerListener: true } : { copiesStorage: true }),
+    brokerConfig: { ...BROKER_CONFIG, 'auto.leader.rebalance.enable': String(!isShared) },
     zookeeperConfig: whitelist === 'default' ? { '4lw.commands.whitelist': 'srvr' } : {},
     logsBySize: LOGS_BY_SIZE,
     quickStart: true,

@@ -88,6 +88,8 @@ class Drill {
       this.#scenario.cleanUp?.(this.#cluster)
     }
     const checks = [...this.#checks, ...this.#session.checks()]
+    const exporterLog = this.#exporter?.lastLines ?? []
+    const evidence = await this.#session.evidence.close(checks, this.#cluster.directory)
     return {
       scenario: name,
       title,
@@ -98,7 +100,8 @@ class Drill {
       ok: checks.every(({ ok }) => ok),
       seconds: this.#session.now / 1000,
       checks,
-      exporterLog: this.#exporter?.lastLines ?? [],
+      exporterLog,
+      evidence,
       timeline: this.#session.rows,
     }
   }
@@ -273,7 +276,9 @@ class Drill {
     session.logs.begin()
     const stateFile = hasStateFile === true ? this.#stateFile : undefined
     const { hasCanary } = this.#options
-    const exporter = await Exporter.launch(flagsOf(this.#cluster, { knows, stateFile, withoutLogs, hasCanary }))
+    const exporter = await Exporter.launch(flagsOf(this.#cluster, { knows, stateFile, withoutLogs, hasCanary }), {
+      output: session.evidence.exporterLog,
+    })
     this.#exporter = exporter
     session.scrape(exporter.url)
     const answers = ({ metrics }: typeof session.moment): boolean => {
@@ -342,8 +347,7 @@ class Drill {
       await this.#until(areRead, LOGS_DEADLINE_S).catch(() => undefined)
       this.#checks.push(session.logs.check(session.moment))
     }
-    // Kafka also elects on its own: with ZooKeeper, a new controller restores the preferred leaders after 5 s, which is
-    // about when a drill ends. `LeaderWatch` fails a leader that is late or still missing at the deadline.
+    // The last step may have caused an election. `LeaderWatch` fails a leader that is late or still missing at the deadline.
     const areSettled: Condition = { name: 'the watches are settled', holds: () => session.isSettled }
     await this.#until(areSettled, SETTLED_DEADLINE_S).catch(() => undefined)
     session.stop()

@@ -25,7 +25,7 @@ class SharedCluster {
     const text = JSON.stringify(kind)
     if (this.#current?.kind !== text) {
       await this.drop()
-      this.#current = { kind: text, cluster: await drillCluster(kind) }
+      this.#current = { kind: text, cluster: await drillCluster({ ...kind, isShared: true }) }
     }
     await beginPreferred(this.#current.cluster)
     await waitForAbandonedSessions(this.#current.cluster)
@@ -101,6 +101,7 @@ function withoutCluster({ scenario, kind }: Job, error: unknown): Report {
 function printed(report: Report): Report {
   console.log(['', ...formatChecks(report.checks)].join('\n'))
   if (!report.ok) for (const line of report.exporterLog) console.log(`exporter: ${line}`)
+  if (report.evidence !== undefined) console.log(`evidence: ${report.evidence}`)
   return report
 }
 

@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs'
 import type { Check } from './scenario.ts'
-import type { Report } from './timeline.ts'
+import { failureName, type Report } from './timeline.ts'
 
 /** A value that is more than this many seconds past its grace period or tolerance is classified as wrong, not late. */
 export const MAX_LATE_S = 2
@@ -74,7 +74,7 @@ const STEAL_SLACK_S = 1
 export function describeFailure({ name, failure, seconds, withinS, detail = '' }: Check): string {
   const bound = withinS === undefined ? '' : ` (< ${withinS} s)`
   const measured = seconds === undefined ? '' : ` ${seconds.toFixed(2)} s${bound}`
-  return `${failure ?? 'wrong value'}: ${name}:${measured} ${detail}`.trimEnd()
+  return `${failureName(failure)}: ${name}:${measured} ${detail}`.trimEnd()
 }
 
 export async function withRetry(attempt: () => Promise<Report>, ticks = readTicks): Promise<Report> {
@@ -90,6 +90,7 @@ export async function withRetry(attempt: () => Promise<Report>, ticks = readTick
   const checks = second.checks.filter((check) => !forgiven.includes(check))
   const retried = [
     ...failed.map((check) => `first try, ${describeFailure(check)}`),
+    ...(first.evidence === undefined ? [] : [`first try, evidence: ${first.evidence}`]),
     ...forgiven.map((check) => `forgiven with ${(steal * 100).toFixed(0)} % steal time, ${describeFailure(check)}`),
   ]
   return { ...second, checks, ok: checks.every(({ ok }) => ok), retried }

@@ -405,8 +405,7 @@ export class LeaderWatch {
     const name = 'Kafka names a new leader -> kafka_topic_partition_leader'
     const detail = late.length > 0 ? `never shown: ${late.join(', ')}` : `worst of ${this.#changes}: ${text}`
     const isLate = late.length === 0 && seconds > withinS
-    // Kafka's periodic rebalance closes no socket, so it can wait for a calm poll. A leader that is stale for longer is wrong.
-    const mayRetry = seconds <= Math.max(withinS, CALM_POLL_MS / 1000) + MAX_LATE_S
+    const mayRetry = seconds <= withinS + MAX_LATE_S
     const wrong = [...this.#wrong, ...this.#awaitingElection].sort((a, b) => a.at - b.at).map(describeMismatch)
     return [
       {

@@ -1,6 +1,7 @@
 /** The state of a running drill. Polls the servers, scrapes /metrics, and passes each moment to every watch. */
 import type { Cluster, Server } from '../types.ts'
 import { AnnouncedWatch, BoundWatch, HoldWatch, InLogsWatch } from './claims.ts'
+import { Evidence } from './evidence.ts'
 import type { Metrics } from './exposition.ts'
 import { FailoverWatch } from './failovers.ts'
 import { fetchControllerRole, fetchMetadata, fetchZooKeeperRole, type Metadata, type Part } from './kafka.ts'
@@ -42,6 +43,7 @@ export class Session {
   readonly writers = new Writers()
   readonly logs: LogFiles
   readonly failovers: FailoverWatch
+  readonly evidence: Evidence
   readonly rows: Row[] = []
   readonly #print: (row: Row) => void
   readonly #scrapeEveryMs: number | undefined
@@ -62,6 +64,7 @@ export class Session {
 
   constructor(scenario: Scenario, cluster: Cluster, sessionTimeoutMs: number, print: (row: Row) => void) {
     this.#print = print
+    this.evidence = new Evidence(`${scenario.name}-${cluster.kafka}`)
     this.#scrapeEveryMs = hasOutage(scenario) ? OUTAGE_SCRAPES_EVERY_MS : undefined
     this.truth = truthOf(cluster)
     this.logs = new LogFiles(cluster)
@@ -173,6 +176,7 @@ export class Session {
       // Failed scrapes do not count while the exporter is still starting.
       hasAnswered ||= scrape.metrics !== undefined
       if (!hasAnswered) return
+      this.evidence.addScrape(this.now, scrape)
       this.#metrics = scrape.metrics
       this.#scrapes.hear(scrape, this.now)
       if (scrape.metrics === undefined) this.print('metrics', `SCRAPE FAILED: ${scrape.error ?? ''}`)
@@ -188,7 +192,9 @@ export class Session {
   /** Scrapes an exporter inside a node's network namespace, also while the node is cut off. */
   scrapeInside(node: number, namespace: string, url: string): void {
     const end = scrapeInNamespace(namespace, url, (response) => {
-      const { metrics } = scrapeOf(response)
+      const scrape = scrapeOf(response)
+      this.evidence.addScrape(this.now, scrape, `scrapes-in-node-${node}.txt`)
+      const { metrics } = scrape
       if (metrics === undefined) {
         this.#sides.delete(node)
         return
@@ -223,6 +229,7 @@ export class Session {
   print(column: Row['column'], text: string): void {
     const row = { at: this.now, column, text }
     this.rows.push(row)
+    this.evidence.addRow(row)
     this.#print(row)
   }
 

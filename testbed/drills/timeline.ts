@@ -1,9 +1,10 @@
 /** Formats a drill's output: a timeline of acts, changes in Kafka and changes on /metrics, followed by the checks. */
+import { count } from '../../src/model/text/text.ts'
 import type { Mode } from '../types.ts'
 import { eventsOf } from './claims.ts'
 import type { Metrics, Series } from './exposition.ts'
 import type { Metadata } from './kafka.ts'
-import type { Check } from './scenario.ts'
+import type { Check, Failure } from './scenario.ts'
 
 export interface Row {
   /** ms since the drill began. */
@@ -175,6 +176,12 @@ export interface Report {
   /** The exporter's last log lines, which are printed if the drill fails. */
   readonly exporterLog: readonly string[]
   readonly timeline: readonly Row[]
+  /** The directory with a failed drill's timeline, scrapes and logs. */
+  readonly evidence?: string | undefined
+}
+
+export function failureName(failure: Failure | undefined): string {
+  return failure === undefined ? 'wrong value' : { late: 'missed time limit', setup: 'failed set-up' }[failure]
 }
 
 /** The table of what was asserted: kind, name, measured seconds with their bound, verdict. */
@@ -183,7 +190,7 @@ export function formatChecks(checks: readonly Check[]): string[] {
   return checks.flatMap(({ kind, name, ok, failure, seconds, withinS, detail = '' }) => {
     const measured = seconds === undefined ? '' : `${seconds.toFixed(2)} s`
     const bound = seconds === undefined || withinS === undefined ? '' : ` (< ${withinS} s)`
-    const text = `${kind.padEnd(5)}  ${name.padEnd(width)}  ${`${measured}${bound}`.padStart(18)}  ${ok ? 'ok' : `FAILED (${failure ?? 'wrong value'})`}`
+    const text = `${kind.padEnd(5)}  ${name.padEnd(width)}  ${`${measured}${bound}`.padStart(18)}  ${ok ? 'ok' : `FAILED (${failureName(failure)})`}`
     const lines = detail.split('\n').filter((detailLine) => detailLine !== '')
     if (ok) return [lines.length === 1 ? `${text}  ${lines.join('')}` : text]
     return [text, ...lines.map((detailLine) => `         ${detailLine}`)]
@@ -191,7 +198,8 @@ export function formatChecks(checks: readonly Check[]): string[] {
 }
 
 export function verdict({ scenario, kafka, ok, checks, seconds }: Report): string {
-  const passed = checks.filter((check) => check.ok).length
-  const counts = `${passed} passed, ${checks.length - passed} failed`
+  const failed = checks.filter((check) => !check.ok).map(({ failure }) => failureName(failure))
+  const byName = [...new Set(failed)].map((name) => count(failed.filter((each) => each === name).length, name))
+  const counts = [`${checks.length - failed.length} passed`, ...byName].join(', ')
   return `drill ${scenario} on ${kafka}: ${ok ? 'PASSED' : 'FAILED'} (${counts}, ${seconds.toFixed(0)} s)`
 }

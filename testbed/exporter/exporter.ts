@@ -1,10 +1,11 @@
 /** Launches the built exporter, or another exporter to compare it with, as a process that ends with this one. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, existsSync, openSync, readFileSync } from 'node:fs'
+import { appendFileSync, closeSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { atExit } from '../helpers/at-exit.ts'
+import { stepDirectory } from '../helpers/evidence.ts'
 import { recordProcess } from '../servers/ledger.ts'
 import { freePorts } from '../helpers/ports.ts'
 import { run, type Finished } from '../helpers/run.ts'
@@ -139,6 +140,8 @@ export class Exporter {
   async text(path: string, deadlineMs = REQUEST_DEADLINE_MS): Promise<string> {
     const response = await this.#get(path, deadlineMs)
     const text = await response.text()
+    const lastScrape = path === '/metrics' ? this.#evidenceFile('-last-scrape.txt') : undefined
+    if (lastScrape !== undefined) writeFileSync(lastScrape, text)
     if (response.status !== 200) throw new Error(`${path} responded with ${response.status}: ${text.slice(0, 200)}`)
     return text
   }
@@ -163,7 +166,13 @@ export class Exporter {
     return fetch(new URL(path, this.url), { signal: AbortSignal.timeout(deadlineMs) })
   }
 
+  #evidenceFile(suffix: string): string | undefined {
+    return stepDirectory && join(stepDirectory, `exporter-${this.pid}${suffix}`)
+  }
+
   #take(line: string): void {
+    const log = this.#evidenceFile('.log')
+    if (log !== undefined) appendFileSync(log, `${line}\n`)
     if (this.#lines.push(line) > KEPT_LINES) this.#lines.shift()
     if (typeof this.#output === 'function') this.#output(line)
   }

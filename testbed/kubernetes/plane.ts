@@ -1,10 +1,11 @@
 /** A real control plane (etcd, API server, controller manager, scheduler) and kube-proxy, with a stand-in for the kubelet. */
 import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { removeServerDirectory } from '../helpers/evidence.ts'
 import { atExit } from '../helpers/at-exit.ts'
 import { runOrThrow, type Finished } from '../helpers/run.ts'
 import { PermanentFailure, waitUntil } from '../helpers/wait.ts'
@@ -206,7 +207,7 @@ export class Plane {
 
   #removeDirectory(): void {
     if (process.env['KEEP_TESTBED'] === '1') console.error(`kept ${this.directory}`)
-    else rmSync(this.directory, { recursive: true, force: true, maxRetries: 3 })
+    else removeServerDirectory(this.directory)
   }
 }
 

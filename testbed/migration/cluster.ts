@@ -9,7 +9,7 @@ import { compileClient } from '../clients/java-client.ts'
 import { fetchMetadata, type Partition } from '../drills/kafka.ts'
 import { controllerId, loopbackNodes, unitDirectoryOf, type Node } from '../servers/layout.ts'
 import { clearLeftovers, createDirectory, recordedProcesses, releaseDirectory } from '../servers/ledger.ts'
-import { classArchives } from '../nights/oracle/class-archives.ts'
+import { archiveOptions } from '../cluster.ts'
 import { zookeeperServes } from '../servers/probes.ts'
 import { killNow } from '../helpers/process-identity.ts'
 import type { ServerProcess } from '../servers/server-process.ts'
@@ -81,7 +81,7 @@ export class MigratingCluster {
   ): Promise<MigratingCluster> {
     clearLeftovers()
     const distribution = await getDistribution(options.kafka)
-    const jvmOptions = await classArchives(options.kafka, 'zookeeper')
+    const jvmOptions = await archiveOptions(options.kafka, 'zookeeper')
     // The class path precedes the main class, and ends with the compiled classes.
     const furtherJars = (await compileClient(GAUGED_CONTROLLER)).at(-2)?.split(':').slice(-1) ?? []
     const directory = createDirectory()

@@ -1,8 +1,7 @@
 /** Plays one migration from ZooKeeper to KRaft on a real cluster, and judges three exporters that watch it. */
-import { mkdtempSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { evidenceDirectory } from '../helpers/evidence.ts'
 import { createTopic, waitForBrokers } from '../clients/client.ts'
 import { DEFAULT_VERSIONS } from '../servers/distribution.ts'
 import { ASSIGNMENT, TOPIC } from '../drills/degraded/outage.ts'
@@ -63,7 +62,7 @@ async function main(): Promise<number> {
     console.log(HELP)
     return values.help ? 0 : 2
   }
-  const directory = mkdtempSync(join(tmpdir(), `kafka-ha-migration-${name}-`))
+  const directory = evidenceDirectory(`migration-${name}`)
   const timeline = new Timeline(join(directory, 'timeline.txt'))
   await buildRecordingExporter(directory)
   const cluster = await MigratingCluster.create(

@@ -15,6 +15,7 @@ import { beginPreferred, type Kind } from '../drills/cluster.ts'
 import { runDrill } from '../drills/drill.ts'
 import type { Scenario, Step, Target } from '../drills/scenario.ts'
 import { SCENARIOS } from '../drills/scenarios/index.ts'
+import { RESTARTS } from '../drills/scenarios/restarts.ts'
 import { reexecInObserver } from '../observer.ts'
 import type { Mode } from '../types.ts'
 import { waitUntil } from '../helpers/wait.ts'
@@ -164,7 +165,7 @@ interface Options {
 }
 
 function scenarioOf(name: string, mode: Mode): Scenario | undefined {
-  const drill = SCENARIOS.find((candidate) => candidate.name === name)
+  const drill = [...SCENARIOS, ...RESTARTS].find((candidate) => candidate.name === name)
   return drill && mode === 'kraft' ? withKraft(drill) : drill
 }
 

@@ -11,7 +11,7 @@ import { TAPES } from './tape.ts'
 const HELP = `Records what enters the exporter's store, into test/fixtures/recordings/NAME.jsonl.br.
 
 npm run record -- NAME drill ARGUMENTS...   one drill, with the arguments of npm run trial -- drill
-npm run record -- NAME night ARGUMENTS...   one night, with the arguments of npm run trial -- nights --oracle
+npm run record -- NAME night ARGUMENTS...   one night, with the arguments of npm run trial -- nights
 npm run record -- NAME run COMMAND...       any command that starts $TESTBED_EXPORTER/dist/main.js
 
 The recording is saved even if a check fails. Then write its expected outputs: npm run replay -- --update NAME`
@@ -23,7 +23,7 @@ function commandOf(kind: string | undefined, args: readonly string[], directory:
     fileURLToPath(new URL(path, import.meta.url)),
   ]
   if (kind === 'drill') return [...tool('../drills/main.ts'), ...args]
-  const oracle = ['--oracle', `--out=${join(directory, 'night')}`, `--exporter=${directory}`]
+  const oracle = [`--out=${join(directory, 'night')}`, `--exporter=${directory}`]
   if (kind === 'night') return [...tool('../nights/main.ts'), ...oracle, ...args]
   return kind === 'run' ? args : []
 }

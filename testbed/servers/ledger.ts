@@ -6,6 +6,7 @@ import { appendFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmS
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { releaseDisks } from '../faults/disks.ts'
+import { removeServerDirectory } from '../helpers/evidence.ts'
 import { identify, isStillRunning, killNow, type ProcessIdentity } from '../helpers/process-identity.ts'
 
 const PREFIX = 'kafka-ha-testbed-'
@@ -33,7 +34,7 @@ export function recordedProcesses(directory: string): ProcessIdentity[] {
 /** Removes the directory. With KEEP_TESTBED=1 only the owner file is removed, so that later clean-ups skip the directory. */
 export function releaseDirectory(directory: string): void {
   if (process.env['KEEP_TESTBED'] === '1') rmSync(join(directory, OWNER), { force: true })
-  else rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
+  else removeServerDirectory(directory)
 }
 
 /** Kills the processes and removes the directories of owners that have exited. Returns the removed directories. */

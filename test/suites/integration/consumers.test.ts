@@ -1,6 +1,5 @@
 /** The short consumer trial: the built exporter against real Java, librdkafka and Kafka Streams clients. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, test } from 'vitest'
 import { SHORT_CASES } from '../../../testbed/consumers/cases/index.ts'
@@ -8,20 +7,26 @@ import { judgeCase } from '../../../testbed/consumers/judge.ts'
 import { playTrial } from '../../../testbed/consumers/play.ts'
 import type { TrialRecord } from '../../../testbed/consumers/record.ts'
 import { explainCase } from '../../../testbed/consumers/report.ts'
+import { evidenceDirectory } from '../../../testbed/helpers/evidence.ts'
 
+const directory = evidenceDirectory('consumers')
 let record: TrialRecord
 
 beforeAll(async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'kafka-ha-consumers-'))
   record = await playTrial({
     cases: SHORT_CASES,
     isShort: true,
     build: join(import.meta.dirname, '../../..'),
     directory,
   })
-  if (process.env['KEEP_TESTBED'] !== '1') rmSync(directory, { recursive: true })
+  writeFileSync(join(directory, 'record.json'), JSON.stringify(record))
+  const isRight = SHORT_CASES.every((played) => judgeCase(played, record).findings.length === 0)
+  if (isRight && process.env['KEEP_TESTBED'] !== '1') rmSync(directory, { recursive: true })
 }, 900_000)
 
 test.each(SHORT_CASES)('$group: $truth', (played) => {
-  expect(judgeCase(played, record).findings, explainCase(played, record).join('\n')).toEqual([])
+  expect(
+    judgeCase(played, record).findings,
+    [`evidence: ${directory}`, ...explainCase(played, record)].join('\n'),
+  ).toEqual([])
 })

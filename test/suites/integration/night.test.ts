@@ -1,8 +1,8 @@
 /** Two short random nights with fixed seeds: the built exporter against a real producer and consumer group. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { evidenceDirectory } from '../../../testbed/helpers/evidence.ts'
 import { drawNight } from '../../../testbed/nights/oracle/draw.ts'
 import type { Statement } from '../../../testbed/nights/oracle/judges/finding.ts'
 import { judgeNight } from '../../../testbed/nights/oracle/judges/judge.ts'
@@ -13,7 +13,7 @@ import { prepare } from '../../../testbed/nights/oracle/site.ts'
 
 /** `minStops` and `statements` guard against a vacuous pass: an exporter that refuses every stop violates nothing. */
 async function expectToPass(plan: NightPlan, minStops: number, statements: Statement[]): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'kafka-ha-night-'))
+  const directory = evidenceDirectory('night')
   const build = join(import.meta.dirname, '../../..')
   const record = await playOracleNight(plan, { build, directory, prepared: await prepare(plan.setup) })
   const judgement = judgeNight(record)

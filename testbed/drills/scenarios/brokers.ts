@@ -449,8 +449,7 @@ const CALM: Scenario = {
     ...BACK_TO_HEALTHY,
   ],
   bounds: [],
-  // The controller logs a preferred leader election every five minutes.
-  logs: [{ since: 'calm', nothingBut: ['kafka_preferred_election'] }],
+  logs: [{ since: 'calm', nothingBut: [] }],
 }
 
 export const BROKERS: readonly Scenario[] = [B, C, TOTAL, PAUSE, PAUSE_KILL, LATE, CALM]

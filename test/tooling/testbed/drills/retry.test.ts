@@ -45,7 +45,7 @@ describe('a second try', () => {
   })
 
   it('reports why the first one failed', async () => {
-    expect((await tried([[late(2)], [passed]])).retried).toEqual(['first try, late: down: 2.00 s (< 1 s)'])
+    expect((await tried([[late(2)], [passed]])).retried).toEqual(['first try, missed time limit: down: 2.00 s (< 1 s)'])
   })
 
   it('extends a bound by one second under CPU steal, and forgives nothing else', async () => {

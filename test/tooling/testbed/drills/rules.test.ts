@@ -162,8 +162,8 @@ describe('the leaders on /metrics', () => {
   it.each([
     [1400, 'in time', true, undefined],
     [2400, 'late', false, 'late'],
-    [8000, 'late', false, 'late'],
-    [8100, 'a wrong value', false, undefined],
+    [4000, 'late', false, 'late'],
+    [4100, 'a wrong value', false, undefined],
   ])('are settled once the exporter has caught up, which at %i ms is %s', (shownAt, _, ok, failure) => {
     const { watch, say, show } = drill()
     expect(watch.isSettled).toBe(true)

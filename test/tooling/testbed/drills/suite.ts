@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { describeFailure } from '../../../../testbed/drills/retry.ts'
 import type { Report } from '../../../../testbed/drills/timeline.ts'
+import { stepDirectory } from '../../../../testbed/helpers/evidence.ts'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ClusterPlan } from './plan.ts'
 
@@ -105,7 +106,7 @@ const DRILL_DEADLINE_MS = 600_000
 
 declare module 'vitest' {
   interface TaskMeta {
-    /** Why the drill needed a second try; scripts/count-tests.mjs prints it. */
+    /** Why the drill needed a second try; .ci/run prints it. */
     retried?: readonly string[]
   }
 }
@@ -133,11 +134,10 @@ export function drillsHold({ kafka, drills: names, flags = [] }: ClusterPlan): v
       '%s: the exporter is right at every stage and in time',
       { timeout: deadlineMs },
       async (name, { task }) => {
-        const { checks, ok, retried } = await drills.report(name)
+        const { checks, ok, retried, evidence } = await drills.report(name)
         if (retried !== undefined) task.meta.retried = retried
-        // The message lists every failed check, because CI keeps no other output of the run.
         const failed = checks.filter((check) => !check.ok).map(describeFailure)
-        expect(failed, failed.join('\n')).toEqual([])
+        expect(failed, [`evidence: ${evidence ?? stepDirectory ?? 'none'}`, ...failed].join('\n')).toEqual([])
         expect(ok).toBe(true)
       },
     )

@@ -3,7 +3,7 @@ import { parseOptions, sessionTimeoutOf, UsageError, versionsFor } from '../../.
 import { SCENARIOS } from '../../../../testbed/drills/scenarios/index.ts'
 import { formatRow, KafkaChanges, listed, metricChanges } from '../../../../testbed/drills/timeline.ts'
 import { metadata, scrape } from './support.ts'
-import { GATE, OTHERS } from './plan.ts'
+import { SETS } from './plan.ts'
 
 describe('options', () => {
   const versions = (...argv: readonly string[]) => {
@@ -12,11 +12,11 @@ describe('options', () => {
   }
 
   it('select scenarios case-insensitively, with the Kafka versions that they need', () => {
-    expect(parseOptions(['a', 'C'], SCENARIOS).scenarios.map(({ name }) => name)).toEqual(['A', 'C'])
-    expect(versions('A')).toEqual(['2.6.0'])
+    expect(parseOptions(['b', 'C'], SCENARIOS).scenarios.map(({ name }) => name)).toEqual(['B', 'C'])
+    expect(versions('B')).toEqual(['2.6.0'])
     expect(versions('all')).toEqual(['2.6.0', '3.9.1'])
-    expect(versions('A', '--kafka', '2.6.0', '--kafka=3.9.1')).toEqual(['2.6.0', '3.9.1'])
-    expect(versions('A', '--kraft')).toEqual(['4.4.0'])
+    expect(versions('B', '--kafka', '2.6.0', '--kafka=3.9.1')).toEqual(['2.6.0', '3.9.1'])
+    expect(versions('B', '--kraft')).toEqual(['4.4.0'])
     expect(versions('KRAFT-KILL')).toEqual(['4.4.0'])
   })
 
@@ -30,8 +30,8 @@ describe('options', () => {
   it.each([
     [['PAUS']],
     [['degraded', '--canary', 'yes']],
-    [['A', '--kafak', '2.6.0']],
-    [['A', '--session-timeout', 'soon']],
+    [['B', '--kafak', '2.6.0']],
+    [['B', '--session-timeout', 'soon']],
     [[]],
   ])('refuse %j', (argv) => {
     expect(() => parseOptions(argv, SCENARIOS)).toThrow(UsageError)
@@ -51,7 +51,9 @@ describe('scenarios', () => {
   it('have unique names', () => expect(new Set(SCENARIOS.map(({ name }) => name)).size).toBe(SCENARIOS.length))
 
   it('all run in .ci/run --all', () => {
-    const planned = [...GATE, ...OTHERS].flatMap(({ drills }) => drills)
+    const planned = Object.values(SETS)
+      .flat()
+      .flatMap(({ drills }) => drills)
     expect(new Set(planned)).toEqual(new Set(SCENARIOS.map(({ name }) => name)))
   })
 
