@@ -1,5 +1,6 @@
 import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
+import { optimizeLater } from './testbed/helpers/v8-flags.ts'
 
 // No project sets `retry`: a retry would hide a wrong value. testbed/drills/retry.ts has the one exception.
 // Tests on real clusters assert timings, so they run one file at a time.
@@ -7,6 +8,7 @@ const onClusters = { fileParallelism: false, testTimeout: 120_000, hookTimeout: 
 const withoutCluster = {
   // With isolation, half of the run time goes into loading the same modules for each file.
   isolate: false,
+  execArgv: [...optimizeLater],
   // The timeouts only catch tests that hang: a busy machine may be twenty times slower than an idle one.
   testTimeout: 120_000,
   hookTimeout: 120_000,
@@ -28,7 +30,7 @@ export default defineConfig({
       {
         test: {
           name: 'unit',
-          include: ['test/**/*.test.{ts,mjs}'],
+          include: ['test/**/*.test.ts'],
           exclude: ['test/suites/integration/**', chart, inBrowser, slow, long],
           sequence: { groupOrder: 0 },
           ...withoutCluster,
@@ -44,14 +46,17 @@ export default defineConfig({
           maxWorkers: Math.max(4, availableParallelism()),
         },
       },
-      { test: { name: 'long', include: [long], sequence: { groupOrder: 2 }, ...withoutCluster } },
+      // .ci/run gives these only the CPU time that other steps leave.
+      { test: { name: 'long', include: [long], sequence: { groupOrder: 2 }, ...withoutCluster, testTimeout: 600_000 } },
       { test: { name: 'chart', include: [chart], testTimeout: 60_000, sequence: { groupOrder: 5 } } },
       {
         test: {
           name: 'browser',
           include: [`${inBrowser}/*.test.ts`],
+          isolate: false,
+          execArgv: [...optimizeLater],
           // The timeouts only catch tests that hang.
-          testTimeout: 120_000,
+          testTimeout: 300_000,
           expect: { poll: { timeout: 60_000 } },
           // The tests without JavaScript wait for the real clock, so the other files run beside them.
           maxWorkers: 2,

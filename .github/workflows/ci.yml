@@ -53,10 +53,30 @@ jobs:
         with: { persist-credentials: false }
       - run: node scripts/version.mjs check "$GITHUB_REF_NAME"
 
-  # Runs the gate for every change, and all suites for a release.
-  ci:
+  # Lists the steps of .ci/run: those of the gate for every change, and all of them for a release.
+  plan:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 5
+    outputs: { steps: '${{ steps.list.outputs.steps }}' }
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@53b83947a5a98c8d113130e565377fae1a50d02f # v6.3.0
+        with: { node-version: 24, cache: npm }
+      - id: list
+        shell: bash
+        run: |
+          steps=$(.ci/run --list | jq -Rnc '[inputs | [splits(" +")] | select(env.GITHUB_REF_TYPE == "tag" or .[1] == "gate") | .[0]]')
+          echo "steps=$steps" >>"$GITHUB_OUTPUT"
+
+  ci:
+    needs: [plan]
+    runs-on: ubuntu-24.04
+    # A step's own deadline comes first, so that its evidence is uploaded.
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix: { step: '${{ fromJSON(needs.plan.outputs.steps) }}' }
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         # The upgrade tests build earlier releases from the history.
@@ -72,13 +92,19 @@ jobs:
           sudo ln -s "$RUNNER_TEMP/micromamba/bin/micromamba" /usr/local/bin/
       # Needs root to install packages and to cut networks in drills. Ubuntu's chromium is a snap, so the runner's
       # Chrome is used instead.
-      - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CI=true CHROMIUM=/usr/bin/google-chrome .ci/run ${ALL:+--all}
+      - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CI=true CHROMIUM=/usr/bin/google-chrome .ci/run --only "$STEP"
         env:
-          ALL: ${{ startsWith(github.ref, 'refs/tags/v') && 'yes' || '' }}
+          STEP: ${{ matrix.step }}
+      # The file also exists if a drill has passed only on its second try.
+      - if: always()
+        run: if [ -e .ci/results/${{ matrix.step }}/problems.txt ]; then sudo tar -czf evidence.tar.gz -C .ci results; fi
+      - if: always() && hashFiles('evidence.tar.gz') != ''
+        uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
+        with: { name: 'evidence-${{ matrix.step }}-${{ github.run_attempt }}', path: evidence.tar.gz }
 
   image:
     if: startsWith(github.ref, 'refs/tags/v')
-    needs: [version, test, ci, chart, audit]
+    needs: [version, test, plan, ci, chart, audit]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions: { contents: read, packages: write, id-token: write }
@@ -163,7 +189,7 @@ jobs:
   # package, so publish the first version manually.
   package:
     if: startsWith(github.ref, 'refs/tags/v')
-    needs: [version, test, ci, chart, audit]
+    needs: [version, test, plan, ci, chart, audit]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions: { contents: read, id-token: write }

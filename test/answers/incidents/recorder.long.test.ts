@@ -602,4 +602,4 @@ it('agrees with the model for any sequence of failures and restarts', async () =
     }
   })
   await fc.assert(property, { seed: 33, numRuns: 30 })
-}, 180_000)
+})

@@ -1,0 +1,47 @@
+/** Judges vitest's JSON report. The exit code is not enough: it is also 0 if tests were skipped or interrupted. */
+import { readFileSync } from 'node:fs'
+import { relative } from 'node:path'
+
+interface TestFile {
+  readonly name: string
+  /** An error outside the file's tests. */
+  readonly message: string
+  readonly assertionResults: readonly {
+    readonly fullName: string
+    readonly status: string
+    readonly failureMessages?: readonly string[]
+    readonly meta?: { readonly retried?: readonly string[] }
+  }[]
+}
+
+export interface TestReport {
+  readonly passed: number
+  readonly failures: readonly string[]
+  /** The drills that were tried twice, with the reasons. */
+  readonly retries: readonly string[]
+}
+
+const maxMessageLines = 12
+
+export function readReport(path: string): TestReport {
+  let files: readonly TestFile[]
+  try {
+    files = (JSON.parse(readFileSync(path, 'utf8')) as { readonly testResults: typeof files }).testResults
+  } catch {
+    return { passed: 0, failures: ['vitest wrote no report'], retries: [] }
+  }
+  const failures: string[] = []
+  const retries: string[] = []
+  let passed = 0
+  for (const { name, message, assertionResults } of files) {
+    const file = relative(process.cwd(), name)
+    if (message !== '') failures.push(`${file}: ${message}`)
+    for (const { fullName, status, failureMessages: [failure = ''] = [], meta } of assertionResults) {
+      const lines = failure.split('\n').filter((line) => line !== '' && !line.includes('node_modules'))
+      if (status === 'passed') passed++
+      else failures.push([`${status}: ${file}: ${fullName}`, ...lines.slice(0, maxMessageLines)].join('\n  '))
+      if (meta?.retried !== undefined) retries.push([`tried twice: ${fullName}`, ...meta.retried].join('\n  '))
+    }
+  }
+  return { passed, failures: passed + failures.length === 0 ? ['no test ran'] : failures, retries }
+}

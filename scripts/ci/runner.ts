@@ -1,0 +1,138 @@
+/** Runs steps in the current directory, and records each pass with the fingerprint of its sources. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { join, resolve } from 'node:path'
+import { fingerprints, type Fingerprints } from './fingerprint.ts'
+import { readReport } from './report.ts'
+import { deadlineMinutes, type Step } from './steps.ts'
+
+export interface RunOptions {
+  readonly resumes: boolean
+  /** Called once before the first step. */
+  readonly build: () => void
+}
+
+interface Result {
+  readonly hasPassed: boolean
+  readonly line: string
+  readonly details: readonly string[]
+}
+
+const backgroundWorkers = 2
+const maxFailuresShown = 10
+const outputLinesShown = 30
+/**
+ * Leaves a step about a tenth of a contested core: at idle priority, its tests would time out. With autogroup scheduling
+ * Linux shares the CPU between sessions, so the step's session needs the priority too.
+ */
+const lowerPriority = '{ echo 10 >/proc/self/autogroup; } 2>/dev/null; renice -n 10 -p $$ >/dev/null;'
+
+const directoryOf = ({ name }: Step): string => join('.ci/results', name)
+const passFileOf = (step: Step): string => join(directoryOf(step), 'passed')
+const sourcesOf = (step: Step, found: Fingerprints | undefined): string | undefined =>
+  step.readsManual === true ? found?.withManual : found?.withoutManual
+
+/** Goes on after a failure, so that one run reports every failure. Returns whether all steps have passed. */
+export async function runSteps(steps: readonly Step[], { resumes, build }: RunOptions): Promise<boolean> {
+  const [atStart, timesAtStart] = [fingerprints('content'), fingerprints('times')]
+  const hasPassedBefore = (step: Step): boolean =>
+    existsSync(passFileOf(step)) && readFileSync(passFileOf(step), 'utf8') === sourcesOf(step, atStart)
+  const due = steps.filter((step) => !resumes || !hasPassedBefore(step))
+  if (due.length > 0) build()
+
+  const results = new Map<Step, Result>()
+  const work = async (queue: Step[]): Promise<void> => {
+    for (let step = queue.shift(); step !== undefined; step = queue.shift()) {
+      console.log(`== ${step.name} runs; see ${join(directoryOf(step), 'output.txt')}`)
+      const result = await runStep(step)
+      console.log(`== ${result.line}`)
+      // By their times, because the step may have tested a change that has been undone since.
+      const haveChanged = sourcesOf(step, timesAtStart) !== sourcesOf(step, fingerprints('times'))
+      results.set(
+        step,
+        haveChanged ? { ...result, line: `${result.line} (not recorded: the sources changed during the run)` } : result,
+      )
+      const sources = sourcesOf(step, atStart)
+      if (result.hasPassed && !haveChanged && sources !== undefined) writeFileSync(passFileOf(step), sources)
+    }
+  }
+  const background = due.filter(({ lane }) => lane === 'background')
+  await Promise.all([
+    work(due.filter(({ lane }) => lane === 'foreground')),
+    ...Array.from({ length: backgroundWorkers }, () => work(background)),
+  ])
+
+  // The details come last, because a long log may be cut to its tail.
+  for (const [{ name }, { details }] of results)
+    if (details.length > 0) console.log([`\n== ${name}`, ...details].join('\n'))
+  console.log('')
+  for (const step of steps) console.log(results.get(step)?.line ?? `${step.name} has passed before on these sources`)
+  const failed = [...results.values()].filter(({ hasPassed }) => !hasPassed).length
+  console.log(`== ${steps.length - failed} of ${steps.length} steps passed, in ${durationSince(0)}`)
+  return failed === 0
+}
+
+async function runStep(step: Step): Promise<Result> {
+  const directory = directoryOf(step)
+  const problems = join(directory, 'problems.txt')
+  // A rare failure must survive the repetition that passes.
+  if (existsSync(problems)) renameSync(directory, `${directory}.${statSync(problems).mtime.toISOString()}`)
+  rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
+  mkdirSync(directory, { recursive: true })
+  writeFileSync(problems, 'The step has not finished.\n')
+
+  const startedAt = performance.now()
+  const exit = await execute(step, directory)
+  const report = step.hasReport ? readReport(join(directory, 'report.json')) : undefined
+  const { failures = [], retries = [] } = report ?? {}
+  const took = durationSince(startedAt)
+  if (exit === 0 && failures.length === 0) {
+    if (retries.length === 0) rmSync(problems)
+    else writeFileSync(problems, `${retries.join('\n')}\n`)
+    const tests = report === undefined ? '' : `, tests: ${report.passed}`
+    return { hasPassed: true, line: `${step.name} passed in ${took}${tests}`, details: retries }
+  }
+  const details = [
+    ...readFileSync(join(directory, 'output.txt'), 'utf8').trimEnd().split('\n').slice(-outputLinesShown),
+    performance.now() - startedAt >= deadlineMinutes * 60_000
+      ? `stopped at the deadline of ${deadlineMinutes} minutes`
+      : `exit code or signal: ${exit}`,
+    ...retries,
+    ...failures.slice(0, maxFailuresShown),
+  ]
+  writeFileSync(problems, `${details.join('\n')}\n`)
+  return { hasPassed: false, line: `${step.name} FAILED after ${took}; evidence: ${directory}/`, details }
+}
+
+async function execute({ command, lane, hasReport }: Step, directory: string): Promise<number | string> {
+  const reporters = `--reporter=default --reporter=json --outputFile.json=${directory}/report.json`
+  // The trap keeps the shell alive after SIGTERM, so that `timeout` goes on to kill whatever has not exited.
+  const script = `trap 'sleep 60' TERM; ${lane === 'background' ? lowerPriority : ''} ${command} ${hasReport ? reporters : ''}`
+  const output = openSync(join(directory, 'output.txt'), 'w')
+  // `timeout` signals all processes of the step: at the deadline, and through `setpriv` when this process is killed.
+  const guards = ['--pdeathsig=TERM', 'timeout', '--kill-after=20s', `${deadlineMinutes}m`]
+  const child = spawn('setpriv', [...guards, 'bash', '-c', script], {
+    detached: true,
+    stdio: ['ignore', output, output],
+    env: { ...process.env, DIST_IS_BUILT: 'yes', TESTBED_EVIDENCE: resolve(directory) },
+  })
+  closeSync(output)
+  await once(child, 'exit')
+  return child.exitCode ?? child.signalCode ?? 'unknown'
+}
+
+function durationSince(startedAt: number): string {
+  const seconds = Math.round((performance.now() - startedAt) / 1_000)
+  return `${Math.floor(seconds / 60)} min ${seconds % 60} s`
+}
