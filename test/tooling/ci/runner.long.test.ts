@@ -115,7 +115,7 @@ it.each(['foreground', 'background'] as const)(
     expect(output).toMatch(/the reason[^]*a FAILED .*\.ci\/results\/a\/\nb passed/)
     expect(await run(failing)).toMatchObject({ code: 1, ran: 'a' })
     expect(await run([step('a')])).toMatchObject({ code: 0, ran: 'a' })
-    expect(kept('a', 'server.log')).toEqual(['log\n'])
+    expect(kept('a', 'server.log')).toEqual(['log\n', 'log\n'])
   },
 )
 
