@@ -56,7 +56,7 @@ export default defineConfig({
           isolate: false,
           execArgv: [...optimizeLater],
           // The timeouts only catch tests that hang.
-          testTimeout: 300_000,
+          testTimeout: 120_000,
           expect: { poll: { timeout: 60_000 } },
           // The tests without JavaScript wait for the real clock, so the other files run beside them.
           maxWorkers: 2,

@@ -73,7 +73,7 @@ jobs:
     needs: [plan]
     runs-on: ubuntu-24.04
     # A step's own deadline comes first, so that its evidence is uploaded.
-    timeout-minutes: 45
+    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix: { step: '${{ fromJSON(needs.plan.outputs.steps) }}' }

@@ -20,8 +20,8 @@ export interface Step {
   readonly part?: { readonly suite: string; readonly files: readonly string[] }
 }
 
-/** Only ends a step that hangs. */
-export const deadlineMinutes = 30
+/** Only ends a step that hangs. A background step may spend most of the gate waiting for the CPU. */
+export const deadlineMinutes = 45
 
 type Work = Omit<Step, 'name' | 'in' | 'lane' | 'about'>
 
@@ -54,12 +54,11 @@ const table: readonly (readonly [name: string, Step['in'], Step['lane'], about: 
   ['test',                  'gate', 'foreground', "the README's npm test",                     manual(tests('npm test --'))],
   ['drills-zookeeper',      'gate', 'foreground', 'real failures with ZooKeeper',              drills('zookeeper')],
   ['drills-kraft',          'gate', 'foreground', 'real failures with KRaft',                  drills('kraft')],
-  // npm test takes every core, so the steps that do not depend on real time come first.
+  ['browser',               'gate', 'foreground', 'the pages in Chromium',                     suite('browser')],
   ['types',                 'gate', 'background', 'the type check',                            shell('npm run typecheck')],
   ['lint',                  'gate', 'background', 'the linter and the formatter',              manual(shell('npm run lint'))],
   ['simulator',             'gate', 'background', 'stories of faults and of consumers',        long('suites/simulator/')],
   ['recordings',            'gate', 'background', 'replays of real outages',                   long('suites/recordings/')],
-  ['browser',               'gate', 'background', 'the pages in Chromium',                     suite('browser')],
 
   ['consumers',             'all',  'foreground', 'real consumers, broken and healthy',        suite('consumers')],
   ['nights',                'all',  'foreground', 'random real faults, judged by clients',     suite('night')],
