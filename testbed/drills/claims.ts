@@ -68,7 +68,8 @@ export class BoundWatch {
   readonly #beginning: (moment: Moment) => number | undefined
   #begun: number | undefined
   #shownAt: number | undefined
-  #unmet: readonly string[] = ['never scraped']
+  /** Of the scrape that came closest. The last one is from after the repair, when every value differs. */
+  #unmet: readonly string[] | undefined
   #isActDone = false
 
   constructor(bound: Bound) {
@@ -83,14 +84,16 @@ export class BoundWatch {
     // Ignore scrapes that completed before the time limit started.
     const { side, shows } = this.#bound
     if (!isScrapeOf(side, moment) || moment.at < this.#begun) return
-    this.#unmet = unmet(shows, moment, side)
-    if (this.#unmet.length === 0) this.#shownAt = moment.at
+    const lines = unmet(shows, moment, side)
+    const hasFailed = side === undefined && moment.metrics === undefined
+    if (!hasFailed && lines.length < (this.#unmet?.length ?? Infinity)) this.#unmet = lines
+    if (lines.length === 0) this.#shownAt = moment.at
   }
 
   checks(): readonly Check[] {
     const { name, withinS } = this.#bound
     const measured = { begun: this.#begun, shownAt: this.#shownAt, isActDone: this.#isActDone }
-    return [{ kind: 'bound', name, withinS, ...inTime(measured, withinS, this.#unmet) }]
+    return [{ kind: 'bound', name, withinS, ...inTime(measured, withinS, this.#unmet ?? ['never scraped']) }]
   }
 }
 

@@ -439,7 +439,7 @@ export class ScrapeWatch {
   hear({ error, tookMs, metrics }: Scrape, at: number): void {
     const when = `at +${(at / 1000).toFixed(1)} s`
     this.#count++
-    if (metrics === undefined) this.#failures.push(`${when} ${error}`)
+    if (metrics === undefined) this.#failures.push(`${when}, after ${tookMs.toFixed(0)} ms: ${error}`)
     else this.#worstMs = Math.max(this.#worstMs, tookMs)
     if (/^(Abort|Timeout)Error/.test(error ?? '')) this.#timeouts++
     for (const [key, { family, value }] of metrics?.exposition.series ?? []) {
@@ -466,7 +466,7 @@ export class ScrapeWatch {
         ...(failure !== undefined && this.#timeouts === this.#failures.length && { failure: 'late' }),
         // No scrape at all is a set-up failure; a separate step fails if a started exporter never responds.
         ...(this.#count === 0 && { failure: 'setup' }),
-        seconds: this.#worstMs / 1000,
+        ...(failure === undefined && { seconds: this.#worstMs / 1000 }),
         withinS: SCRAPE_DEADLINE_MS / 1000,
         detail: failure === undefined ? `${this.#count} scrapes` : failed,
       },
