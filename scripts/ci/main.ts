@@ -1,23 +1,11 @@
-/** The command line of .ci/run. */
+/** The command line of .ci/run, which has the help text. */
 import { spawnSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { runSteps } from './runner.ts'
 import { steps, type Step } from './steps.ts'
 
-const help = `usage: .ci/run [--all | --only NAME[,NAME]...] [--resume]
-
-Without arguments, it runs the gate, which every change has to pass.
-
-  --all        Run every step, as a release needs it. Needs root and micromamba.
-  --only NAME  Run these steps. Can be repeated.
-  --resume     Leave out the steps that have passed on the same sources.
-  --list       Print the steps, and run nothing.
-
-Each step keeps its output and its servers' logs in .ci/results/NAME/.
-Exit code: 0 if all chosen steps have passed, 1 if not, 2 for wrong usage.`
-
 function refuse(problem: string): never {
-  console.error(`${problem}\n\n${help}`)
+  console.error(`${problem}\nSee .ci/run --help.`)
   process.exit(2)
 }
 
@@ -25,7 +13,7 @@ function parse() {
   const flag = { type: 'boolean', default: false } as const
   try {
     return parseArgs({
-      options: { all: flag, resume: flag, list: flag, help: flag, only: { type: 'string', multiple: true } },
+      options: { all: flag, resume: flag, list: flag, only: { type: 'string', multiple: true } },
     }).values
   } catch (error) {
     refuse(error instanceof Error ? error.message : String(error))
@@ -48,8 +36,7 @@ function prepare(program: string, ...args: readonly string[]): void {
 
 const options = parse()
 const chosen = choose(options)
-if (options.help) console.log(help)
-else if (options.list) for (const step of steps) console.log(`${step.name.padEnd(24)}${step.in.padEnd(6)}${step.about}`)
+if (options.list) for (const step of steps) console.log(`${step.name.padEnd(24)}${step.in.padEnd(6)}${step.about}`)
 else {
   prepare('.ci/install', ...(chosen.some(({ needsRoot }) => needsRoot) ? ['--all'] : []))
   const hasPassed = await runSteps(chosen, {

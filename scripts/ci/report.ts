@@ -17,6 +17,8 @@ interface TestFile {
 export interface TestReport {
   readonly passed: number
   readonly failures: readonly string[]
+  /** Otherwise only the output explains a failure, such as that of a hook. */
+  readonly hasFailedTest?: boolean
   /** The drills that were tried twice, with the reasons. */
   readonly retries: readonly string[]
 }
@@ -43,5 +45,6 @@ export function readReport(path: string): TestReport {
       if (meta?.retried !== undefined) retries.push([`tried twice: ${fullName}`, ...meta.retried].join('\n  '))
     }
   }
-  return { passed, failures: passed + failures.length === 0 ? ['no test ran'] : failures, retries }
+  const hasFailedTest = files.some((file) => file.assertionResults.some(({ status }) => status === 'failed'))
+  return { passed, hasFailedTest, failures: passed + failures.length === 0 ? ['no test ran'] : failures, retries }
 }

@@ -13,6 +13,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
 import { fingerprints, type Fingerprints } from './fingerprint.ts'
 import { readReport } from './report.ts'
 import { deadlineMinutes, type Step } from './steps.ts'
@@ -51,11 +52,13 @@ export async function runSteps(steps: readonly Step[], { resumes, build }: RunOp
   const due = steps.filter((step) => !resumes || !hasPassedBefore(step))
   if (due.length > 0) build()
 
+  const foreground = due.filter(({ lane }) => lane === 'foreground')
+  const hasForeground = foreground.length > 0
   const results = new Map<Step, Result>()
   const work = async (queue: Step[]): Promise<void> => {
     for (let step = queue.shift(); step !== undefined; step = queue.shift()) {
       console.log(`== ${step.name} runs; see ${join(directoryOf(step), 'output.txt')}`)
-      const result = await runStep(step)
+      const result = await runStep(step, hasForeground && step.lane === 'background')
       console.log(`== ${result.line}`)
       // By their times, because the step may have tested a change that has been undone since.
       const haveChanged = sourcesOf(step, timesAtStart) !== sourcesOf(step, fingerprints('times'))
@@ -68,10 +71,7 @@ export async function runSteps(steps: readonly Step[], { resumes, build }: RunOp
     }
   }
   const background = due.filter(({ lane }) => lane === 'background')
-  await Promise.all([
-    work(due.filter(({ lane }) => lane === 'foreground')),
-    ...Array.from({ length: backgroundWorkers }, () => work(background)),
-  ])
+  await Promise.all([work(foreground), ...Array.from({ length: backgroundWorkers }, () => work(background))])
 
   // The details come last, because a long log may be cut to its tail.
   for (const [{ name }, { details }] of results)
@@ -83,7 +83,7 @@ export async function runSteps(steps: readonly Step[], { resumes, build }: RunOp
   return failed === 0
 }
 
-async function runStep(step: Step): Promise<Result> {
+async function runStep(step: Step, yields: boolean): Promise<Result> {
   const directory = directoryOf(step)
   const problems = join(directory, 'problems.txt')
   // A rare failure must survive the repetition that passes.
@@ -93,7 +93,9 @@ async function runStep(step: Step): Promise<Result> {
   writeFileSync(problems, 'The step has not finished.\n')
 
   const startedAt = performance.now()
-  const exit = await execute(step, directory)
+  const exit = await execute(step, directory, yields)
+  const output = stripVTControlCharacters(readFileSync(join(directory, 'output.txt'), 'utf8'))
+  writeFileSync(join(directory, 'output.txt'), output)
   const report = step.hasReport ? readReport(join(directory, 'report.json')) : undefined
   const { failures = [], retries = [] } = report ?? {}
   const took = durationSince(startedAt)
@@ -104,7 +106,7 @@ async function runStep(step: Step): Promise<Result> {
     return { hasPassed: true, line: `${step.name} passed in ${took}${tests}`, details: retries }
   }
   const details = [
-    ...readFileSync(join(directory, 'output.txt'), 'utf8').trimEnd().split('\n').slice(-outputLinesShown),
+    ...(report?.hasFailedTest === true ? [] : output.trimEnd().split('\n').slice(-outputLinesShown)),
     performance.now() - startedAt >= deadlineMinutes * 60_000
       ? `stopped at the deadline of ${deadlineMinutes} minutes`
       : `exit code or signal: ${exit}`,
@@ -115,10 +117,10 @@ async function runStep(step: Step): Promise<Result> {
   return { hasPassed: false, line: `${step.name} FAILED after ${took}; evidence: ${directory}/`, details }
 }
 
-async function execute({ command, lane, hasReport }: Step, directory: string): Promise<number | string> {
+async function execute({ command, hasReport }: Step, directory: string, yields: boolean): Promise<number | string> {
   const reporters = `--reporter=default --reporter=json --outputFile.json=${directory}/report.json`
   // The trap keeps the shell alive after SIGTERM, so that `timeout` goes on to kill whatever has not exited.
-  const script = `trap 'sleep 60' TERM; ${lane === 'background' ? lowerPriority : ''} ${command} ${hasReport ? reporters : ''}`
+  const script = `trap 'sleep 60' TERM; ${yields ? lowerPriority : ''} ${command} ${hasReport ? reporters : ''}`
   const output = openSync(join(directory, 'output.txt'), 'w')
   // `timeout` signals all processes of the step: at the deadline, and through `setpriv` when this process is killed.
   const guards = ['--pdeathsig=TERM', 'timeout', '--kill-after=20s', `${deadlineMinutes}m`]
