@@ -45,7 +45,7 @@ describe('a bound', () => {
   it('blames only the values that were wrong in the closest scrape', () => {
     const watch = new BoundWatch({ ...bound, shows: { ...IS_DOWN, missing: 1 } })
     for (const metrics of [undefined, UP, DOWN, UP]) watch.step(moment(1100, { metrics, acts: KILLED }))
-    expect(watch.checks()).toMatchObject([{ ok: false, detail: 'never shown: missing is absent, expected 1' }])
+    expect(watch.checks()).toMatchObject([{ ok: false, detail: 'never shown: missing has 0 series, expected 1' }])
   })
 
   it('fails when it is late, never shown, or never begun', () => {
