@@ -67,7 +67,7 @@ const table: readonly (readonly [name: string, Step['in'], Step['lane'], about: 
   ['long-outputs',          'all',  'background', 'incidents, pages and the state file',       long('answers/ engine/ outputs/metrics/ outputs/state-file/ outputs/web/')],
   ['services',              'all',  'background', 'mocks of managed services',                 suite('services')],
   ['drills-reference',      'all',  'foreground', 'lost brokers on Kafka 2.6',                 drills('reference')],
-  ['drills-ensemble',       'all',  'foreground', 'paused and cut ZooKeeper on Kafka 2.6',     root(drills('ensemble'))],
+  ['drills-ensemble',       'all',  'foreground', 'ZooKeeper paused, cut off or lost',         root(drills('ensemble'))],
   ['drills-operations',     'all',  'foreground', 'pauses, elections and reassignments',       root(drills('operations'))],
   ['drills-causes',         'all',  'foreground', 'the causes and costs of failovers',         root(drills('causes'))],
   ['drills-controllers',    'all',  'foreground', 'further failures with KRaft',               root(drills('controllers'))],

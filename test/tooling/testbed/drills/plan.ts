@@ -29,10 +29,10 @@ export const SETS: Readonly<Record<string, readonly ClusterPlan[]>> = {
     { kafka: '2.6.0', drills: ['E-PAUSE'] },
     { kafka: '2.6.0', drills: ['G'], flags: [...sessions(9000), '--whitelist', 'default'] },
     { kafka: '2.6.0', drills: ['H', 'I', 'ZOMBIE'], flags: sessions(12_000) },
+    { kafka: '3.9.1', drills: ['NOZK-CONFIGS', 'NOZK-MANY', 'FACT2'] },
   ],
   operations: [
     { kafka: '3.9.1', drills: ['PAUSE', 'PAUSE-KILL', 'REASSIGN', 'CHANGES', 'ELECTIONS', 'ELECTION-LOSS'] },
-    { kafka: '3.9.1', drills: ['NOZK-CONFIGS', 'NOZK-MANY', 'FACT2'] },
   ],
   causes: [
     { kafka: '3.9.1', drills: ['CAUSES-ZOOKEEPER', 'CAUSES-JOINED', 'OUTAGE-COST', 'FULL-DISK'] },
