@@ -62,10 +62,10 @@ const table: readonly (readonly [name: string, Step['in'], Step['lane'], about: 
 
   ['consumers',             'all',  'foreground', 'real consumers, broken and healthy',        suite('consumers')],
   ['nights',                'all',  'foreground', 'random real faults, judged by clients',     suite('night')],
-  ['rules',                 'all',  'background', 'rules and dashboards, with promtool',       long('outputs/rules/ suites/dashboards/')],
+  ['rules',                 'all',  'foreground', 'rules and dashboards, with promtool',       long('outputs/rules/ suites/dashboards/')],
   ['long-inputs',           'all',  'foreground', 'subcommands, logs and fuzzing',             long('collect/ commands/ suites/fuzz/ tooling/')],
-  ['long-outputs',          'all',  'background', 'incidents, pages and the state file',       long('answers/ engine/ outputs/metrics/ outputs/state-file/ outputs/web/')],
-  ['services',              'all',  'background', 'mocks of managed services',                 suite('services')],
+  ['long-outputs',          'all',  'foreground', 'incidents, pages and the state file',       long('answers/ engine/ outputs/metrics/ outputs/state-file/ outputs/web/')],
+  ['services',              'all',  'foreground', 'mocks of managed services',                 suite('services')],
   ['drills-reference',      'all',  'foreground', 'lost brokers on Kafka 2.6',                 drills('reference')],
   ['drills-ensemble',       'all',  'foreground', 'ZooKeeper paused, cut off or lost',         root(drills('ensemble'))],
   ['drills-operations',     'all',  'foreground', 'pauses, elections and reassignments',       root(drills('operations'))],
