@@ -21,6 +21,7 @@ const unread = over('sum', ['consumergroup'], highest('kafka_consumergroup_lag_s
 const skipped = `(${highest('kafka_ha_consumergroup_skipped_records_total')}) > 0`
 const members = lowest('kafka_consumergroup_members')
 const stalled = maxOf('kafka_ha_stalled_consumergroups')
+const blocked = maxOf('kafka_ha_blocked_consumergroups')
 const overLimit = over('max', ['group_team'], select('kafka_ha_over_limit_consumergroups', 'group_team=~"$team"'))
 
 export function groups(): Dashboard {
@@ -54,10 +55,10 @@ function verdicts(): readonly AnyPanel[] {
     verdict(
       {
         ...small,
-        title: 'Stalled groups, all teams',
+        title: 'Blocked groups, all teams',
         description:
-          'Groups that can neither commit nor rebalance, because their partition of __consumer_offsets accepts no writes. A consumer that hangs for its own reasons is not counted; the table below has its diagnosis.',
-        queries: [[stalled, '']],
+          'Groups that Kafka holds up: they cannot commit, or they read a partition that takes no writes. A consumer that hangs for its own reasons is not counted; the table below has its diagnosis.',
+        queries: [[blocked, '']],
       },
       { colours: noneIsGood },
     ),
@@ -167,9 +168,12 @@ function behind(): readonly AnyPanel[] {
   return [
     graph({
       ...third,
-      title: 'Stalled groups, all teams',
-      description: 'Groups that can neither commit nor rebalance. Their lag in time is unknown meanwhile.',
-      queries: [[stalled, 'stalled']],
+      title: 'Blocked groups, all teams',
+      description: 'Groups that Kafka holds up. The stalled ones among them can neither commit nor rebalance.',
+      queries: [
+        [blocked, 'blocked'],
+        [stalled, 'stalled'],
+      ],
     }),
     graph(
       {

@@ -120,11 +120,11 @@ function verdicts(): readonly AnyPanel[] {
     verdict(
       {
         ...small,
-        title: 'Writes stalled',
+        title: 'Without writes',
         description:
-          'Partitions whose acks=all writes wait: the high watermark does not follow the log end, or an in-sync replica is unreachable. Those that are unavailable or under min ISR have their own tiles.',
+          'Partitions that take no acks=all writes: they are unavailable or under min ISR, or their writes are stalled.',
         more: 'kafka-ha-brokers',
-        queries: [[stalledWrites, '']],
+        queries: [[maxOf('kafka_ha_unwritable_partitions'), '']],
       },
       { colours: noneIsGood },
     ),
@@ -132,10 +132,11 @@ function verdicts(): readonly AnyPanel[] {
       {
         ...small,
         width: 5,
-        title: 'Stalled groups',
-        description: 'Consumer groups that can neither commit nor rebalance, because their coordinator is unavailable.',
+        title: 'Blocked groups',
+        description:
+          'Consumer groups that Kafka holds up: they cannot commit, or they read a partition that takes no writes.',
         more: 'kafka-ha-groups',
-        queries: [[maxOf('kafka_ha_stalled_consumergroups'), '']],
+        queries: [[maxOf('kafka_ha_blocked_consumergroups'), '']],
       },
       { colours: noneIsGood },
     ),

@@ -20,6 +20,7 @@ import { noHandovers, type Handovers } from './subjects/brokers/handovers.ts'
 import { noRegistrations, type RegistrationHistory } from './subjects/brokers/registrations.ts'
 import { noSessions, type SessionHistory } from './subjects/brokers/sessions.ts'
 import { noneUnseen, type UnseenHistory } from './subjects/brokers/unseen.ts'
+import type { UnsettledBrokers } from './subjects/brokers/unsettled.ts'
 import { noCanaryHistory, type CanaryHistory } from './subjects/canary/history.ts'
 import {
   noDisagreements,
@@ -75,6 +76,7 @@ export interface History extends Coordination {
    */
   readonly brokerStates: BrokerVerdicts
   readonly unseen: UnseenHistory
+  readonly unsettled: UnsettledBrokers
   readonly addresses: AddressProblems
   /** The rack with which each expected broker last registered. */
   readonly racks: Racks
@@ -146,6 +148,7 @@ export function firstHistory(now: Instant): History {
     brokers: new Map(),
     brokerStates: new Map(),
     unseen: noneUnseen,
+    unsettled: new Map(),
     addresses: new Map(),
     racks: new Map(),
     ...noCoordination,

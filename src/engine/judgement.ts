@@ -20,7 +20,7 @@ import { judgeStandings, type Brokers } from './subjects/brokers/standing.ts'
 import { judgeCanary, type CanaryVerdict } from './subjects/canary/canary.ts'
 import type { CanaryHistory } from './subjects/canary/history.ts'
 import { settledDisagreements, type DisagreementKind } from './subjects/disagreements.ts'
-import { isMetadataCurrent, type History } from './history.ts'
+import type { History } from './history.ts'
 import type { StalledGroup } from './subjects/groups/stalled-groups.ts'
 import { countUnreadable, isUnwritable, type PartitionHealth } from './subjects/partitions/health.ts'
 import type { Movements } from './subjects/partitions/leader-changes.ts'
@@ -321,9 +321,7 @@ function marginsOf(
   { replicas, health, quorums }: Pick<Judgement, 'replicas' | 'health' | 'quorums'>,
   stalled: ReadonlySet<number>,
 ): Margins | undefined {
-  // Older metadata still lists a cleanly stopped broker as a leader.
-  const currentHealth = isMetadataCurrent({ history }) ? health : undefined
-  const margins = replicas && judgeMargins(replicas, history.failsOver, stalled, currentHealth)
+  const margins = replicas && judgeMargins(replicas, history.failsOver, stalled, health)
   // Node ids are unique, so a voter and a broker with the same id are one process.
   const hasCombinedNode =
     history.mode === 'kraft' && history.quorums.kraft?.voters?.some((id) => view.knownBrokers.has(id)) === true

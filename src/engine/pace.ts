@@ -31,6 +31,9 @@ export function triggered(before: History, after: History): ReadonlySet<FactName
     epoch_queries: due !== undefined && due.queries.length > 0 && due !== before.epochHistory?.queries,
   }
   const byTable = factNames.filter((name) => sources[name].triggeredBy.some((change) => changes[change]))
+  // After a start, scrapes wait for the groups of the brokers that have only just been probed.
+  const hasProbedMore = (after.liveness?.targets.size ?? 0) > (before.liveness?.targets.size ?? 0)
+  if (hasProbedMore && after.topology !== undefined) byTable.push('groups')
   return new Set([...byTable, ...triggeredByStalls(before, after)])
 }
 

@@ -23,6 +23,7 @@ import { firstHistory, forgetSource, type History } from './history.ts'
 import { withMaintenance } from './tracking/faults/maintenance.ts'
 import { nextTurns, serversInMaintenance } from './tracking/turn-phases.ts'
 import { paceMode } from './pace.ts'
+import { isAnyWaitOver } from './subjects/brokers/unsettled.ts'
 import { repeatsTopology } from './subjects/partitions/topology.ts'
 import { nextPodRestarts } from './tracking/pod-restarts.ts'
 import { steadyUntil } from './steady.ts'
@@ -341,7 +342,11 @@ export class Store {
 
   /** Judges now, without a new fact, because facts go stale as time passes. Call this before answering a request. */
   tick(): void {
-    this.#change((state) => state)
+    this.#change(({ view, history }, now) => {
+      // Partitions are judged only with a fact, and a crash must not stay unknown until the next one arrives.
+      const isDue = view.liveness !== undefined && isAnyWaitOver(history.unsettled, now.mono)
+      return isDue ? applyNewFact(history, view, 'liveness', now, this.#options) : { view, history }
+    })
   }
 
   /** Call once a second. Judges unless a fact has just been judged, or the cluster is steady. */
@@ -389,10 +394,10 @@ export class Store {
   }
 
   /** Judges now, after a change that no source has reported. */
-  #change(change: (state: State) => Known, turns?: readonly Turn[]): void {
+  #change(change: (state: State, now: Instant) => Known, turns?: readonly Turn[]): void {
     this.catchUp()
     const now = this.#now()
-    this.#update(change(this.#state), now, turns)
+    this.#update(change(this.#state, now), now, turns)
   }
 
   #apply({ view, history }: Known, { name, observed, at }: Arrival): Known {

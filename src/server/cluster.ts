@@ -57,6 +57,7 @@ import { dataLossSection } from '../outputs/state-file/data-loss.ts'
 import { StateFile, type Section } from '../outputs/state-file/file.ts'
 import { IncidentLog } from '../answers/incidents/incident-log.ts'
 import { incidentSection } from '../outputs/state-file/incidents-section.ts'
+import { awaitedPolls } from '../engine/questions/first-polls.ts'
 import { Store, tickMs, type State } from '../engine/store.ts'
 import { turnSection } from '../outputs/state-file/turns-section.ts'
 import type { WebDeps } from '../outputs/web/contract.ts'
@@ -417,6 +418,8 @@ export function viewOf(
   // Warn about collisions at the start, and not at the first scrape.
   currentFamilies()
   let isInstantHeld = false
+  // A failure in the first seconds must not withdraw the readiness, or delay a scrape.
+  let hasStarted = false
   // Check for stale facts before each read, and not only on the timer. After a process pause, an HTTP request may be
   // handled before the timer fires.
   const currentState = (): State => {
@@ -463,8 +466,11 @@ export function viewOf(
       return render(families, state, labelText(common), labelText({ ...common, ...kafkaExporterLabels }))
     },
     readiness: () => {
-      const waitingFor = [...store.state.sources.values()].flatMap(({ name, up }) => (up === undefined ? [name] : []))
-      return { ready: waitingFor.length === 0, waitingFor }
+      const awaited = hasStarted ? [] : awaitedPolls(store.state)
+      hasStarted = awaited.length === 0
+      const unpolled = [...store.state.sources.values()].flatMap(({ name, up }) => (up === undefined ? [name] : []))
+      const waitingFor = [...new Set([...unpolled, ...awaited])]
+      return { ready: waitingFor.length === 0, waitingFor, delaysScrapes: awaited.length > 0 }
     },
     ...turns,
     failoverTests: new FailoverTests(store, {

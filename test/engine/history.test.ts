@@ -88,7 +88,9 @@ describe('applyNewFact', () => {
   })
 
   it('a dead leader makes its partitions unreachable before Kafka notices, and triggers the sources that know more', () => {
-    const { history, triggered } = healthy().arrives('liveness', liveness({ 1: down(), 2: up(), 3: up() }))
+    const steps = healthy()
+    const { triggered } = steps.arrives('liveness', liveness({ 1: down(), 2: up(), 3: up() }))
+    const { history } = steps.arrives('topology', led(1))
     expect(health(history)).toMatchObject({ unreachableLeader: 1, leaderless: 0, unjudged: 0 })
     expect(triggered).toEqual(afterBroker)
   })
@@ -103,7 +105,8 @@ describe('applyNewFact', () => {
 
   it('the time since a leader is unreachable survives repeated metadata, and ends with a new leader', () => {
     const steps = healthy()
-    const dead = steps.arrives('liveness', liveness({ 1: down(), 2: up(), 3: up() }))
+    steps.arrives('liveness', liveness({ 1: down(), 2: up(), 3: up() }))
+    const dead = steps.arrives('topology', led(1))
     const since = health(dead.history)?.since[0]
     expect(health(steps.arrives('topology', led(1)).history)?.since[0]).toBe(since)
     expect(health(steps.arrives('topology', led(2)).history)).toMatchObject({ unreachableLeader: 0, leaderless: 0 })

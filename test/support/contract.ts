@@ -39,6 +39,7 @@ export const contract: readonly string[] = `
   kafka_ha_alert_text_timestamp_seconds gauge text_id
   kafka_ha_topic_held_age_seconds gauge topic
   kafka_ha_consumergroup_held_age_seconds gauge consumergroup
+  kafka_ha_consumergroup_lag_sum_incomplete gauge consumergroup topic
   kafka_ha_consumergroup_state gauge consumergroup state
   kafka_ha_consumergroup_diagnosis gauge consumergroup diagnosis cause
   kafka_ha_consumergroup_over_limit gauge consumergroup
@@ -77,6 +78,8 @@ export const contract: readonly string[] = `
   kafka_ha_unreachable_isr_partitions gauge
   kafka_ha_stalled_partitions gauge
   kafka_ha_stalled_write_partitions gauge
+  kafka_ha_unwritable_partitions gauge
+  kafka_ha_blocked_consumergroups gauge
   kafka_ha_unreadable_records gauge
   kafka_ha_trouble_seconds gauge trouble broker kind
   kafka_ha_next_step gauge order action kind target reason

@@ -81,7 +81,7 @@ export function rightAfterTheKill(): TestStore {
   const store = healthy().pass(200)
   store.counters.liveness.failed(textOf(3), { reason: 'closed', detail: '' })
   store.counters.liveness.failed(textOf(3), { reason: 'refused', detail: '' })
-  return store.receives('liveness', probes({ 1: up(), 2: up(), 3: down('refused') }), 4)
+  return store.receives('liveness', probes({ 1: up(), 2: up(), 3: down('refused') }), 4).repeatsMetadata()
 }
 
 /** Drill B: the only replica of orders-2 is down and Kafka has noticed. The other partitions have shrunk their ISRs. */

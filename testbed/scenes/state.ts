@@ -59,6 +59,11 @@ export class TestStore {
     return this
   }
 
+  /** Kafka sends the same metadata again. After a port has closed, that shows a crash. */
+  repeatsMetadata(): this {
+    return this.receives('topology', this.state.history.topology)
+  }
+
   fails(name: FactName, failure: PollFailure = { reason: 'deadline', detail: 'no result within 3000 ms' }): this {
     this.store.accept(name, { startedAt: this.now, tookMs: 3_000, fact: undefined, failure })
     return this

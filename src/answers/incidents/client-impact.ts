@@ -1,6 +1,6 @@
 /**
  * Adds up the impact of one incident: for how long each topic took no writes and no reads, for how long each group was
- * stalled, and the longest period in each state. The ledger dates the periods. This file cuts them to the incident, and
+ * blocked, and the longest period in each state. The ledger dates the periods. This file cuts them to the incident, and
  * bridges the exporter's short absences. Topics and groups are visited only when the affected set changes.
  */
 import { offsetsTopic } from '../../model/facts/groups.ts'

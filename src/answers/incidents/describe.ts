@@ -280,7 +280,7 @@ const titles: Readonly<Record<Severity, string>> = {
   unreadable: 'Partitions were offline',
   unwritable: 'Partitions took no writes',
   quorum_lost: 'The quorum was lost',
-  stalled_groups: 'Consumer groups were stalled',
+  stalled_groups: 'Consumer groups were blocked',
   servers_down: 'Servers were down',
   degraded: 'Brokers were degraded',
   under_replicated: 'Partitions were under-replicated',

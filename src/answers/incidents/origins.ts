@@ -323,6 +323,7 @@ const asCause = {
   starting: noCause,
   over_limit: noCause,
   leaders_unprobed: noCause,
+  brokers_unsettled: noCause,
   partitions_unknown: noCause,
   writes_unproven: noCause,
   stalls_unwatched: noCause,

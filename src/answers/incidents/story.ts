@@ -4,7 +4,15 @@
  */
 import { elapsedText } from '../../model/text/elapsed.ts'
 import { offsetsTopic } from '../../model/facts/groups.ts'
-import type { Category, Ending, Incident, Span, Story, TopicImpact } from '../../model/records/incident.ts'
+import {
+  endsInGap,
+  type Category,
+  type Ending,
+  type Incident,
+  type Span,
+  type Story,
+  type TopicImpact,
+} from '../../model/records/incident.ts'
 import { brokers, capitalize, count, list, records, truncate } from '../../model/text/text.ts'
 import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
 import { causeKinds, type Cause } from './cause-kinds.ts'
@@ -118,15 +126,26 @@ function categoryOf({
 
 const maxCausesInTitle = 3
 
-function titleOf({ plannedTitle, causes, symptom, consequences = [] }: FactsWithImpact): string {
+/** The first causes. The last place goes to the fault that began the costliest impact, if that came later. */
+function mainCauses({ causes, stretches = [], impactPeriods, now }: FactsWithImpact, limit: number): readonly Cause[] {
+  const spans: readonly (Span & { readonly max?: number })[] = stretches.length > 0 ? stretches : impactPeriods
+  const [worst] = spans
+    .map(({ from, until = now, max = 1 }) => ({ from, cost: max * (until - from) }))
+    .sort((a, b) => b.cost - a.cost)
+  const decisive = causes.slice(limit).findLast(({ at }) => at < (worst?.from ?? -Infinity) + simultaneousWithinMs)
+  return decisive === undefined ? causes.slice(0, limit) : [...causes.slice(0, limit - 1), decisive]
+}
+
+function titleOf(facts: FactsWithImpact): string {
+  const { plannedTitle, causes, symptom, consequences = [] } = facts
   if (plannedTitle !== undefined) return plannedTitle
   if (causes.length === 0) return `${symptom}: cause not known`
-  const clauses = causes.slice(0, maxCausesInTitle).map((cause, index) => {
-    const previous = causes[index - 1] ?? cause
+  const clauses = mainCauses(facts, maxCausesInTitle).map((cause, index, named) => {
+    const previous = named[index - 1] ?? cause
     if (isTogether(previous, cause)) return cause.text
     return mayPrecede(cause, previous) ? `${cause.text} (order not known)` : `then ${cause.text}`
   })
-  const more = causes.length > clauses.length ? ['and more'] : []
+  const more = causes.length > clauses.length ? [`and ${count(causes.length - clauses.length, 'other fault')}`] : []
   // A reader cannot see that separate failures overlapped and left no broker.
   const isTotal = causes.length > 1 && consequences.some(({ kind }) => kind === 'all_brokers_down')
   return capitalize([...clauses, ...more, ...(isTotal ? [consequenceTexts.all_brokers_down] : [])].join('; '))
@@ -181,7 +200,8 @@ function availabilityClause(facts: FactsWithImpact): string {
   const isOngoing = isOpen && origin === 'exporter'
   const verb = isOngoing ? 'have been affected' : kind === 'maintenance' ? 'paused' : 'were affected'
   const duration = `${isLowerBound || (isOpen && !isOngoing) ? 'at least ' : ''}${elapsedText(impactMs)}`
-  const periods = impactPeriods.length > 1 ? ` in ${impactPeriods.length} periods` : ''
+  const number = 1 + impactPeriods.slice(0, -1).filter((period) => !endsInGap(period, facts.absences)).length
+  const periods = number > 1 ? ` in ${number} periods` : ''
   const effects = [...topicEffects(facts), ...groupEffects(facts)].join(', and ')
   return `Clients ${verb} for ${duration}${periods}${isOngoing ? ' so far' : ''}${effects === '' ? '' : `: ${effects}`}`
 }
@@ -268,7 +288,9 @@ function groupEffects(facts: FactsWithImpact): readonly string[] {
   const subject =
     total === 1 ? `consumer group ${truncate(longest.group, maxNameLength)}` : count(total, 'consumer group')
   const areSomeBriefer = groups.some(({ stalledMs }) => stalledMs < wholeShare * longest.stalledMs)
-  return [`${subject} stalled${shareText(longest.stalledMs, facts)}${areSomeBriefer ? ' (some for less time)' : ''}`]
+  return [
+    `${subject} ${total === 1 ? 'was' : 'were'} blocked${shareText(longest.stalledMs, facts)}${areSomeBriefer ? ' (some for less time)' : ''}`,
+  ]
 }
 
 function timeoutClause({ causes }: FactsWithImpact): readonly string[] {
@@ -317,22 +339,23 @@ function consequencesText(lead: string, consequences: readonly Consequence[]): s
   return inOrder.length === 0 ? '' : `${lead} ${list(inOrder.map(({ kind }) => consequenceTexts[kind]))}`
 }
 
-function causeSentence({ causes, absences, kind, origin, isTest, consequences = [] }: FactsWithImpact): string {
+function causeSentence(facts: FactsWithImpact): string {
+  const { causes, absences, kind, origin, isTest, consequences = [] } = facts
   const [first, ...others] = causes
   if (first === undefined) {
     return `The cause is not known: ${origin === 'logs' ? 'these logs show' : 'the exporter saw'} no failure that explains it.`
   }
-  const listed = causes.slice(0, maxListedCauses)
+  const listed = mainCauses(facts, maxListedCauses)
   const results = consequences.filter(
     (result) => !listed.some((cause) => causeKinds[cause.kind].implies === result.kind),
   )
   const resultsOf = (cause: Cause) => results.filter((result) => causeOf(result, causes) === cause)
   const clauses = listed.map((cause, index) => {
-    const previous = causes[index - 1]
+    const previous = listed[index - 1]
     const what = previous ? `${whenText(cause, previous, absences)} ${cause.text}` : `${cause.text}${hintText(cause)}`
     return `${what}${consequencesText(', so', resultsOf(cause))}`
   })
-  const more = causes.length > listed.length ? `; ${causes.length - listed.length} more followed` : ''
+  const more = causes.length > listed.length ? `; ${causes.length - listed.length} more occurred` : ''
   const unplaced = results.filter((result) => !listed.flatMap(resultsOf).includes(result))
   const text = `${clauses.join('; ')}${more}${consequencesText('; during the incident', unplaced)}`
   if (kind === 'maintenance' || isTest === true)

@@ -35,7 +35,7 @@ const maxLanes = 1_000
 /** The lanes whose faults take their times and labels from the runs of the impact. */
 const clientLanes: Partial<Record<Severity, { name: string; phase: string; labelOf: (size: number) => string }>> = {
   unwritable: { name: 'writes', phase: 'unwritable', labelOf: (size) => count(size, 'partition') },
-  stalled_groups: { name: 'groups', phase: 'stalled', labelOf: (size) => `${count(size, 'group')} stalled` },
+  stalled_groups: { name: 'groups', phase: 'stalled', labelOf: (size) => `${count(size, 'group')} blocked` },
 }
 /** The phase of a segment that stands for several. */
 const joined = 'joined'

@@ -59,7 +59,7 @@ const worstTexts: Readonly<Record<Severity, (number: number) => string>> = {
   unreadable: (number) => `${count(number, 'partition')} offline`,
   unwritable: (number) => `${count(number, 'partition')} without writes`,
   quorum_lost: () => 'no quorum',
-  stalled_groups: (number) => `${count(number, 'consumer group')} stalled`,
+  stalled_groups: (number) => `${count(number, 'consumer group')} blocked`,
   servers_down: (number) => `${count(number, 'server')} down`,
   degraded: (number) => `${count(number, 'broker')} degraded`,
   under_replicated: (number) => `${count(number, 'partition')} under-replicated`,

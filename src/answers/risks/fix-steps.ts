@@ -423,7 +423,7 @@ function reassignmentSteps(context: Context, reassignment: Reassignment): readon
     ...(options.planFile === undefined
       ? [
           summarized(
-            'Write the plan, with your usual flags. That prints the remaining steps.',
+            'Replicas have to be reassigned. Write a plan for that, with your usual flags. The command prints the remaining steps.',
             linked(write, kinds, [writePlanCommand(context)]),
             true,
           ),

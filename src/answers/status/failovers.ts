@@ -149,7 +149,7 @@ function costText({ cost, dataLoss, coordinatorLoadMs = 0, earlierImpactMs = 0 }
           `writes were affected for ${durationText(Math.round(unwritableMs / 1_000))} (${count(unwritable, 'partition')}${unwritable > 1 ? ' at the peak' : ''}${earlier})`,
         ]
       : []),
-    ...(groups.length > 0 ? [`${count(groups.length, 'consumer group')} stalled`] : []),
+    ...(groups.length > 0 ? [`${count(groups.length, 'consumer group')} blocked`] : []),
     ...(coordinatorLoadMs >= 1_000
       ? [`coordinators were loading for ${durationText(Math.round(coordinatorLoadMs / 1_000))}`]
       : []),

@@ -111,12 +111,28 @@ export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): Diag
 
 const maxPositionsShown = 6
 
-function positionsText(positions: readonly Position[] = []): string {
+function positionsText(positions: readonly Position[] = [], label = 'Last committed offsets'): string {
   const shown = positions
     .slice(0, maxPositionsShown)
     .map(({ partition, offset }) => `${offset} in partition ${partition}`)
   const more = positions.length > maxPositionsShown ? `, and ${positions.length - maxPositionsShown} more` : ''
-  return shown.length === 0 ? '' : ` Last committed offsets: ${shown.join(', ')}${more}.`
+  return shown.length === 0 ? '' : ` ${label}: ${shown.join(', ')}${more}.`
+}
+
+const maxResetsShown = 2
+
+/** Empty if the group's offsets have not been reset in any of the topics. */
+export function resetsText({ use }: GroupVerdict, topics: readonly { readonly topic: string }[]): string {
+  const shown = use.resets.filter(({ topic }) => topics.some((each) => each.topic === topic)).slice(-maxResetsShown)
+  return shown
+    .map(({ topic, kind, records: number, former }) => {
+      const what =
+        kind === 'rewind'
+          ? `went back by ${records(number)}, which the group may process twice`
+          : `had expired, and were set to the log end while it had no members, which skips ${records(number)}`
+      return `Its offsets in ${topicText(topic)} ${what}.${positionsText(former, 'Former offsets')}`
+    })
+    .join(' ')
 }
 
 function rebalancingText({ use }: GroupVerdict): DiagnosisText {
@@ -353,7 +369,8 @@ export function breachText({ id, limit, verdict, diagnosis, topics, blockage }: 
       ? `${timeText(worst.ageMs)} behind in ${topicText(worst.topic)}`
       : `${thousands(unread)} records behind`
   const why = diagnosis.kind === 'behind' ? '' : `: ${label}`
-  return { text: `${name} is ${lag} (limit: ${limitText(limit)})${why}. ${evidence}`, advice }
+  const details = `${resetsText(verdict, topics)} ${evidence}`.trimStart()
+  return { text: `${name} is ${lag} (limit: ${limitText(limit)})${why}. ${details}`, advice }
 }
 
 export interface GroupCommand {

@@ -3,7 +3,7 @@ import { count, list, truncate } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import { groupGaps, judgeGroups } from '../../engine/questions/groups/states.ts'
 import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
-import { diagnosisLabels, diagnosisText } from './group-diagnosis.ts'
+import { diagnosisLabels, diagnosisText, resetsText } from './group-diagnosis.ts'
 import { lagSampleOf, trendOf, type LagSamples, type LagUnit, type Trend } from './lag-history.ts'
 
 // The web views must not import from the engine.
@@ -16,7 +16,7 @@ export {
 } from '../../engine/questions/groups/detail.ts'
 export { diagnosisTraits, groupLevels, type GroupLevel } from '../../engine/subjects/groups/diagnosis.ts'
 export type { Lag } from '../../engine/subjects/groups/lag-totals.ts'
-export { labelsOf } from '../../engine/subjects/groups/limits.ts'
+export { labelsOf } from '../../model/settings/limit-matching.ts'
 export { entriesInUse } from '../../engine/questions/groups/states.ts'
 export type { GroupVerdict }
 
@@ -58,7 +58,7 @@ export function wordingOf(verdict: GroupVerdict): Wording {
   const joined = (sentences: readonly string[]): string => [...new Set(sentences)].filter(Boolean).join(' ')
   return {
     label: diagnosisLabels[diagnosis.kind],
-    text: joined([...texts.map(({ evidence }) => evidence), remark]),
+    text: joined([...texts.map(({ evidence }) => evidence), resetsText(verdict, topics), remark]),
     advice: joined(texts.slice(0, isKafka ? 1 : 2).map(({ step }) => step)),
   }
 }

@@ -37,6 +37,7 @@ export const managedAdvice: Readonly<Record<KindWith<{ readonly shows: 'text' }>
   outage_unresolved: own,
   starting: own,
   over_limit: own,
+  brokers_unsettled: own,
   partitions_unknown: own,
   stalls_unwatched: own,
   too_large: own,

@@ -77,6 +77,7 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   })),
   over_limit: each(unknowns.overLimitText),
   leaders_unprobed: (_, state, option) => unknowns.leadersUnprobedTexts(state, option),
+  brokers_unsettled: (faults) => faults.map(unknowns.unsettledText),
   partitions_unknown: (_, state) => [unknowns.partitionsUnknownText(state)],
   stalls_unwatched: each(unknowns.stallsUnwatchedText),
   writes_unproven: (faults, state) => faults.map((fault) => unknowns.writesUnprovenText(fault, state)),

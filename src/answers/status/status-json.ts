@@ -38,6 +38,8 @@ export interface Status {
   readonly broken: readonly BrokenPartitions[]
   readonly moreBrokenTopics: number
   readonly stalledGroups?: StalledGroupsStatus | undefined
+  /** The number of groups that are stalled, or that read a partition which takes no writes. */
+  readonly blockedGroups?: number | undefined
   readonly groupsBehind?: ConsumerLagStatus | undefined
   /** Absent if no consumer group has an alert. */
   readonly groupAlerts?: GroupAlertsStatus | undefined

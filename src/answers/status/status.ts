@@ -25,6 +25,7 @@ import { turnsOf } from './turns.ts'
 import { groupAlertsOf } from './group-alerts.ts'
 import { diagnosisLabels } from './group-diagnosis.ts'
 import { wordingOf } from './groups.ts'
+import { blockedGroups } from '../../engine/questions/groups/blocked.ts'
 import { groupsInTrouble } from '../../engine/questions/groups/breaches.ts'
 import { groupsBehind, type LaggingGroup } from '../../engine/questions/groups/consumer-lag.ts'
 import { optionNamesIn } from '../../model/text/option-names.ts'
@@ -93,6 +94,7 @@ export function statusOf(state: State, about: About, findings = statusFindings(s
         .slice(0, maxGroups)
         .map(({ id, since }) => ({ id: truncate(id), since: new Date(since).toISOString() })),
     },
+    blockedGroups: blockedGroups(state)?.length,
     groupsBehind: lagging && consumerLagStatus(lagging),
     groupAlerts: about.decisions && groupAlertsOf(state, about.decisions),
     groupsInTrouble: troubleStatus(state),

@@ -45,6 +45,13 @@ export function leadersUnprobedTexts({ judgement }: State, option: OptionName): 
     }))
 }
 
+export function unsettledText({ brokers: ids }: ShownFault<'brokers_unsettled'>): Wording {
+  return {
+    text: `${capitalize(brokers(ids))} ${ids.length === 1 ? 'does' : 'do'} not answer. Not known yet whether clients are affected.`,
+    advice: 'Check again in a second.',
+  }
+}
+
 export function partitionsUnknownText(state: State): Wording {
   return withSizeAsCause(state, {
     text: 'Brokers answer, but it is not known whether every partition is served.',

@@ -39,6 +39,12 @@ export type Position =
   | typeof replicaLogEnd
   | typeof newestTimestamp
 
+/**
+ * For each row of a request, a time in Unix ms. The leader finds the first record whose timestamp is no earlier. Unlike
+ * a `Position`, that makes it read its disk or remote storage.
+ */
+export type Times = readonly number[]
+
 const supported = { oldest: 1, newest: 6, flexibleFrom: 6 }
 /** These positions need a later version, which has the format of v6. */
 const neededVersions: Readonly<Partial<Record<Position, number>>> = {
@@ -125,14 +131,15 @@ function supportedBy(versions: ApiVersions): typeof supported {
 
 /**
  * Builds one request for the given rows of `layout`, which must be in ascending order. Returns undefined if the broker
- * supports no version from v1 to v6, or lacks the version that `position` needs.
+ * supports no version from v1 to v6, or lacks the version that the position needs.
  */
 export function listOffsetsCall(
   versions: ApiVersions,
   layout: Layout,
   rows: Int32Array,
-  position: Position,
+  at: Position | Times,
 ): Call<ListedOffsets> | undefined {
+  const [position, times] = typeof at === 'number' ? [at] : ([latest, at] as const)
   const starts = topicStarts(layout, rows)
   const names = starts.slice(0, -1).map((start) => topicNameOf(layout, rows[start] ?? 0))
   const isTime = position === newestTimestamp
@@ -150,7 +157,10 @@ export function listOffsetsCall(
       for (let i = from; i < to; i++) {
         body.int32(layout.partition[rows[i] ?? 0] ?? 0)
         if (version >= 4) body.int32(-1) // current_leader_epoch: accept any epoch
-        body.int32(-1).int32(timestamp).tags(flexible) // timestamp: a negative int64, written in two halves
+        // A position is a negative int64. Writing it in two halves saves a BigInt for each partition.
+        if (times === undefined) body.int32(-1).int32(timestamp)
+        else body.int64(BigInt(Math.round(Math.max(0, times[i] ?? 0))))
+        body.tags(flexible)
       }
       body.tags(flexible)
     }

@@ -77,6 +77,7 @@ export class SourceCounters implements Counters {
     this.#status = {
       ...this.#status,
       up: usable,
+      hasAsked: this.#status.hasAsked === true || usable || this.#errors.size > 0 || this.#overLimit !== undefined,
       failures: usable ? 0 : this.#status.failures + 1,
       lastSuccess: usable ? now : this.#status.lastSuccess,
       durationMs: report.tookMs,

@@ -1,8 +1,8 @@
 /** Asks leaders where their local and remote logs begin and end. They answer from memory, without reading remote storage. */
-import { listOffsetsCall, type Position } from '../kafka/list-offsets.ts'
+import { listOffsetsCall, type ListedOffsets, type Position } from '../kafka/list-offsets.ts'
 import type { Pool } from '../kafka/pool.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
-import { findRow, topicsByName, type Partitions } from '../../model/facts/topology.ts'
+import { findRow, topicsByName, type Layout, type Partitions } from '../../model/facts/topology.ts'
 import type { AnsweringBroker } from './answering-brokers.ts'
 
 /** Keeps each request small. Further rows stay unknown. */
@@ -30,17 +30,25 @@ export async function tierOffsets(
         'optional',
       )
       if (!answer.ok) return
-      const { topics, partitions, offsets, errors } = answer.value
-      for (const { topic: name, first, end } of topics) {
-        const topic = topicsByName(layout).get(name)
-        if (topic === undefined) continue
-        for (let i = first; i < end; i++) {
-          const row = findRow(layout, topic, partitions[i] ?? -1)
-          const offset = offsets[i] ?? Number.NaN
-          if (leader[row] === id && errors[i] === 0) found.set(row, Number.isNaN(offset) ? -1 : offset)
-        }
-      }
+      for (const [row, offset] of offsetsByRow(answer.value, layout)) if (leader[row] === id) found.set(row, offset)
     }),
   )
+  return found
+}
+
+/** Row -> offset, or -1 if there is no such offset. A row with an error is missing. */
+export function offsetsByRow(
+  { topics, partitions, offsets, errors }: ListedOffsets,
+  layout: Layout,
+): ReadonlyMap<number, number> {
+  const found = new Map<number, number>()
+  for (const { topic: name, first, end } of topics) {
+    const topic = topicsByName(layout).get(name)
+    if (topic === undefined) continue
+    for (let i = first; i < end; i++) {
+      const offset = offsets[i] ?? Number.NaN
+      if (errors[i] === 0) found.set(findRow(layout, topic, partitions[i] ?? -1), Number.isNaN(offset) ? -1 : offset)
+    }
+  }
   return found
 }

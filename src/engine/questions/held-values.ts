@@ -6,7 +6,7 @@ import type { GroupLayout } from '../../model/facts/groups.ts'
 import { mapRows, type Layout } from '../../model/facts/topology.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { Situation } from '../situation.ts'
-import { isValid, type Age } from '../subjects/held/age.ts'
+import { isRecent, type Age } from '../subjects/held/age.ts'
 import type { HeldGroup } from '../subjects/held/commits.ts'
 import { downBrokers, validCommits } from './groups/commits.ts'
 
@@ -20,28 +20,34 @@ export interface GroupOffsets {
   readonly layout: GroupLayout
   readonly committed: (row: number) => number
   readonly lag: (row: number) => number
-  /** False if the coordinator has returned only some of the offsets of the row's group. */
-  readonly isGroupComplete: (row: number) => boolean
+  /** Whether a sum over the row lacks a term. Undefined if that is so for no row. */
+  readonly isIncomplete: ((row: number) => boolean) | undefined
+}
+
+/** An exporter that reaches no broker must not show a calm cluster for long. */
+function isClusterWatched({ history: { topologyAt, heldGroups }, at }: Situation): boolean {
+  return isRecent(Math.max(topologyAt?.last ?? -Infinity, heldGroups?.polledAt ?? -Infinity), at.mono)
 }
 
 /** By partition. */
-export function partitionOffsets({ history, at }: Situation, column: 'latest' | 'earliest'): Column | undefined {
-  if (history.heldOffsets === undefined) return undefined
-  const { layout, confirmedAt, [column]: values } = history.heldOffsets
-  return { layout, valueAt: (row) => (isValid(confirmedAt[row], at.mono) ? (values[row] ?? Number.NaN) : Number.NaN) }
+export function partitionOffsets(situation: Situation, column: 'latest' | 'earliest'): Column | undefined {
+  const { heldOffsets } = situation.history
+  if (heldOffsets === undefined || !isClusterWatched(situation)) return undefined
+  const { layout, [column]: values } = heldOffsets
+  return { layout, valueAt: (row) => values[row] ?? Number.NaN }
 }
 
 /** By topic: the seconds since its oldest held offset was read. NaN if none is held. */
 export function topicHeldSeconds(situation: Situation, maxAgeMs: number): Column | undefined {
   const { history, at } = situation
-  if (history.heldOffsets === undefined) return undefined
-  const { layout, readAt, confirmedAt } = history.heldOffsets
+  if (history.heldOffsets === undefined || !isClusterWatched(situation)) return undefined
+  const { layout, readAt } = history.heldOffsets
   const isCurrent = currentOffsets(situation, maxAgeMs)
   const valueAt = (topic: number): number => {
     const { first = 0, count = 0 } = layout.topics[topic] ?? {}
     let oldest = Infinity
     for (let row = first; row < first + count; row++) {
-      if (!isCurrent(row) && isValid(confirmedAt[row], at.mono)) oldest = Math.min(oldest, readAt[row] ?? Infinity)
+      if (!isCurrent(row) && readAt[row] !== -Infinity) oldest = Math.min(oldest, readAt[row] ?? Infinity)
     }
     return oldest === Infinity ? Number.NaN : (at.mono - oldest) / 1_000
   }
@@ -75,49 +81,39 @@ function currentOffsets({ view, judgement, at }: Situation, maxAgeMs: number): (
 /** Memoized, because each scrape needs the map. The key is the older layout, so that none is kept alive. */
 const rowMaps = memoize((from: Layout, to: Layout) => mapRows(from, to))
 
-export function groupOffsets({ history, at }: Situation): GroupOffsets | undefined {
-  if (history.heldGroups === undefined) return undefined
-  const { layout, groups, committed, lag, endAges, polledAt } = history.heldGroups
-  const hasValidCommits = ({ commitsAge }: HeldGroup): boolean => isValid(commitsAge?.confirmedAt ?? polledAt, at.mono)
-  const unchecked: GroupOffsets = {
+export function groupOffsets(situation: Situation): GroupOffsets | undefined {
+  const { heldGroups } = situation.history
+  if (heldGroups === undefined || !isClusterWatched(situation)) return undefined
+  const { layout, groups, committed, lag, endsReadAt } = heldGroups
+  const lacksCommits = (group: HeldGroup | undefined): boolean => group?.areOffsetsUnknown === true
+  const isIncomplete = (row: number): boolean =>
+    Number.isNaN(lag[row]) || lacksCommits(groups[layout.groupOf[row] ?? -1])
+  return {
     layout,
     committed: (row) => committed[row] ?? Number.NaN,
     lag: (row) => lag[row] ?? Number.NaN,
-    isGroupComplete: (row) => groups[layout.groupOf[row] ?? -1]?.areOffsetsUnknown !== true,
-  }
-  // A scrape of a healthy cluster does not pay for a check of each row.
-  if (endAges === undefined && groups.every(hasValidCommits)) return unchecked
-
-  const areCommitsValid = groups.map(hasValidCommits)
-  const isCommitValid = (row: number): boolean => areCommitsValid[layout.groupOf[row] ?? -1] === true
-  const isEndValid = (row: number): boolean => endAges === undefined || isValid(endAges.confirmedAt[row], at.mono)
-  return {
-    ...unchecked,
-    committed: (row) => (isCommitValid(row) ? unchecked.committed(row) : Number.NaN),
-    lag: (row) => (isCommitValid(row) && isEndValid(row) ? unchecked.lag(row) : Number.NaN),
+    // A scrape of a healthy cluster does not pay for a check of each row.
+    isIncomplete: endsReadAt !== undefined || groups.some(lacksCommits) ? isIncomplete : undefined,
   }
 }
 
-/** The groups whose member count is valid. It may still be unknown. */
-export function groupMembers({ history, at }: Situation): readonly Pick<HeldGroup, 'id' | 'members'>[] {
-  if (history.heldGroups === undefined) return []
-  const { groups, polledAt } = history.heldGroups
-  return groups.filter(({ membersAge }) => isValid(membersAge?.confirmedAt ?? polledAt, at.mono))
+/** A group's member count may be unknown. */
+export function groupMembers(situation: Situation): readonly Pick<HeldGroup, 'id' | 'members'>[] {
+  return isClusterWatched(situation) ? (situation.history.heldGroups?.groups ?? []) : []
 }
 
 /** Group id -> the seconds since its oldest held value was read. Only groups with a held value are listed. */
 export function groupHeldSeconds(situation: Situation): ReadonlyMap<string, number> {
   const { view, history, at } = situation
   const seconds = new Map<string, number>()
-  if (history.heldGroups === undefined) return seconds
+  if (history.heldGroups === undefined || !isClusterWatched(situation)) return seconds
   const { groups, oldestEnds, polledAt } = history.heldGroups
   const outdated = outdatedGroups(situation)
-  const readAt = (age: Age | undefined): number => (age && isValid(age.confirmedAt, at.mono) ? age.readAt : Infinity)
-  const isPollValid = isValid(polledAt, at.mono)
+  const readAt = (age: Age | undefined): number => age?.readAt ?? Infinity
   for (const { id, commitsAge, membersAge } of groups) {
     const ofPoll = view.groups === undefined || outdated.has(id) ? polledAt : Infinity
     const oldest = Math.min(ofPoll, readAt(commitsAge), readAt(membersAge), oldestEnds?.get(id) ?? Infinity)
-    if (isPollValid && oldest < Infinity) seconds.set(id, (at.mono - oldest) / 1_000)
+    if (oldest < Infinity) seconds.set(id, (at.mono - oldest) / 1_000)
   }
   return seconds
 }

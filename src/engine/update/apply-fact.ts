@@ -111,6 +111,7 @@ function applyOnce(history: History, arrivedView: View, arrived: FactName, now: 
       brokers,
       brokerStates: brokerUpdate.brokerStates,
       unseen: brokerUpdate.unseen,
+      unsettled: brokerUpdate.unsettled,
       addresses: brokerUpdate.addresses,
       racks: brokerUpdate.racks,
       quorums,

@@ -21,6 +21,7 @@ import {
   knownBrokersChanged,
 } from '../subjects/brokers/brokers.ts'
 import { judgeUnseen, provenAlive } from '../subjects/brokers/unseen.ts'
+import { nextUnsettled } from '../subjects/brokers/unsettled.ts'
 import { nextRacks } from '../subjects/brokers/racks.ts'
 import { nextAddressProblems, settledMisrouted } from '../subjects/brokers/addresses.ts'
 import { nextDegradationHistory, type DegradationHistory } from '../subjects/brokers/degraded.ts'
@@ -56,7 +57,7 @@ import { nextHeldOffsets } from '../subjects/held/offsets.ts'
 
 interface BrokerUpdate extends Pick<
   History,
-  'liveness' | 'brokers' | 'brokerStates' | 'unseen' | 'racks' | 'addresses'
+  'liveness' | 'brokers' | 'brokerStates' | 'unseen' | 'unsettled' | 'racks' | 'addresses'
 > {
   readonly knownBrokersBefore: KnownBrokers
   readonly knownBrokers: KnownBrokers
@@ -84,6 +85,18 @@ export function updateBrokers(update: Update, retentionMs: number): BrokerUpdate
     knownBrokers,
     brokers,
     unseen,
+    unsettled: nextUnsettled(
+      before.unsettled,
+      // A topology from the state file does not show what has just changed.
+      {
+        brokers: before.brokers,
+        partitions: before.topologyAt && before.topology?.partitions,
+        fetching: [...fetchingFollowers(before.silentFollowers)],
+      },
+      { brokers, partitions: topology?.partitions },
+      topologyRequestedAt(update),
+      now.mono,
+    ),
     haveStatesChanged,
     brokerStates: haveStatesChanged ? brokers : before.brokerStates,
     racks: topology === undefined ? before.racks : nextRacks(before.racks, topology.brokers, knownBrokers),
@@ -174,7 +187,7 @@ export function updateWrites(
 
 function writeEvidenceOf(
   { view, now }: Update,
-  { brokers, unseen, knownBrokers, liveness, addresses }: BrokerUpdate,
+  { brokers, unseen, unsettled, knownBrokers, liveness, addresses }: BrokerUpdate,
   { stalls, silentFollowers, canaryVerdict }: WriteUpdate,
 ): Omit<WriteEvidence, 'raisedTopics'> {
   const aliveButDown = provenAlive(unseen).filter((id) => brokers.get(id)?.state === 'down')
@@ -183,6 +196,7 @@ function writeEvidenceOf(
     refused: stalls.refused,
     notWriting: leadersNotWriting(canaryVerdict, view),
     unseen: new Set([...brokers.keys()].filter((id) => runsUnseen(brokers.get(id)))),
+    unsettled: new Set(unsettled.keys()),
     fetching: new Set([...fetchingFollowers(silentFollowers), ...aliveButDown]),
     misrouted: settledMisrouted(misroutedBrokers(knownBrokers, liveness, view.service), addresses, now.mono),
   }

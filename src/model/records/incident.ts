@@ -197,3 +197,8 @@ export interface Segment extends Span {
   /** A few words, such as "crashed" or "52 partitions". Empty for `ok`. */
   readonly label: string
 }
+
+/** Whether a period is over only because the exporter stopped observing. */
+export function endsInGap({ until = Infinity }: Span, gaps: readonly Span[] = []): boolean {
+  return gaps.some((gap) => gap.from <= until && until < (gap.until ?? Infinity))
+}

@@ -70,7 +70,7 @@ export const aggregation = {
 } as const
 
 /** For the help text of a family whose values are held (engine/subjects/held/age.ts). */
-export const heldHelp = 'Held in a failover and while a partition is offline; absent after 2 minutes without evidence.'
+export const heldHelp = 'Held in an outage; absent once no broker has responded for 2 minutes.'
 
 export function gauge(name: string, help: string, labels: readonly string[], rows: Family['rows']): Family {
   return { name, help, type: 'gauge', labels, rows }

@@ -1,7 +1,7 @@
 /** The verdict on each consumer group, and its limits. No family has a series for each partition. */
 import { clockStepMs, wallOf, type Instant } from '../../model/time/instant.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { labelsOf } from '../../engine/subjects/groups/limits.ts'
+import { labelsOf } from '../../model/settings/limit-matching.ts'
 import { exceeds, isKnownInUse } from '../../engine/questions/groups/breaches.ts'
 import { diagnosisTraits, groupLevels } from '../../engine/subjects/groups/diagnosis.ts'
 import { judgeGroups } from '../../engine/questions/groups/states.ts'

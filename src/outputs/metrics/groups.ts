@@ -100,7 +100,7 @@ export function groupFamilies(granularity: Granularity, wantsTopic: (topic: stri
       ),
       perPartition(
         'kafka_ha_consumergroup_lag_seconds',
-        'Consumer lag in time: the age of the oldest unconsumed record, or 0 without lag.',
+        'Consumer lag in time: the age of the oldest unconsumed record at the last poll, or 0 without lag.',
         lagSeconds,
       ),
       perPartition(
@@ -180,6 +180,15 @@ function heldFamilies(granularity: Granularity, wantsTopic: (topic: string) => b
       ['consumergroup'],
       (state) => perKey('consumergroup', groupHeldSeconds(state), (seconds) => seconds),
     ),
+    columnGauge(
+      'kafka_ha_consumergroup_lag_sum_incomplete',
+      `1 if kafka_consumergroup_lag_sum lacks a partition, and so is a lower bound. Absent otherwise. ${aggregation.none}`,
+      ofTopic,
+      (state) => {
+        const offsets = groupOffsets(state)
+        return offsets && incompleteColumns(ofWantedTopics(offsets, wantsTopic))
+      },
+    ),
   ]
 }
 
@@ -248,24 +257,27 @@ function partitionColumns(state: State, value: CommitValue, granularity: Granula
   return { labels, value: (row) => (shown[row] === 1 ? known(row) : Number.NaN) }
 }
 
-/**
- * Sums over the partitions that have a commit. If any term is unknown, the sum is absent, because a partial sum would
- * be too small.
- */
-function sumColumns({ layout, committed, isGroupComplete }: GroupOffsets, value: (row: number) => number): Columns {
+/** Sums the known values of the partitions that have a commit, as kafka_exporter does. Absent if none is known. */
+function sumColumns({ layout, committed }: GroupOffsets, value: (row: number) => number): Columns {
   const { starts, labels } = pairsOf(layout)
   return {
     labels,
     value: (pair) => {
-      const first = starts[pair] ?? 0
-      if (!isGroupComplete(first)) return Number.NaN
       let sum: number | undefined
-      for (let row = first; row < (starts[pair + 1] ?? 0); row++) {
-        if (!Number.isNaN(committed(row))) sum = (sum ?? 0) + value(row)
+      for (let row = starts[pair] ?? 0; row < (starts[pair + 1] ?? 0); row++) {
+        const term = value(row)
+        if (!Number.isNaN(committed(row) + term)) sum = (sum ?? 0) + term
       }
       return sum ?? Number.NaN
     },
   }
+}
+
+function incompleteColumns(offsets: GroupOffsets): Columns | undefined {
+  const { isIncomplete } = offsets
+  if (isIncomplete === undefined) return undefined
+  const { labels, value } = sumColumns(offsets, (row) => (isIncomplete(row) ? 1 : Number.NaN))
+  return { labels, value: (pair) => Math.sign(value(pair)) }
 }
 
 function lostRecords(state: State): Worst {

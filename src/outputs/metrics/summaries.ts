@@ -3,7 +3,9 @@ import { faultsOf } from '../../engine/tracking/faults/faults.ts'
 import { asProbed } from '../../engine/subjects/brokers/brokers.ts'
 import type { Broker } from '../../engine/subjects/brokers/standing.ts'
 import { exceeds, areAllGroupsKnown } from '../../engine/questions/groups/breaches.ts'
-import { labelsOf } from '../../engine/subjects/groups/limits.ts'
+import { labelsOf } from '../../model/settings/limit-matching.ts'
+import { blockedGroups } from '../../engine/questions/groups/blocked.ts'
+import { countFailingWrites } from '../../engine/questions/partitions/affected.ts'
 import { judgeGroups } from '../../engine/questions/groups/states.ts'
 import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
 import { writeStates } from '../../engine/subjects/partitions/health.ts'
@@ -30,6 +32,16 @@ export const summaryFamilies: readonly Family[] = [
     `Partitions that have a leader and meet their min ISR, but whose acks=all writes do not complete. Absent instead of 0 while a stall would go unnoticed, or only the canary sees one. ${aggregation.max}`,
     stalledWrites,
   ),
+  scalarGauge(
+    'kafka_ha_unwritable_partitions',
+    `Partitions that take no acks=all writes because of a fault: unavailable, under min ISR or stalled. Absent instead of 0 while that would go unnoticed. ${aggregation.max}`,
+    (state) => countIf(stalledWrites(state) !== undefined, countFailingWrites(state)),
+  ),
+  scalarGauge(
+    'kafka_ha_blocked_consumergroups',
+    `Groups that Kafka holds up: they are stalled, or their consumers read a partition that takes no acks=all writes. ${aggregation.max}`,
+    (state) => blockedGroups(state)?.length,
+  ),
   gauge(
     'kafka_ha_over_limit_consumergroups',
     `Groups that are over a limit for their lag, or are expected and missing, by the label team in group.limits. Idle groups do not count. Absent instead of 0 while a group or its lag is unknown. ${aggregation.max}`,
@@ -39,8 +51,8 @@ export const summaryFamilies: readonly Family[] = [
 ]
 
 /** A fault counts once it is seen, but "none" needs every fact. */
-const countIf = (isComplete: boolean, count: number): number | undefined =>
-  count > 0 || isComplete ? count : undefined
+const countIf = (isComplete: boolean, count: number | undefined): number | undefined =>
+  count !== 0 || isComplete ? count : undefined
 
 /** The last verdicts on brokers outlast their probes. They are then no evidence that a broker is up. */
 const isProbing = ({ view }: State): boolean => view.liveness !== undefined

@@ -1,13 +1,18 @@
 /** Says what clients suffered in an incident, without amounts. The figures beside this sentence have them. */
 import type { Incident } from '../../model/records/incident.ts'
-import { count, truncate } from '../../model/text/text.ts'
+import { count, fullList, truncate } from '../../model/text/text.ts'
 
 /** For an incident with an impact on clients. */
 export function effectText(incident: Incident): string {
   const { topics, groups = [] } = incident
-  if (topics.length === 0) return groups.length > 0 ? 'Consumer groups stalled.' : 'Clients were affected.'
-  const reads = topics.some(({ unreadableMs }) => unreadableMs > 0) ? ', and some reads,' : ''
-  return `Writes with acks=all to ${topicsText(incident)}${reads} were interrupted.`
+  if (topics.length === 0) return groups.length > 0 ? 'Consumer groups were blocked.' : 'Clients were affected.'
+  const counted = countedTopics(incident)
+  const offline = counted.filter(({ unreadableMs }) => unreadableMs > 0)
+  const all = topicsText(counted, incident.moreTopics)
+  if (offline.length === 0) return `Writes with acks=all to ${all} were interrupted.`
+  if (offline.length === counted.length + incident.moreTopics)
+    return `Partitions of ${all} had no working leader, which stopped their reads and writes.`
+  return `Some partitions had no working leader, and writes with acks=all to ${all} were interrupted.`
 }
 
 /** An internal topic counts only if no user topic was affected. */
@@ -17,10 +22,10 @@ export function countedTopics({ topics }: Incident): Incident['topics'] {
 }
 
 const maxNameLength = 80
+const maxNames = 3
 
-function topicsText(incident: Incident): string {
-  const names = countedTopics(incident).map(({ topic }) => truncate(topic, maxNameLength))
-  const total = names.length + incident.moreTopics
-  if (total === names.length && total <= 2) return names.join(' and ')
-  return `${names[0] ?? ''} and ${count(total - 1, 'other topic')}`
+/** Names all topics or none. The one that was affected for longest may be idle, and matter least. */
+function topicsText(topics: Incident['topics'], more: number): string {
+  if (more > 0 || topics.length > maxNames) return count(topics.length + more, 'topic')
+  return fullList(topics.map(({ topic }) => truncate(topic, maxNameLength)))
 }

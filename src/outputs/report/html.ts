@@ -6,12 +6,14 @@ import type { TimeZone } from '../../model/time/time-zone.ts'
 import { withPlannedPauses } from './planned-lanes.ts'
 import { sentence } from './sentence.ts'
 import {
+  bookkeepingTitle,
   briefOf,
   briefText,
   categories,
   chronologyOf,
   downtimeOf,
   figuresOf,
+  isBookkeeping,
   isOngoing,
   lowerBoundsOf,
   notesOf,
@@ -180,9 +182,15 @@ function chronologyHtml(context: Context): Part {
   const { incident, zone } = context
   const all = chronologyOf(incident, zone)
   const brief = all.filter(({ isBrief }) => isBrief)
-  const lasting = entryList(all.filter(({ isBrief }) => !isBrief))
+  const lasting = all.filter(({ isBrief }) => !isBrief)
+  const events = entryList(lasting.filter((entry) => !isBookkeeping(entry)))
+  const said = lasting.filter(isBookkeeping)
+  const bookkeeping =
+    said.length > 0 && reportFoldOut(`said-${incident.id}`, `${bookkeepingTitle} (${said.length})`, entryList(said))
   const folded = brief.length > 0 && reportFoldOut(`brief-${incident.id}`, briefText(brief.length), entryList(brief))
-  return all.length > 0 && card(context, `What happened (${zoneText(incident.from, zone)})`, [lasting, folded])
+  return (
+    all.length > 0 && card(context, `What happened (${zoneText(incident.from, zone)})`, [events, bookkeeping, folded])
+  )
 }
 
 function entryList(all: readonly Entry[]): Html {

@@ -4,12 +4,14 @@ import { capitalize } from '../../model/text/text.ts'
 import type { TimeZone } from '../../model/time/time-zone.ts'
 import { codeBlock, markdownTable, markdownText } from './markdown-text.ts'
 import {
+  bookkeepingTitle,
   briefOf,
   briefText,
   categories,
   chronologyOf,
   downtimeOf,
   figuresOf,
+  isBookkeeping,
   isOngoing,
   lengthText,
   lowerBoundsOf,
@@ -37,7 +39,7 @@ export function incidentMarkdown(incident: Incident, now: number, options: Markd
   const section = (heading: string, blocks: readonly string[]): string[] =>
     blocks.length === 0 ? [] : [`${marks}# ${heading}`, ...blocks]
   const entries = chronologyOf(incident, zone)
-  // Many wikis and chats show an HTML fold-out as source, so what the page folds away is only counted.
+  // Many wikis and chats show an HTML fold-out as source, so the brief entries are only counted.
   const chronology = entries.filter(({ isBrief }) => !isBrief)
   const brief = entries.length - chronology.length
   const blocks = [
@@ -55,9 +57,10 @@ export function incidentMarkdown(incident: Incident, now: number, options: Markd
     ...section('Faults, in the order seen', amountsOf(faultsTable(incident, zone))),
     ...section('Servers', serversOf(incident, now, zone)),
     ...section(`What happened (${zoneText(incident.from, zone)})`, [
-      ...chronologyTable(chronology),
+      ...chronologyTable(chronology.filter((entry) => !isBookkeeping(entry))),
       ...(brief > 0 ? [`Not listed: ${briefText(brief)}.`] : []),
     ]),
+    ...section(bookkeepingTitle, chronologyTable(chronology.filter(isBookkeeping))),
     ...section('Limits of this report', bullets(notesOf(incident).map(markdownText))),
     ...section('Evidence', evidenceOf(incident, chronology)),
   ]

@@ -53,7 +53,7 @@ const timelineCss = `
 .tl text { font-size: 12px; fill: var(--text); pointer-events: none }
 .tl .tl-on-critical { fill: #fff }
 .tl .tl-on-warning, .tl .tl-on-maintenance { fill: #14181d }
-.tl .tl-beside { paint-order: stroke; stroke: var(--card); stroke-width: 7px; stroke-linejoin: round }
+.tl .tl-on-unknown { paint-order: stroke; stroke: var(--card); stroke-width: 7px; stroke-linejoin: round }
 .tl-axis .tl-track { grid-column: -2 }
 .tl-axis text { fill: var(--quiet); font-variant-numeric: tabular-nums }
 .tl-foot { display: flex; flex-wrap: wrap; gap: 4px 14px; margin: 4px 0 0 170px; color: var(--quiet); font-size: 12px }

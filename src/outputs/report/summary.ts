@@ -3,16 +3,17 @@
  * this out, so they always agree.
  */
 import { elapsedText } from '../../model/text/elapsed.ts'
-import type {
-  AlertEvent,
-  Category,
-  Event,
-  Evidence,
-  Incident,
-  Segment,
-  ServerEpisode,
-  Span,
-  UndeliveredReason,
+import {
+  endsInGap,
+  type AlertEvent,
+  type Category,
+  type Event,
+  type Evidence,
+  type Incident,
+  type Segment,
+  type ServerEpisode,
+  type Span,
+  type UndeliveredReason,
 } from '../../model/records/incident.ts'
 import { capitalize, count, records, thousands } from '../../model/text/text.ts'
 import { countedTopics, effectText } from './effects.ts'
@@ -180,7 +181,8 @@ function periodsText(incident: Incident, now: number, zone: TimeZone): string | 
   const { impactPeriods: periods } = incident
   if (periods.length === 0) return undefined
   const texts = periods.slice(0, maxPeriodsListed).map((period) => {
-    const when = spanText(period, incident, zone)
+    const cut = endsInGap(period, incident.gaps) ? ', when observation stopped' : ''
+    const when = `${spanText(period, incident, zone)}${cut}`
     return periods.length === 1 ? when : `${when} (${lengthText(period, incident, now)})`
   })
   const more = periods.length - texts.length
@@ -242,7 +244,7 @@ export function figuresOf(incident: Incident): Figure[] {
       elapsedText,
     ),
     harm(topicCount === 1 ? 'topic affected' : 'topics affected', byTopic(topicCount), number),
-    harm(groups?.length === 1 ? 'group stalled' : 'groups stalled', groups && groups.length + moreGroups, number),
+    harm(groups?.length === 1 ? 'group blocked' : 'groups blocked', groups && groups.length + moreGroups, number),
     harm('records lost', lost, (amount) => (amount === Infinity ? 'some' : number(amount))),
   ]
 }
@@ -269,7 +271,7 @@ const placeOf = ({ at, source, tone }: Happening): number => (source === 'client
 
 /** Everything that has a time, in order. At equal times a cause precedes its effects. */
 export function chronologyOf(incident: Incident, zone: TimeZone): Entry[] {
-  const { from, until, impactPeriods, category, isProvisional } = incident
+  const { from, until, isProvisional } = incident
   const forNow =
     incident.dataLoss.state === 'lost'
       ? 'The cluster serves again, without the lost records.'
@@ -278,9 +280,7 @@ export function chronologyOf(incident: Incident, zone: TimeZone): Entry[] {
   const happenings: Happening[] = [
     ...incident.servers.flatMap(serverHappenings),
     ...incident.events.map((event) => ({ ...event, source: 'cluster' })),
-    ...impactPeriods.flatMap((period) =>
-      bothEnds(period, 'clients', categories[category].tone, 'Impact on clients began.', 'Impact on clients ended.'),
-    ),
+    ...impactHappenings(incident),
     ...incident.gaps.flatMap((gap) =>
       bothEnds(gap, 'observation', 'unknown', 'Observation was interrupted.', 'Observation resumed.'),
     ),
@@ -307,6 +307,21 @@ export function chronologyOf(incident: Incident, zone: TimeZone): Entry[] {
       isBrief,
     }))
 }
+
+/** A gap in the observation neither ends an impact nor begins one. */
+function impactHappenings({ impactPeriods, gaps, category }: Incident): Happening[] {
+  return impactPeriods.flatMap((period) => {
+    const followsGap = gaps.some(({ until = Infinity }) => until <= period.from && period.from <= until + firstPollsMs)
+    const began = followsGap ? 'Clients were found to be affected.' : 'Impact on clients began.'
+    const seen = endsInGap(period, gaps) ? { ...period, until: undefined } : period
+    return bothEnds(seen, 'clients', categories[category].tone, began, 'Impact on clients ended.')
+  })
+}
+
+/** What the exporter said, as opposed to what happened. It has a list of its own. */
+export const isBookkeeping = ({ source }: Entry): boolean => source === 'advice' || source === 'alert'
+
+export const bookkeepingTitle = 'Advice and alerts'
 
 /** The cause stands in for the first phase if no phase marks the start. */
 function serverHappenings({ name, from, causeText, phases, isBrief }: ServerEpisode): Happening[] {

@@ -54,12 +54,15 @@ export const topicsTable = (incident: Incident): AmountTable => ({
 const maxNameLength = 249
 
 export const groupsTable = (incident: Incident): AmountTable => ({
-  header: ['consumer group', 'stalled'],
+  header: ['consumer group', 'blocked'],
   rows: (incident.groups ?? []).map(({ group, stalledMs }) => ({
     name: truncate(group, maxNameLength),
     amounts: [measured(stalledMs)],
   })),
-  notes: notListed(incident.moreGroups, 'group'),
+  notes: [
+    ...notListed(incident.moreGroups, 'group'),
+    'Time during which the group could not commit, or one of its partitions took no writes.',
+  ],
 })
 
 export const lostRecordsTable = ({ dataLoss }: Incident): AmountTable => ({

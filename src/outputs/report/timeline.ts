@@ -69,7 +69,7 @@ function rowHtml(row: Row, window: TimeWindow, grid: string, describe: (period: 
     const [first, end] = columnsOf(period, window)
     return markup`<rect x="${percent(first)}" width="${percent(end - first)}" height="20"><title>${describe(period)}</title></rect>`
   })
-  const labels = row.isMerged ? [] : periods.map((period) => labelHtml(period, row, window))
+  const labels = row.isMerged ? [] : periods.map((period) => labelHtml(period, window))
   const name = truncate(row.name, maxLabelLength)
   const summary = `${name}: ${states.map((state) => stateNames[state]).join(', ')}`
   const stretched = markup`<svg viewBox="0 0 ${columnCount} 20" preserveAspectRatio="none"><path class="tl-grid" d="${grid}"/>${bars}</svg>`
@@ -103,26 +103,16 @@ function pathOf(columns: Uint8Array, state: LaneState, y: number): string {
 }
 
 /**
- * Places a label inside its bar. If the bar is short and healthy time follows, places it after the bar. The server does
+ * Places a label inside its bar. Beside a short bar, it would seem to describe the healthy time there. The server does
  * not know the width of the screen, so a class says from which width the label fits.
  */
-function labelHtml(period: Period, row: Row, window: TimeWindow): Html | undefined {
+function labelHtml(period: Period, window: TimeWindow): Html | undefined {
   const text = truncate(period.label, maxLabelLength)
   if (text === '') return undefined
   const [first, end] = columnsOf(period, window)
   const inside = fitsFrom(text, end - first)
-  if (inside !== undefined) {
-    const look = period.state === 'unknown' ? 'tl-beside' : `tl-on-${period.state}`
-    return markup`<text class="${look} tl-from-${inside}" x="${percent(first)}" dx="${labelPaddingPx}" y="14">${text}</text>`
-  }
-  // A sliver of unknown time is hardly visible, so its label would seem to belong to the bar before it.
-  if (period.state === 'unknown') return undefined
-  let free = end
-  while (row.columns[free] === statesByRank.indexOf('ok')) free++
-  const pointing = `‹ ${text}`
-  const after = fitsFrom(pointing, free - end)
-  if (after === undefined) return undefined
-  return markup`<text class="tl-beside tl-from-${after}" x="${percent(end)}" dx="${labelPaddingPx}" y="14">${pointing}</text>`
+  if (inside === undefined) return undefined
+  return markup`<text class="tl-on-${period.state} tl-from-${inside}" x="${percent(first)}" dx="${labelPaddingPx}" y="14">${text}</text>`
 }
 
 /** The narrowest track, in px, on which `text` fits into this many columns. */

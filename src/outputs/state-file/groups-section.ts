@@ -44,12 +44,13 @@ export function groupSection(store: Store, clock: Clock): Section {
 
 /** Changes with what a crash must not lose. The times alone can wait for the next regular write. */
 const gistOf = memoize(({ byId }: GroupUses): string => {
-  const counts = { used: 0, idle: 0, replaced: 0, skipped: 0, losing: 0, dropped: 0, expired: 0, over: 0 }
-  for (const { usedAt, isIdle, hadMembers, successor, skippedTotal, lost, topics } of byId.values()) {
+  const counts = { used: 0, idle: 0, replaced: 0, skipped: 0, reset: 0, losing: 0, dropped: 0, expired: 0, over: 0 }
+  for (const { usedAt, isIdle, hadMembers, successor, skippedTotal, resets, lost, topics } of byId.values()) {
     counts.used += Number(usedAt !== undefined)
     counts.idle += Number(isIdle && hadMembers)
     counts.replaced += Number(successor !== undefined)
     counts.skipped += skippedTotal
+    counts.reset += resets.length
     counts.losing += Number(lost > 0)
     for (const { isDropped, expiredAt, wasOverLimit } of topics) {
       counts.dropped += Number(isDropped)
@@ -114,6 +115,7 @@ function groupRow(id: string, use: GroupUse, topics: readonly object[], unix: To
     lostAt: unix(use.lostAt),
     skipped: use.skipped.map((run) => ({ ...run, at: unix(run.at) })),
     skippedTotal: use.skippedTotal,
+    resets: use.resets.length === 0 ? undefined : use.resets.map((reset) => ({ ...reset, at: unix(reset.at) })),
     marks: marks && {
       oldest: mark(marks.oldest),
       middle: mark(marks.middle),
@@ -183,7 +185,8 @@ function rowSchema(toMono: (unix: number) => number, savedAt: number, nowMs: num
     isInferred: z.boolean(),
     at: time,
   })
-  const expired = arrayOf(z.object({ partition: amount, offset: amount, end: amount.optional() })).optional()
+  const positions = arrayOf(z.object({ partition: amount, offset: amount, end: amount.optional() }))
+  const expired = positions.optional()
   const mark = z
     .tuple([time, amount, amount, amount])
     .transform(([at, lag, committed, partitions]) => ({ at, lag, committed, partitions }))
@@ -254,6 +257,9 @@ function rowSchema(toMono: (unix: number) => number, savedAt: number, nowMs: num
       z.object({ topic: z.string(), partition: amount, records: amount, isInferred: z.boolean(), expired, at: time }),
     ),
     skippedTotal: amount.default(0),
+    resets: arrayOf(
+      z.object({ topic: z.string(), kind: z.enum(['rewind', 'to_end']), records: amount, former: positions, at: time }),
+    ).catch([]),
     marks: marks.optional(),
     topics: arrayOf(topic),
   })

@@ -31,8 +31,8 @@ export interface WebDeps extends TurnRequests {
   readonly contentType: string
   /** Called once per scrape. The state that it renders must not change while the chunks are consumed. */
   render(options?: RenderOptions): Chunks
-  /** `waitingFor`: sources that have not been polled yet. */
-  readiness(): { readonly ready: boolean; readonly waitingFor: readonly string[] }
+  /** `waitingFor`: sources that have not been polled yet. `delaysScrapes`: offsets or lag depend on one of them. */
+  readiness(): { readonly ready: boolean; readonly waitingFor: readonly string[]; readonly delaysScrapes?: boolean }
   /** Runs `read`, which must be synchronous. All its reads see the same state, which is evaluated only once. */
   atOneInstant<Result>(read: () => Result): Result
   status(): Status

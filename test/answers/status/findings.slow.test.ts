@@ -587,7 +587,7 @@ describe('a killed broker in ZooKeeper mode', () => {
   it('that led the KRaft quorum is fenced a whole session after the next election', () => {
     const store = kraft().pass(500)
     const live = up({ kraft: true, controllerId: 2 })
-    store.receives('liveness', liveness({ 1: live, 2: down(), 3: live }))
+    store.receives('liveness', liveness({ 1: live, 2: down(), 3: live })).repeatsMetadata()
     const status = (...controllers: Parameters<typeof kraftQuorum>[0]) =>
       statusIn(store.receives('quorum', kraftQuorum(controllers)).tick(100))
     const gone = silent(store.now.mono, 'refused')
@@ -861,7 +861,7 @@ describe('what explains the verdict', () => {
   }
 
   it('knows immediately that failover is impossible when most combined nodes have died', () => {
-    const { summary, advice, findings } = statusIn(combined({ 2: down(), 3: down('closed') }))
+    const { summary, advice, findings } = statusIn(combined({ 2: down(), 3: down('closed') }).repeatsMetadata())
     expect(summary).toMatchInlineSnapshot(`"2 partitions of t are led by brokers 2 and 3, which do not answer."`)
     expect(advice).toMatchInlineSnapshot(`"Start brokers 2 and 3: without a quorum, no new leaders can be elected."`)
     expect(findings[2]).toMatchObject({ severity: 'critical', runbook: 'KafkaQuorumLost' })
@@ -869,7 +869,7 @@ describe('what explains the verdict', () => {
       `"Failover is impossible: Kafka's controllers have no quorum. -> Start brokers 2 and 3. Do not restart broker 1."`,
     )
     expect(headlineIn(combined({ 3: down() }))).toMatchInlineSnapshot(
-      `"critical: Partition t-2 is led by broker 3, which does not answer. 2 partitions of t also accept no writes with acks=all. -> Other brokers take over in 9 s."`,
+      `"unknown: Broker 3 does not answer. Not known yet whether clients are affected. -> Check again in a second."`,
     )
   })
 

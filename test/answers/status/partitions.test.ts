@@ -12,7 +12,7 @@ it('partitions count as broken from when their leader stopped answering, not fro
   const broken = () => statusOf(store.state, { version: '1', changes: [] }).broken
   store.pass(10_000)
   const since = new Date(store.now.wall).toISOString()
-  store.receives('liveness', liveness({ 1: up(), 2: down() }))
+  store.receives('liveness', liveness({ 1: up(), 2: down() })).repeatsMetadata()
   expect(broken()).toMatchObject([{ state: 'unreachable_leader', since }])
   store.pass(32_000).receives('topology', led(-1, [1]))
   expect(broken()).toMatchObject([{ state: 'leaderless', since }])

@@ -43,7 +43,10 @@ describe('kafka_ha_trouble_seconds', () => {
     const store = healthy().receives('liveness', liveness({ 1: up(), 2: down(), 3: up() }))
     store.tick(20_000).receives('liveness', liveness({ 1: up(), 2: up(), 3: up() }))
     expect(seconds(store, 'unreachable_leader')).toBe(0)
-    store.receives('liveness', liveness({ 1: up(), 2: down(), 3: up() })).tick(3_000)
+    store
+      .receives('liveness', liveness({ 1: up(), 2: down(), 3: up() }))
+      .repeatsMetadata()
+      .tick(3_000)
     expect(seconds(store, 'unreachable_leader')).toBe(3)
     expect(seconds(store, 'broker_down', '2')).toBe(3)
   })

@@ -72,12 +72,12 @@ describe('consumer groups', () => {
     })
   })
 
-  it('have the age of their oldest unread record as lag in time, which grows between polls', () => {
+  it('have the age of their oldest unread record as lag in time, as of the poll', () => {
     expect(shown(storeWithGroups().tick(2_000), 'kafka_ha_consumergroup_lag_seconds')).toEqual({
       'consumergroup=a"b,topic=t,partition=0': 0,
-      'consumergroup=a"b,topic=t,partition=1': 9,
-      'consumergroup=slow,topic=t,partition=0': 3_602,
-      'consumergroup=slow,topic=t,partition=1': 62,
+      'consumergroup=a"b,topic=t,partition=1': 7,
+      'consumergroup=slow,topic=t,partition=0': 3_600,
+      'consumergroup=slow,topic=t,partition=1': 60,
     })
   })
 
@@ -236,7 +236,10 @@ describe('consumer groups', () => {
     expect(stalledSeconds(store)).toBe(20)
     store.receives('liveness', liveness({ 1: up(), 2: up() }))
     expect(stalledSeconds(store)).toBe(0)
-    store.receives('liveness', liveness({ 1: up(), 2: down() })).tick(3_000)
+    store
+      .receives('liveness', liveness({ 1: up(), 2: down() }))
+      .repeatsMetadata()
+      .tick(3_000)
     expect(stalledSeconds(store)).toBe(3)
   })
 

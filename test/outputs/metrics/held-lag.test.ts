@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { awaitedPolls } from '../../../src/engine/questions/first-polls.ts'
 import type { Group, Groups } from '../../../src/model/facts/groups.ts'
 import { topicsByName, type Topology } from '../../../src/model/facts/topology.ts'
 import { down, liveness, offsets, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
@@ -81,6 +82,7 @@ function shown(store: TestStore, options = {}) {
   return {
     lag: values('kafka_consumergroup_lag'),
     lagSum: values('kafka_consumergroup_lag_sum')[0],
+    incomplete: values('kafka_ha_consumergroup_lag_sum_incomplete')[0],
     commitSum: values('kafka_consumergroup_current_offset_sum')[0],
     members: values('kafka_consumergroup_members')[0],
     ageS: values('kafka_ha_consumergroup_held_age_seconds')[0],
@@ -116,9 +118,24 @@ describe('the series of a group', () => {
       { ...last, commitSum: 330, ageS: 40 },
     ],
     [
-      'lose the lag and its sum if a leader is not seen for 2 minutes',
-      () => polled(started(), 130, healthy, withoutLeader(20)),
-      { lag: [90], commitSum: 30, members: 3 },
+      'are held while Kafka names a dead leader, as it does without a quorum',
+      () => polled(started(), 600, healthy, withoutLeader(20)),
+      { ...last, ageS: 600 },
+    ],
+    [
+      'have a marked, partial sum if a partition has been offline since the start',
+      () => polled(started(withoutLeader(20)), 600, offline, withoutLeader(20)),
+      { lag: [90], lagSum: 90, incomplete: 1, commitSum: 30, members: 3 },
+    ],
+    [
+      'have no sum of 0 if no lag is known',
+      () => started(poll([[10, unknown]])),
+      { lag: [], incomplete: 1, commitSum: 10, members: 3 },
+    ],
+    [
+      'disappear 2 minutes after an ACL has hidden the offsets',
+      () => polled(started(), 130, healthy, poll([], { members: undefined, areOffsetsUnknown: true })),
+      nothing,
     ],
     [
       'are held while a partition is offline, and follow its commits',
@@ -146,14 +163,14 @@ describe('the series of a group', () => {
       { ...last, ageS: 120 },
     ],
     [
-      'disappear if the coordinator is not seen for 2 minutes',
-      () => polled(started(), 130, healthy, unlisted()),
-      nothing,
+      'are held while Kafka names a dead coordinator',
+      () => polled(started(), 600, healthy, unlisted()),
+      { ...last, ageS: 600 },
     ],
     [
-      'do not return once they have expired',
+      'count no lag from commits that have been unseen for long',
       () => polled(polled(started(), 130, healthy, unlisted()), 10, noCoordinator, unlisted(), [500, 600]),
-      nothing,
+      { ...last, ageS: 140 },
     ],
     [
       'show the growing lag while the group has no coordinator',
@@ -176,9 +193,9 @@ describe('the series of a group', () => {
       { ...last, ageS: 10 },
     ],
     [
-      'have no sums if the coordinator has never returned all offsets',
+      'have partial sums if the coordinator has never returned all offsets',
       () => started(poll([first], { areOffsetsUnknown: true })),
-      { lag: [90], members: 3 },
+      { lag: [90], lagSum: 90, incomplete: 1, commitSum: 10, members: 3 },
     ],
     [
       'stay with their partitions when a new topic shifts the rows',
@@ -227,8 +244,41 @@ describe('the series of a group', () => {
 it('holds no copy of a healthy cluster’s columns', () => {
   const { view, history } = polled(started(), 10, healthy, calm, [100, 200]).state
   expect(history.heldOffsets?.latest).toBe(view.offsets?.value.latest)
-  expect(history.heldOffsets?.confirmedAt).toBe(view.offsets?.value.observedAt)
+  expect(history.heldOffsets?.readAt).toBe(view.offsets?.value.observedAt)
   expect(history.heldGroups?.groups).toBe(calm.groups)
   expect(history.heldGroups?.layout).toBe(calm.commits.layout)
   expect(history.heldGroups?.lag).toBe(calm.commits.lag)
+})
+
+it.each([
+  ['with consumers', 3, 1],
+  ['without consumers', 0, 0],
+])('counts a group %s at an offline partition as blocked only if it waits for Kafka', (_, members, blocked) => {
+  const groups = poll([first, [20, unknown]], { members })
+  const text = exposition(polled(started(groups), 120, offline, groups).state)
+  expect(text).toContain('\nkafka_ha_stalled_consumergroups 0\n')
+  expect(text).toContain(`\nkafka_ha_blocked_consumergroups ${blocked}\n`)
+  expect(text.includes('"waiting_for_kafka"')).toBe(blocked === 1)
+})
+
+describe('the first scrape', () => {
+  const starting = () => new TestStore({ sources: ['liveness', 'topology', 'groups'] }).pollsNothing('groups')
+  const listed = () =>
+    starting()
+      .receives('liveness', liveness({ 1: up() }))
+      .receives('topology', healthy)
+  const allUp = liveness({ 1: up(), 2: up(), 3: up() })
+
+  it.each<[string, () => TestStore, string[]]>([
+    ['waits for the metadata', starting, ['topology']],
+    ['waits for the groups', () => listed().receives('liveness', allUp), ['groups']],
+    ['waits for all brokers to be probed', () => listed().receives('groups', calm), ['groups']],
+    ['waits for their groups', () => listed().receives('groups', calm).pass(1).receives('liveness', allUp), ['groups']],
+    ['does not wait after that', () => listed().receives('liveness', allUp).receives('groups', calm), []],
+    ['does not wait if no broker responds', () => starting().receives('liveness', liveness({ 1: down() })), []],
+    ['does not wait for a poll that has failed', () => listed().fails('groups'), []],
+    ['does not wait after 20 s', () => starting().tick(20_000), []],
+  ])('%s', (_, store, awaited) => {
+    expect(awaitedPolls(store().state)).toEqual(awaited)
+  })
 })

@@ -43,7 +43,7 @@ describe('a paused follower', () => {
     const { scalar, all } = shown(healthyStore().receives('liveness', liveness({ 1: up(), 2: down('hung'), 3: up() })))
     expect(scalar('kafka_ha_unreachable_isr_partitions')).toBe(1)
     expect([scalar(underReplicated), scalar(underMinIsr), scalar('kafka_ha_unavailable_partitions')]).toEqual([0, 0, 0])
-    expect(all(margin)).toMatchObject({ 'guarantee=leader,scope=all': 1, 'guarantee=acks_all,scope=all': 0 })
+    expect(all(margin)).toMatchObject({ 'guarantee=leader,scope=all': 1, 'guarantee=acks_all,scope=all': -1 })
   })
 })
 

@@ -65,16 +65,12 @@ describe('an offset', () => {
     expect(series(exposition(store.state), 'kafka_ha_topic_held_age_seconds')?.['topic=t']).toBe(ageS)
   })
 
-  it('is held for as long as its partition has no leader, and for 2 minutes after that', () => {
+  it('is held for as long as a broker responds, and for 2 minutes after that', () => {
     const store = storeWithOffsets()
     for (let minute = 0; minute < 10; minute++) store.tick(60_000).receives('topology', offline)
-    expect(ends(store)).toEqual({ 't-0': 100 })
-    expect(ends(store.receives('topology', before).tick(120_000))).toEqual({ 't-0': 100 })
+    expect(ends(store)).toEqual({ 't-0': 100, 't-1': 101 })
+    expect(ends(store.receives('topology', before).tick(120_000))).toEqual({ 't-0': 100, 't-1': 101 })
     expect(ends(store.tick(1))).toEqual({})
-  })
-
-  it('does not return when its partition goes offline after it has expired', () => {
-    expect(ends(storeWithOffsets().tick(120_001).receives('topology', offline))).toEqual({})
   })
 
   it('is not held for a recreated topic, another cluster or a disabled source', () => {
@@ -95,13 +91,13 @@ describe('an offset', () => {
     expect(ends(storeWithOffsets().receives('topology', topology({ topics: { u: [rf2(1)] } })))).toEqual({})
   })
 
-  it('expires per partition, even if another leader’s offsets are fresh', () => {
+  it('stays while only another leader’s offsets are fresh', () => {
     const store = storeWithOffsets().tick(10_000).receives('topology', before)
     const renewed = offsets(before, store.now.mono)
     renewed.observedAt[1] = store.now.mono - 10_000
     store.receives('offsets', renewed)
     expect(ends(store)).toEqual({ 't-0': 100, 't-1': 101 })
-    expect(ends(store.tick(110_001))).toEqual({ 't-0': 100 })
+    expect(ends(store.tick(110_001))).toEqual({ 't-0': 100, 't-1': 101 })
   })
 
   it('that a new leader does not know (NaN) is held; 0 is shown', () => {

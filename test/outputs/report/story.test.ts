@@ -1,5 +1,6 @@
 /** How the page, the Markdown and the JSON present an incident's story. */
 import { expect, it } from 'vitest'
+import { tellStory } from '../../../src/answers/incidents/story.ts'
 import { markup } from '../../../src/model/text/html.ts'
 import { incidentHtml } from '../../../src/outputs/report/html.ts'
 import { incidentJson } from '../../../src/outputs/report/json.ts'
@@ -14,9 +15,38 @@ it('begins with the figures, says once that they are lower bounds, and then tell
   const gaps = [{ from: after(60), until: after(94) }]
   const incident = totalOutage({ summary, gaps, isLowerBound: true })
   for (const report of [incidentHtml(incident, now).toString(), incidentMarkdown(incident, now)]) {
-    expect(report).toMatch(/4 min 6 s.*Not observed:.*34 s.*lower bounds.*were interrupted.*Two\..*Three\./s)
+    expect(report).toMatch(/4 min 6 s.*Not observed:.*34 s.*lower bounds.*no working leader.*Two\..*Three\./s)
     expect(report.match(/at least|lower bound/gi)).toEqual(['lower bound'])
   }
+})
+
+it('lets a gap in the observation neither end an impact nor begin one', () => {
+  const gaps = [{ from: after(60), until: after(170) }]
+  const impactPeriods = [
+    { from: after(0), until: after(60) },
+    { from: after(171), until: after(246) },
+  ]
+  const report = incidentMarkdown(totalOutage({ gaps, impactPeriods }), now)
+  expect(report.match(/Impact on clients \w+|found to be affected/g)).toEqual([
+    'Impact on clients began',
+    'found to be affected',
+    'Impact on clients ended',
+  ])
+})
+
+it('names in the title the late failure that stopped the clients', () => {
+  const causes = [1, 2, 3, 4, 5, 6].map(
+    (id) => ({ kind: 'crash', at: after(10 * id), servers: [], text: `fault ${id}` }) as const,
+  )
+  const { title, summary } = tellStory({
+    ...totalOutage(),
+    causes,
+    now,
+    symptom: '',
+    periods: [{ from: after(50), until: after(246) }],
+  })
+  expect(title).toBe('Fault 1; then fault 2; then fault 5; and 3 other faults')
+  expect(summary.cause).toContain('20 s later fault 5')
 })
 
 it('gives no topic a duration in the list, where the table of availability has one', () => {

@@ -25,7 +25,7 @@ it.each<[string, Incident, string, string]>([
   ['an outage without known topics', totalOutage({ topics: [] }), 'topics affected', 'not known'],
   ['the cluster was not reachable', sampleIncident({ kind: 'unconfirmed' }), 'clients affected', 'not known'],
   ['unlisted topics count', totalOutage({ moreTopics: 1_000 }), 'topics affected', '1,003'],
-  ['unknown groups are not zero', ongoingOutage(), 'groups stalled', 'not known'],
+  ['unknown groups are not zero', ongoingOutage(), 'groups blocked', 'not known'],
   ['unknown loss is not zero', incidentFromLogs(), 'records lost', 'not known'],
   ['a loss without a number is a loss', uncounted, 'records lost', 'some'],
 ])('a figure: %s', (_, incident, name, text) => {
@@ -59,13 +59,22 @@ it.each<[string, Incident, string[]]>([
 const { topicImpact } = sample
 
 it.each<[string, Partial<Incident>, string]>([
-  ['many topics', {}, 'Writes with acks=all to orders and 2 other topics, and some reads, were interrupted.'],
+  [
+    'few topics',
+    {},
+    'Partitions of orders, payments.settled and audit had no working leader, which stopped their reads and writes.',
+  ],
+  [
+    'many topics',
+    { moreTopics: 4 },
+    'Some partitions had no working leader, and writes with acks=all to 7 topics were interrupted.',
+  ],
   [
     'reads went on',
     { topics: [{ ...topicImpact('a', 9), unreadableMs: 0 }] },
     'Writes with acks=all to a were interrupted.',
   ],
-  ['only groups', { topics: [] }, 'Consumer groups stalled.'],
+  ['only groups', { topics: [] }, 'Consumer groups were blocked.'],
 ])('the effect on clients: %s', (_, changes, text) => {
   expect(briefOf(totalOutage(changes))[0]).toBe(text)
 })

@@ -122,14 +122,14 @@ describeWithPromtool('the overview shows', () => {
     'Is Kafka serving?': 0,
     Unavailable: 0,
     'Under min ISR': 0,
-    'Writes stalled': 0,
+    'Without writes': 0,
     'Brokers down': 0,
     Quorum: 1,
     Controller: 1,
   }
 
   it('nothing green about writes or the controller while every broker is dead', () => {
-    const tiles = [tile('Controller', 0), tile('Writes stalled'), tile('Under min ISR'), tile('Broker margin')]
+    const tiles = [tile('Controller', 0), tile('Without writes'), tile('Under min ISR'), tile('Broker margin')]
     expect(failuresOf(seriesOf('total-outage'), tiles)).toBe('')
   })
 
@@ -170,7 +170,7 @@ describeWithPromtool('the overview shows', () => {
     ['Quorum', 'kafka_ha_quorum_available'],
     ['Controller', 'kafka_ha_controller_up'],
     ['Brokers down', 'kafka_ha_down_brokers'],
-    ['Writes stalled', 'kafka_ha_stalled_write_partitions'],
+    ['Without writes', 'kafka_ha_unwritable_partitions'],
   ])('nothing on "%s" without %s', (title, family) => {
     expect(failuresOf(without(family), [tile(title)])).toBe('')
   })

@@ -10,6 +10,8 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { holdMs } from '../../../src/engine/subjects/held/age.ts'
 import { offsetsTopic } from '../../../src/model/facts/groups.ts'
 import { startCluster } from '../../../testbed/cluster.ts'
+import { Exporter } from '../../../testbed/exporter/exporter.ts'
+import { series } from '../../../testbed/scenes/exposition.ts'
 import { startMonitoring, type Monitoring } from '../../../testbed/monitoring/monitoring.ts'
 import type { Cluster } from '../../../testbed/types.ts'
 import { startExporter } from '../../support/exporter-process.ts'
@@ -102,6 +104,20 @@ async function describeGroup(): Promise<Readonly<Record<'committed' | 'end' | 'l
   return { committed: column(3), end: column(4), lag: column(5) }
 }
 
+/** What a new exporter gives to a scrape that arrives as soon as its port is open. */
+async function firstScrape() {
+  const running = cluster.bootstrap.filter((_, i) => cluster.isRunning(`kafka${i + 1}`))
+  const exporter = await Exporter.launch([`--kafka.server=${running[0]}`])
+  let text = ''
+  await exporter.waitUntilReady(async () => (text = await exporter.text('/metrics', 10_000)), 60_000, 10)
+  await exporter.stop()
+  const valueOf = (family: string) => Object.values(series(text, family) ?? {})[0]
+  return {
+    sum: valueOf('kafka_consumergroup_lag_sum'),
+    incomplete: valueOf('kafka_ha_consumergroup_lag_sum_incomplete'),
+  }
+}
+
 beforeAll(async () => {
   const brokerConfig = { 'offsets.topic.replication.factor': '3', 'offsets.topic.num.partitions': '1' }
   cluster = await startCluster({ kafka: '3.9.1', sessionTimeoutMs: 6_000, quickStart: true, brokerConfig })
@@ -133,6 +149,10 @@ afterAll(async () => {
 }, 60_000)
 
 describe('a firing alert on the lag sum keeps firing', { timeout: stepMs }, () => {
+  it('through a restart of the exporter', async () => {
+    expect(await firstScrape()).toEqual({ sum: 540 })
+  })
+
   it('through a rolling restart', async () => {
     for (const broker of [1, 2, 3]) {
       await cluster.act('stop', `kafka${broker}`)
@@ -156,7 +176,7 @@ describe('a firing alert on the lag sum keeps firing', { timeout: stepMs }, () =
     await expectNoGap()
   })
 
-  it('while a partition is offline for longer than an unconfirmed value is held, with the values of Kafka’s tools', async () => {
+  it('while a partition is offline for minutes, with the values of Kafka’s tools', async () => {
     await cluster.act('stop', 'kafka1')
     await cluster.act('kill', 'kafka2')
     await expect.poll(() => leaderOf(topic, 0), soon).toBe(-1)
@@ -169,10 +189,19 @@ describe('a firing alert on the lag sum keeps firing', { timeout: stepMs }, () =
     const ages = `kafka_ha_topic_held_age_seconds{topic="${topic}"} or kafka_ha_consumergroup_held_age_seconds`
     expect.soft(await valuesOf(`(${ages}) > ${holdMs / 1_000}`)).toHaveLength(2)
 
+    expect.soft(await firstScrape()).toEqual({ sum: 450, incomplete: 1 })
+
     // Kafka's tool cannot read the end offset of an offline partition, so it runs once the leader is back.
     await Promise.all([start(1), start(2)])
     expect.soft(held).toEqual(await describeGroup())
     await expect.poll(() => valuesOf(ages), soon).toEqual([])
+    await expectNoGap()
+  })
+
+  it('with a dead leader and no quorum', async () => {
+    const broker = (await leaderOf(topic, 0)) ?? expect.fail('no leader')
+    for (const unit of ['zk1', 'zk2', `kafka${broker}`] as const) await cluster.act('kill', unit)
+    await sleep(holdMs + 5_000)
     await expectNoGap()
   })
 })

@@ -9,6 +9,7 @@ import { directMessagesIn, faultsOf } from '../../outputs/rules/rendered-message
 import { cautionFlaws } from '../../support/cautions.ts'
 import { bundleProduct, loadProduct, thisCheckout } from './bundle.ts'
 import type { StartExporter } from './exporter.ts'
+import { wrongVerdicts } from './outages.ts'
 import { expectedFileOf, replay } from './replay.ts'
 
 let startExporter: StartExporter
@@ -21,6 +22,7 @@ beforeAll(async () => {
 
 it.each(recordingNames())('gives the expected outputs for %s', async (name) => {
   const { timeline } = await replay(name, startExporter)
+  expect.soft(wrongVerdicts(name, timeline)).toEqual([])
   // A line of this family has the pieces of several alerts' texts.
   const whole = timeline.replaceAll(/^kafka_ha_alert_brief.*/gm, '')
   const advice = whole.match(/(?<=^status\.advice = ).*|(?<=To do: (?=\S)|"steps":")(?:\\"|[^"\\\n])*/gm) ?? []

@@ -149,7 +149,7 @@ class Player {
         exporter.take(input)
         return
       case 'poll':
-        exporter.take(input)
+        exporter.take(withAskedAt(input))
         if (this.#isNews(input)) exporter.read((routes) => this.#outputs.showVerdict(routes))
         return
       case 'add_source':
@@ -180,6 +180,8 @@ class Player {
   #isNews(poll: Poll): boolean {
     const [before, gist] = [this.#gists.get(poll.source), gistOf(poll)]
     this.#gists.set(poll.source, gist)
+    // After a port has closed, even unchanged metadata decides the verdict.
+    if (poll.source === 'liveness' && gist !== before) this.#gists.delete('topology')
     return gist !== before
   }
 
@@ -215,6 +217,12 @@ class Player {
         `${this.#time}\n  recorded ${real.level}: ${real.summary}\n  replayed ${level}: ${summary}`,
       )
   }
+}
+
+/** The older recordings lack this field. Without it, every move of a coordinator would be a stall. */
+function withAskedAt<Recorded extends Poll>(poll: Recorded): Recorded {
+  if (poll.source !== 'groups' || poll.fact === undefined) return poll
+  return { ...poll, fact: { askedAt: poll.startedAt.wall, ...poll.fact } }
 }
 
 /** What a poll says about brokers, leaders and ISRs. */

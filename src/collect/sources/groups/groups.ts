@@ -89,7 +89,8 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     const ends = await this.#readHighWatermarks(columns, partitions, known, brokers)
     const commits = await commitsOf(counters, columns, ends, known.latest)
     const offsets = view.offsets && { value: known, at: view.offsets.at }
-    const oldest = await this.#oldest.find(commits, ends.latest, partitions, offsets, brokers)
+    const dated = { ...commits, ...(await this.#oldest.find(commits, ends.latest, partitions, offsets, brokers)) }
+    await this.#oldest.dateByTime(dated, partitions, brokers, view.groupLimits)
     this.#layout = commits.layout
     const listed = new Set(groups.map(({ group }) => group.id))
     const complete = coordinators.filter(({ hasListedAll }, i) => hasListedAll && responded[i] === true)
@@ -112,7 +113,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     this.pace = loadingCoordinators.size > 0 ? { ...pace, calmMs: pace.alertMs } : pace
     return {
       groups: groups.map(withCaveats),
-      commits: { ...commits, ...oldest },
+      commits: dated,
       knownIds: this.#knownGroups.size === groups.length ? columns.layout.ids : [...this.#knownGroups].sort(),
       unloaded,
       askedAt,

@@ -4,11 +4,14 @@
  * Usually the history of high watermarks (record-times.ts) gives that time without a request. If the history is too
  * short, or the group's committed offset has stopped advancing, the header of the record's batch is fetched once. The
  * header also shows whether any consumable record is left. Reads from remote storage are rationed (remote-reads.ts).
+ * Without the ACL Read, a record that predates the history is dated by its partition's time index (time-index.ts).
  */
 import { errorCodes } from '../../kafka/api.ts'
 import { fetchBatchHeadersCall, type BatchHeader, type FetchedBatch } from '../../kafka/fetch-batch-header.ts'
 import { Pool } from '../../kafka/pool.ts'
 import type { Commits } from '../../../model/facts/groups.ts'
+import { defaultGroupLimits, type GroupLimits } from '../../../model/settings/group-limits.ts'
+import { limitsOfAll } from '../../../model/settings/limit-matching.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { mapRows, type Layout, type Offsets, type Partitions } from '../../../model/facts/topology.ts'
 import type { Observed } from '../../../model/view.ts'
@@ -16,6 +19,8 @@ import type { AnsweringBroker } from '../answering-brokers.ts'
 import type { TimedBrokerSetup } from '../broker-source.ts'
 import { RecordTimes, type Span } from './record-times.ts'
 import { RemoteReads } from './remote-reads.ts'
+import { TimeIndex } from './time-index.ts'
+import { TimeLookups, type Undated } from './time-lookups.ts'
 import { forEachRowInSlices } from '../source.ts'
 
 const offsetOutOfRange = 1
@@ -41,6 +46,8 @@ const maxPartitionsPerRequest = 100
 const bytesPerPartition = 32 * 1024
 /** The maximum number of offsets that one poll can look up on one leader. */
 const maxPositionsPerLeader = (maxBytesPerLeader / maxBytesPerRequest) * maxPartitionsPerRequest
+/** A group that keeps up passes the records from before the first poll within this time, and needs no lookup. */
+const minUndatedMs = 10_000
 
 /** What is cached about a position. A position is the offset from which a group will consume next. */
 interface PositionInfo {
@@ -78,6 +85,8 @@ interface PartitionInfo {
   readonly times: RecordTimes
   /** Offset -> what is known about it. Absent in most partitions, because their groups keep up. */
   positions: Map<number, PositionInfo> | undefined
+  /** Only where a Fetch could not date a record. */
+  index?: TimeIndex | undefined
 }
 
 const noPositions: ReadonlyMap<number, PositionInfo> = new Map()
@@ -98,6 +107,7 @@ export class OldestRecords {
   /** Broker id -> the time at which the broker's quota stops throttling the exporter, in `mono` ms. */
   readonly #throttled = new Map<number, number>()
   readonly #remoteReads: RemoteReads
+  readonly #lookups: TimeLookups
   #polls = 0
 
   constructor(setup: TimedBrokerSetup) {
@@ -105,6 +115,7 @@ export class OldestRecords {
     // Use separate connections for Fetch, because a quota throttles everything on a connection.
     this.#pool = new Pool(setup.connection, setup.counters)
     this.#remoteReads = new RemoteReads(this.#pool)
+    this.#lookups = new TimeLookups(this.#pool, setup.clock)
   }
 
   close(): void {
@@ -134,7 +145,7 @@ export class OldestRecords {
       const end = ends[row] ?? Number.NaN
       if (Number.isNaN(end)) return
       const partition = this.#partitionAt(row)
-      if (!partition.times.observe(end, mono)) partition.positions = undefined
+      if (!partition.times.observe(end, mono)) partition.positions = partition.index = undefined
     })
     const last = this.#last?.layout === commits.layout ? this.#last : undefined
     this.#last = { layout: commits.layout, committed: commits.committed }
@@ -200,6 +211,54 @@ export class OldestRecords {
     return columns
   }
 
+  /** Call after `find`. Fills in `writtenAt` for the records that neither the history nor a Fetch can date. */
+  async dateByTime(
+    commits: Commits,
+    partitions: Partitions,
+    brokers: readonly AnsweringBroker[],
+    limits: GroupLimits = defaultGroupLimits,
+  ): Promise<void> {
+    const { counters, clock, pace } = this.#setup
+    const { layout, lag, writtenAt } = commits
+    const now = clock().mono
+    const limitsOf = limitsOfAll(layout.ids, limits)
+    const open = new Map<number, Undated>()
+    const date = (i: number, position: Undated): void => {
+      const { index, offset, maxLagMs } = position
+      const dating = index.date(offset, maxLagMs, now)
+      if (dating.askFor !== undefined) open.set(i, position)
+      // The engine believes no age that grows faster than time passes, so a rough one is the last resort.
+      writtenAt[i] = dating.askFor === undefined || this.#lookups.hasFailed(index) ? dating.writtenAt : Number.NaN
+    }
+    await forEachRowInSlices(counters, lag.length, (i) => {
+      if (!((lag[i] ?? 0) > 0) || !Number.isNaN(writtenAt[i])) return
+      const row = layout.partitionOf[i] ?? 0
+      const offset = Math.max(positionAt(commits, i), (commits.start[i] ?? 0) || 0)
+      const index = this.#indexFor(row, offset, now)
+      const limit = index && limitsOf[layout.groupOf[i] ?? -1]?.(this.#topicOf(row))
+      if (index !== undefined && limit?.isIgnored === false) date(i, { row, index, offset, maxLagMs: limit.maxLagMs })
+    })
+    if (open.size === 0) return
+    const unthrottled = brokers.filter(({ id }) => !this.#throttled.has(id))
+    await this.#lookups.search([...open.values()], partitions, unthrottled, {
+      now,
+      until: clock().mono + pace.deadlineMs / 6,
+    })
+    const asked = [...open]
+    await forEachRowInSlices(counters, asked.length, (n) => asked[n] && date(...asked[n]))
+  }
+
+  /** Undefined while a Fetch or the group's next commit may still make a lookup unnecessary. */
+  #indexFor(row: number, offset: number, now: number): TimeIndex | undefined {
+    const partition = this.#partitionAt(row)
+    const { times, positions, index } = partition
+    if (index !== undefined) return index
+    const cannotFetch = this.#unreadable.has(this.#topicOf(row)) || isFinal(positions?.get(offset))
+    if (cannotFetch && now - (times.spanOf(offset)?.before ?? now) >= minUndatedMs)
+      partition.index = new TimeIndex(times)
+    return partition.index
+  }
+
   /** Moves each partition's state to the partition's new index after topics were created or deleted. */
   #remapRows(layout: Layout): void {
     if (this.#layout !== undefined && this.#layout !== layout) {
@@ -223,12 +282,12 @@ export class OldestRecords {
    */
   #fillRow(
     { writtenAt, lost, atOpenTransaction }: Columns,
-    { layout, committed, start: starts, end, lag }: CommittedOffsets,
+    commits: CommittedOffsets,
     i: number,
     mono: number,
   ): HeaderQuery | undefined {
-    // A share group's start offset trails the records that it has acknowledged. Only its lag accounts for them.
-    const position = Math.max(committed[i] ?? Number.NaN, (end[i] ?? Number.NaN) - (lag[i] ?? Number.NaN))
+    const { layout, start: starts, end, lag } = commits
+    const position = positionAt(commits, i)
     const start = starts[i] ?? Number.NaN
     // The common case: the group has no lag, and no record was deleted before the group consumed it.
     if (lag[i] === 0 && start <= position) return undefined
@@ -381,6 +440,11 @@ export class OldestRecords {
     } else save(attempts < maxAttempts ? { attempts } : { writtenAt: Number.NaN })
     return []
   }
+}
+
+/** A share group's start offset trails the records that it has acknowledged. Only its lag accounts for them. */
+function positionAt({ committed, end, lag }: CommittedOffsets, i: number): number {
+  return Math.max(committed[i] ?? Number.NaN, (end[i] ?? Number.NaN) - (lag[i] ?? Number.NaN))
 }
 
 /** Looks up a position, and marks it as used so that it is not evicted. */

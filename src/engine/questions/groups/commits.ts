@@ -53,9 +53,9 @@ export function assignedPartitions(commits: Commits, row: number, situation: Sit
   return group.assignment.get(topicNameAt(commits, row))?.length ?? 0
 }
 
-/** The age of the oldest unread record, or 0 without lag. NaN: not known. */
-export function lagSeconds({ lag, writtenAt }: Commits, row: number, { at }: Situation): number {
-  return lag[row] === 0 ? 0 : Math.max(0, (at.mono - valueAt(writtenAt, row)) / 1_000)
+/** The age of the oldest unread record at the poll, because the group may have committed since. 0 without lag. NaN: not known. */
+export function lagSeconds({ lag, writtenAt }: Commits, row: number, { view, at }: Situation): number {
+  return lag[row] === 0 ? 0 : Math.max(0, ((view.groups?.at ?? at).mono - valueAt(writtenAt, row)) / 1_000)
 }
 
 /** The lag as a share of the retained records. NaN if it is not known, or if retention is unlimited. */

@@ -59,8 +59,9 @@ const nearRetention: Check = ({ topic, totals, ageMs, diagnosis }, { use }, poll
     if (!(isOld || isQueued) || !isValid(row)) continue
     const start = commits.start[row] ?? Number.NaN
     if (Number.isNaN(start)) otherwise = 'unknown'
-    // The ratio predicts a loss only in a log from which Kafka has already deleted records.
-    const isPredictable = start > 0 && (commits.end[row] ?? 0) - start >= minRetainedRecords
+    // Before a log's first deletion, only a record's age and the retention time predict a loss.
+    const isDeleting = start > 0 || (isOld && Number.isFinite(retentionMs))
+    const isPredictable = isDeleting && (commits.end[row] ?? 0) - start >= minRetainedRecords
     const used = isQueued ? 1 : retentionUsed(commits, row, situation)
     if (!isPredictable || !(used > maxRetentionUsed)) continue
     partitions.push(partitionAt(poll, row))

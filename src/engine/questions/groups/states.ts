@@ -9,7 +9,13 @@ import { isUnwritable, type PartitionHealth } from '../../subjects/partitions/he
 import type { Situation } from '../../situation.ts'
 import { downBrokers, validCommits } from './commits.ts'
 import { groupLevels, type PollFacts } from '../../subjects/groups/diagnosis.ts'
-import { expectedGroups, limitsOfAll, limitsOfGroup, strictestOf, type LimitOf } from '../../subjects/groups/limits.ts'
+import {
+  expectedGroups,
+  limitsOfAll,
+  limitsOfGroup,
+  strictestOf,
+  type LimitOf,
+} from '../../../model/settings/limit-matching.ts'
 import type { StalledGroup } from '../../subjects/groups/stalled-groups.ts'
 import { neverUsed, type GroupUses } from '../../subjects/groups/use.ts'
 import { isSuspect, judgeGroup, type GroupVerdict } from '../../subjects/groups/verdict.ts'

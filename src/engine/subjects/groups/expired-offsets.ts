@@ -8,7 +8,7 @@ import type { Position, Skip } from './skips.ts'
 import { maxBatchMs, settledMs } from './times.ts'
 
 /** By partition. */
-function commitsIn({ pasts, firstRow, endRow }: PastRows): ReadonlyMap<number, Past> {
+export function commitsIn({ pasts, firstRow, endRow }: PastRows): ReadonlyMap<number, Past> {
   const rows = Array.from({ length: endRow - firstRow }, (_, i) => readPast(pasts, firstRow + i))
   return new Map(rows.filter(({ offset }) => !Number.isNaN(offset)).map((past) => [past.partition, past]))
 }
@@ -69,11 +69,26 @@ export function resumptionOf(
       return { pending: [], skip: undefined, readsOldRecords: true }
     if (Number.isNaN(offset) || Number.isNaN(ageMs)) pending.push(position)
     else if (Math.min(offset, position.end ?? offset) > position.offset && unseenMs <= maxBatchMs) {
-      passed.push(position)
+      passed.push({ ...position, end: position.end ?? offset })
       records += offset - position.offset
     }
   }
   const last = passed.at(-1)
   const skip = last && { topic, partition: last.partition, records, isInferred: true, expired: passed }
   return { pending, skip, readsOldRecords: false }
+}
+
+/** Takes out the partitions whose commit has returned into the skipped range. undefined if no partition is left. */
+export function withoutUndone<Run extends Skip>(skip: Run, rows: PastRows): Run | undefined {
+  const commits = commitsIn(rows)
+  const expired: Position[] = []
+  let { records } = skip
+  for (const position of skip.expired ?? []) {
+    const { partition, offset, end = offset + 1 } = position
+    // Some clients commit the last processed offset instead of the next one.
+    if ((commits.get(partition)?.offset ?? end) < Math.max(offset + 1, end - 1)) records -= end - offset
+    else expired.push(position)
+  }
+  const last = expired.at(-1)
+  return last && { ...skip, partition: last.partition, records, expired }
 }

@@ -7,13 +7,14 @@ import { defaultGroupLimits, type GroupLimits } from '../../../model/settings/gr
 import { isUnsettled, type Group, type Groups } from '../../../model/facts/groups.ts'
 import type { Observed, View } from '../../../model/view.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
-import { resumptionOf, vanishedPositions, type Resumption } from './expired-offsets.ts'
+import { resumptionOf, vanishedPositions, withoutUndone, type Resumption } from './expired-offsets.ts'
 import { totalsOf } from './lag-totals.ts'
 import { lagTrendOf, nextMarks, overGap, type LagMarks } from './lag-trend.ts'
-import { expectedGroups, limitsOfAll, limitsOfGroup, type LimitOf } from './limits.ts'
+import { expectedGroups, limitsOfAll, limitsOfGroup, type LimitOf } from '../../../model/settings/limit-matching.ts'
 import { measureTopics, type LimitFacts } from './over-limit.ts'
 import { detached } from './pasts.ts'
 import { noProgress, Progress, type Movement } from './progress.ts'
+import { nextResets, type Reset } from './resets.ts'
 import { sumOfSkips, type Skip } from './skips.ts'
 import type { StalledGroup } from './stalled-groups.ts'
 import { linkSuccessors, stemOf } from './succession.ts'
@@ -137,7 +138,15 @@ function ifGroupExpired(id: string, use: GroupUse, poll: Poll): GroupUse | undef
   // An earlier process may have fired an alert for a group that this one has never seen in use.
   const mayAlert = topics.some(({ topic }) => use.usedAt === undefined || isRegular(use, limitOf(topic)))
   if (!mayAlert || isRetired(id, use)) return undefined
-  return { ...use, topics, isIdle: true, gap: undefined, lost: 0, skipped: nextSkipped(use.skipped, [], poll.nowMs) }
+  return {
+    ...use,
+    topics,
+    isIdle: true,
+    gap: undefined,
+    lost: 0,
+    resets: [],
+    skipped: nextSkipped(use.skipped, [], poll.nowMs),
+  }
 }
 
 function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
@@ -147,7 +156,7 @@ function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
   const gap = nextGap(before, poll.stalled.has(group.id), nowMs)
   const excusedMs = excusedMsOf(gap, nowMs)
   const moved = followTopics(before, polled, excusedMs, poll)
-  const { topics, hasAdvanced, intervalMs, skips, rewound } = moved
+  const { topics, hasAdvanced, intervalMs, skips, hasRewound } = moved
   const rebalances = nextRebalances(before, group, hasAdvanced, nowMs)
   const mustCommit = expectedGroups(poll.limits).has(group.id) || isEndless(rebalances)
   // The members' last commit can be as old as the gap in which they left.
@@ -159,9 +168,8 @@ function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
   const lost = topics.reduce((sum, { isDropped, totals }) => sum + (isDropped ? 0 : totals.lost), 0)
   // A skip would pass for a fast consumer, and a stall for a slow one. But a group that catches up has queued partitions.
   const hasStalled = moved.hasResumed && lagTrendOf(before.marks)?.direction !== 'shrinking'
-  const marks =
-    skips.length + rewound.length > 0 || hasStalled ? undefined : overGap(before.marks, nowMs - before.seenAt)
-  const notUndone = before.skipped.filter((run) => !run.expired || isStillSkipped(run, before, moved))
+  const marks = skips.length > 0 || hasRewound || hasStalled ? undefined : overGap(before.marks, nowMs - before.seenAt)
+  const notUndone = before.skipped.flatMap((run) => (run.expired ? (stillSkipped(run, before, moved) ?? []) : run))
   return {
     type: group.type,
     coordinator: group.coordinator,
@@ -182,6 +190,7 @@ function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
     topics: withBreaches(topics, { nowMs, excusedMs, mustCommit, limitOf }),
     skipped: nextSkipped(notUndone, skips, nowMs),
     skippedTotal: skips.reduce((sum, { records }) => sum + records, before.skippedTotal),
+    resets: nextResets(before.resets, moved.resets, topics, nowMs),
     lost,
     lostAt: lost > before.lost ? nowMs : before.lostAt,
     // A commit that is first seen after a failover may be from before it, and so not the low point of the lag.
@@ -190,10 +199,12 @@ function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
 }
 
 /** Once the group's offsets in the topic are deleted, or the topic is recreated, the expired ones must not be restored. */
-function isStillSkipped({ topic }: Skipped, before: GroupUse, { topics, rewound }: GroupMovement): boolean {
+function stillSkipped(run: Skipped, before: GroupUse, { topics, reread }: GroupMovement): Skipped | undefined {
+  const { topic } = run
   const [earlier, now] = [before.topics, topics].map((uses) => uses.find((use) => use.topic === topic))
-  if (now === undefined || now.partitions === 0 || rewound.includes(topic)) return false
-  return now.topicId === undefined || (earlier?.topicId ?? now.topicId) === now.topicId
+  if (now === undefined || now.partitions === 0 || reread.includes(topic)) return undefined
+  const isSameTopic = now.topicId === undefined || (earlier?.topicId ?? now.topicId) === now.topicId
+  return isSameTopic ? withoutUndone(run, now) : undefined
 }
 
 function nextGap({ gap, seenAt }: GroupUse, isStalled: boolean, nowMs: number): Period | undefined {
@@ -201,10 +212,14 @@ function nextGap({ gap, seenAt }: GroupUse, isStalled: boolean, nowMs: number): 
   return excusedMsOf(gap, nowMs) > 0 ? gap : undefined
 }
 
-interface GroupMovement extends Pick<Movement, 'hasAdvanced' | 'hasResumed' | 'passedAgeMs' | 'intervalMs' | 'skips'> {
+interface GroupMovement extends Pick<
+  Movement,
+  'hasAdvanced' | 'hasRewound' | 'hasResumed' | 'passedAgeMs' | 'intervalMs' | 'skips'
+> {
   readonly topics: readonly TopicUse[]
-  /** The topics in which the group has gone back to older records. */
-  readonly rewound: readonly string[]
+  /** The topics in which a first commit shows that the consumers did not start at the log end. */
+  readonly reread: readonly string[]
+  readonly resets: readonly Reset[]
 }
 
 function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll: Poll): GroupMovement {
@@ -219,7 +234,9 @@ function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll:
     hasAdvanced: false,
     hasResumed: false,
     passedAgeMs: 0,
-    rewound: [] as string[],
+    hasRewound: false,
+    reread: [] as string[],
+    resets: [] as Reset[],
     intervalMs: 0,
     skips: [] as Skip[],
   }
@@ -259,10 +276,15 @@ function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll:
       use.committed > (earlier?.committed ?? (before.hadMembers && !before.isIdle ? 0 : Infinity))
     found.hasResumed ||= movement.hasResumed
     found.passedAgeMs = Math.max(found.passedAgeMs, movement.passedAgeMs)
-    if (movement.hasRewound || resumption?.readsOldRecords === true) found.rewound.push(name)
+    found.hasRewound ||= movement.hasRewound || resumption?.readsOldRecords === true
+    if (resumption?.readsOldRecords === true) found.reread.push(name)
+    if (movement.rewind !== undefined) found.resets.push({ ...movement.rewind, topic: name, kind: 'rewind', at: nowMs })
     if (!use.isDropped) found.intervalMs = Math.max(found.intervalMs, movement.intervalMs)
     for (const skip of movement.skips) found.skips.push(skip)
-    if (resumption?.skip !== undefined) found.skips.push(resumption.skip)
+    if (resumption?.skip === undefined) continue
+    const { records, expired: former = [] } = resumption.skip
+    if (isSetByTool(before, group)) found.resets.push({ topic: name, kind: 'to_end', records, former, at: nowMs })
+    else found.skips.push(resumption.skip)
   }
   for (const gone of remaining.values()) {
     const expired = ifExpired(gone, before.type, poll)
@@ -271,6 +293,14 @@ function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll:
     else if (gone.partitions === 0 && !group.assignment?.size) found.topics.push(withoutAssignment(gone, group, poll))
   }
   return found
+}
+
+/**
+ * Whether the group's new offsets are not from its consumers. Those that use assign() never were members, and members
+ * that came and left between two polls have given the group a protocol type.
+ */
+function isSetByTool({ hadMembers, isIdle }: GroupUse, { members, protocolType = '' }: Group): boolean {
+  return hadMembers && isIdle && members === 0 && protocolType === ''
 }
 
 /** undefined if no offset of the topic has expired. They expire one by one, except in an empty classic group. */

@@ -36,6 +36,8 @@ const windowMs = 0.9 * settledMs
 
 export function nextMarks(before: LagMarks | undefined, mark: LagMark): LagMarks {
   const pauseMs = mark.at - (before?.newest.at ?? mark.at)
+  // Scrapers and failovers cause further polls. Marks that are 3 s apart would take one commit for a burst of speed.
+  if (before !== undefined && pauseMs < 0.9 * pollMs) return before
   // What came before a stall, a rewind or a repair says nothing about the consumers' speed now.
   const isContinued =
     before?.newest.partitions === mark.partitions &&
@@ -43,9 +45,10 @@ export function nextMarks(before: LagMarks | undefined, mark: LagMark): LagMarks
     !isRepaired(before, mark) &&
     (pauseMs <= Math.max(windowMs, 2 * before.pauseMs) || hasKeptPace(before, mark))
   if (!isContinued) return { oldest: mark, middle: mark, newest: mark, pauseMs }
-  // A weak trend shows only in a long window, and would come and go with the window's length.
+  // A weak trend shows only in a long window, and would come and go with the window's length. The margin
+  // keeps the next mark's jitter from undoing a trend that the shorter window only just shows.
   const spanMs = mark.at - before.middle.at
-  const isEnough = spanMs >= (directionOf(before.middle, mark) === 'steady' ? maxBatchMs : windowMs)
+  const isEnough = spanMs >= (directionOf(before.middle, mark, 2) === 'steady' ? maxBatchMs : windowMs)
   return isEnough
     ? { oldest: before.middle, middle: mark, newest: mark, pauseMs }
     : { oldest: before.oldest, middle: before.middle, newest: mark, pauseMs }
@@ -73,7 +76,7 @@ function isRepaired({ oldest, newest, pauseMs }: LagMarks, mark: LagMark): boole
   return hasTurned && paceOf(newest, { ...mark, at }) > 2 * paceOf(oldest, newest)
 }
 
-function directionOf(from: LagMark, to: LagMark): LagTrend['direction'] {
+function directionOf(from: LagMark, to: LagMark, margin = 1): LagTrend['direction'] {
   const consumed = to.committed - from.committed
   const growth = to.lag - from.lag
   // A mark can be one commit interval late.
@@ -81,8 +84,9 @@ function directionOf(from: LagMark, to: LagMark): LagTrend['direction'] {
   // Three standard deviations, if records arrive at random. So a few records are no trend.
   const chance = 3 * Math.sqrt(Math.max(0, 2 * consumed + growth))
   // Under a steady delay, the number of waiting records follows the producers, and says nothing about the consumers.
-  const hasSameDelay = Math.abs((to.passedAgeMs ?? Number.NaN) - (from.passedAgeMs ?? Number.NaN)) <= 1.5 * pollMs
-  if (hasSameDelay || Math.abs(growth) <= Math.max(jitter, chance)) return 'steady'
+  const hasSameDelay =
+    Math.abs((to.passedAgeMs ?? Number.NaN) - (from.passedAgeMs ?? Number.NaN)) <= margin * 1.5 * pollMs
+  if (hasSameDelay || Math.abs(growth) <= margin * Math.max(jitter, chance)) return 'steady'
   return growth > 0 ? 'growing' : 'shrinking'
 }
 

@@ -2,7 +2,7 @@
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import type { TopicTotals } from './lag-totals.ts'
-import { expectsTopic } from './limits.ts'
+import { expectsTopic } from '../../../model/settings/limit-matching.ts'
 import { pollMs, settledMs } from './times.ts'
 import type { TopicUse } from './topic-use.ts'
 

@@ -5,7 +5,7 @@
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { isPurgedBy, type Commits, type Group } from '../../../model/facts/groups.ts'
 import { noPasts, partitionAt, Past, pastsFor, readPast, writePast, type PastRows, type Pasts } from './pasts.ts'
-import { hasBacklog, isUnread, jumpOf, skipOf, type Jump, type LossFacts, type Skip } from './skips.ts'
+import { hasBacklog, isUnread, jumpOf, skipOf, type Jump, type LossFacts, type Position, type Skip } from './skips.ts'
 import { isLaterThan, maxBatchMs, pausedMs, pollMs, settledMs } from './times.ts'
 
 /** What is kept of a group's progress in one topic. */
@@ -20,6 +20,8 @@ export interface TopicProgress extends PastRows {
 export interface Movement extends TopicProgress {
   readonly hasAdvanced: boolean
   readonly hasRewound: boolean
+  /** The commits from which the group has gone back far enough to be behind, and by how many records. */
+  readonly rewind: { records: number; readonly former: Position[] } | undefined
   /** A partition that used to keep up has ended a late pause. */
   readonly hasResumed: boolean
   /** The age of the oldest record that these commits have passed. */
@@ -70,6 +72,7 @@ export class Progress {
       jumps: [],
       hasAdvanced: false,
       hasRewound: false,
+      rewind: undefined,
       hasResumed: false,
       passedAgeMs: 0,
       intervalMs: 0,
@@ -108,6 +111,12 @@ export class Progress {
     this.#countDeleted(past, row, step, facts)
     this.#date(past, row, step, facts)
     this.#judgeDeleted(past, row, facts)
+    // A late commit after a rebalance also goes back, but only by one record or a few seconds.
+    if (step < -1 && !(past.ageMs < settledMs)) {
+      movement.rewind ??= { records: 0, former: [] }
+      movement.rewind.records -= step
+      movement.rewind.former.push({ partition: past.partition, offset: past.offset })
+    }
     past.sinceBacklogMs = step > 0 && past.leftBacklog ? 0 : past.sinceBacklogMs + facts.elapsedMs
     past.leader = leader
     if (step !== 0 || !Number.isNaN(lag)) past.lag = lag
@@ -120,7 +129,7 @@ export class Progress {
     const hasJumpedAtRetention = jump !== undefined && past.ageMs >= (facts.retentionMs ?? Infinity)
     const isPassed = hasJumpedAtRetention || (this.#polled.start[row] ?? 0) > past.offset
     const mayHaveSkipped = hasBacklog(past, facts) && isPassed
-    // As the consumer's pace, a skip would hide the next one.
+    // If a skip of a million records counted as the consumer's pace, the next such skip would look like reading.
     if (!hasSkipped && !mayHaveSkipped) learnPace(past, step, facts.elapsedMs)
     learnPeriod(past, facts)
     learnRhythm(past, facts)

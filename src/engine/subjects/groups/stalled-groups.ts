@@ -2,7 +2,7 @@
 import { offsetsPartitionOf, offsetsTopic, type Groups } from '../../../model/facts/groups.ts'
 import { findRow, topicsByName } from '../../../model/facts/topology.ts'
 import type { PendingCoordinator } from './coordinators.ts'
-import { health, type PartitionHealth } from '../partitions/health.ts'
+import { writeStates, type PartitionHealth } from '../partitions/health.ts'
 
 /**
  * A consumer group that can neither commit offsets nor rebalance, even if its own topics are healthy. This can happen
@@ -33,7 +33,7 @@ const coordinatorMoveMs = 1_000
 /**
  * The stalled groups, longest stall first. Returns undefined instead of an empty list if a stall could go unnoticed:
  * - ACLs hide `__consumer_offsets` or the groups.
- * - The state of a leader of `__consumer_offsets` is unknown.
+ * - It is unknown whether a partition of `__consumer_offsets` takes writes.
  * - A coordinator failed before it listed its groups.
  * - A coordinator has only just begun to refuse a group.
  *
@@ -47,7 +47,7 @@ export function judgeStalledGroups(
   pending: readonly PendingCoordinator[] = [],
 ): readonly StalledGroup[] | undefined {
   if (groups === undefined || partitions === undefined) return undefined
-  const { layout, state, unwritableSince } = partitions
+  const { layout, writes, unwritableSince } = partitions
   const topic = topicsByName(layout).get(offsetsTopic)
   if (groups.knownIds.length === 0 && !seesAll) return undefined
   // Kafka creates the topic for the first group.
@@ -64,9 +64,9 @@ export function judgeStalledGroups(
   const isUnconfirmed = (id: string): boolean => {
     if (groups.unloaded?.has(id) === true) return true
     const partition = offsetsPartitionOf(id, topic.count)
-    const isLeaderUnknown = (state[findRow(layout, topic, partition)] ?? health.unjudged) === health.unjudged
+    const areWritesUnknown = (writes[findRow(layout, topic, partition)] ?? writeStates.unknown) === writeStates.unknown
     const coordinator = pendingAt.get(partition)
-    return isLeaderUnknown || (coordinator !== undefined && listedBy.get(id) !== coordinator.broker)
+    return areWritesUnknown || (coordinator !== undefined && listedBy.get(id) !== coordinator.broker)
   }
   const isUnusable = (partition: number): boolean =>
     pendingAt.get(partition)?.state === 'loading' || !Number.isNaN(unwritableAt(partition))

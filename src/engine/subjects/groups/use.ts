@@ -5,6 +5,7 @@
 import type { GroupLimit } from '../../../model/settings/group-limits.ts'
 import type { Commits, GroupType } from '../../../model/facts/groups.ts'
 import type { LagMarks } from './lag-trend.ts'
+import type { Reset } from './resets.ts'
 import type { Skip } from './skips.ts'
 import { groupAbandonedAfterMs, brieflyMs, isLaterThan, pausedMs, pollMs } from './times.ts'
 import type { TopicUse } from './topic-use.ts'
@@ -54,6 +55,7 @@ export interface GroupUse {
   readonly topics: readonly TopicUse[]
   readonly skipped: readonly Skipped[]
   readonly skippedTotal: number
+  readonly resets: readonly Reset[]
   /** The unread records that are deleted ahead of the committed offsets, and when their number last grew. */
   readonly lost: number
   readonly lostAt?: number | undefined
@@ -80,6 +82,7 @@ export const neverUsed: GroupUse = {
   topics: [],
   skipped: [],
   skippedTotal: 0,
+  resets: [],
   lost: 0,
 }
 

@@ -5,7 +5,7 @@ import { isUnsettled, readsTopics, type Group } from '../../../model/facts/group
 import { activityOf, diagnosisTraits, rankOf } from './diagnosis.ts'
 import type { Activity, Diagnosis, GroupLevel, PollFacts, UnknownReason } from './diagnosis.ts'
 import { lagOf, sumOf, totalsOf, type Lag, type LagTotals } from './lag-totals.ts'
-import type { Bounds, LimitOf } from './limits.ts'
+import type { Bounds, LimitOf } from '../../../model/settings/limit-matching.ts'
 import { measureTopics, type TopicMeasure } from './over-limit.ts'
 import { Partition, PartitionJudge } from './partition-rules.ts'
 import { sumOfSkips, type Skip } from './skips.ts'

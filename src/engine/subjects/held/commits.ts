@@ -11,12 +11,14 @@ import {
   type Groups,
 } from '../../../model/facts/groups.ts'
 import { mapRows, noLeader, type Partitions } from '../../../model/facts/topology.ts'
-import { heldAge, justRead, type Age } from './age.ts'
+import { heldAge, isRecent, justRead, type Age } from './age.ts'
 
 /** A value without an age is from the newest poll. So a `Group` of which nothing is held serves as it is. */
 export interface HeldGroup extends Pick<Group, 'id' | 'members' | 'areOffsetsUnknown'> {
   readonly commitsAge?: Age | undefined
   readonly membersAge?: Age | undefined
+  /** Since when the coordinator has listed the group and withheld the rest, in `mono` ms. */
+  readonly withheldSince?: number | undefined
 }
 
 /** While all coordinators respond, these are the poll's own columns. */
@@ -62,13 +64,23 @@ function holdGroups(
     const [group, last] = [listed.get(id), earlier.get(id)]
     if (last === undefined || (group !== undefined && isFullyRead(group))) return group ?? []
     const cannotChange = coordinatorOf?.(id) === noLeader || unloaded?.has(id) === true
-    const hold = (age = justRead(before.polledAt)): Age | undefined => heldAge(age, cannotChange, now)
+    // A coordinator that lists a group and withholds the rest, as after a change of ACLs, may do so for ever.
+    const withheldSince = group !== undefined && !cannotChange ? (last.withheldSince ?? before.polledAt) : undefined
+    const hold = (age = justRead(before.polledAt)): Age | undefined =>
+      isRecent(withheldSince ?? now, now) ? heldAge(age, cannotChange, now) : undefined
     const lacksCommits = group === undefined || group.areOffsetsUnknown === true
     const commitsAge = lacksCommits && last.areOffsetsUnknown !== true ? hold(last.commitsAge) : undefined
     const membersAge = group?.members === undefined && last.members !== undefined ? hold(last.membersAge) : undefined
     if (commitsAge === undefined && membersAge === undefined) return group ?? []
     const members = membersAge === undefined ? group?.members : last.members
-    return { id, members, areOffsetsUnknown: lacksCommits && commitsAge === undefined, commitsAge, membersAge }
+    return {
+      id,
+      members,
+      areOffsetsUnknown: lacksCommits && commitsAge === undefined,
+      commitsAge,
+      membersAge,
+      withheldSince,
+    }
   })
 }
 

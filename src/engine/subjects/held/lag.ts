@@ -6,20 +6,19 @@
  * - Otherwise the last lag stays. An old commit would invent lag, and an old end offset would hide it.
  */
 import { mapRows, noLeader, type Partitions } from '../../../model/facts/topology.ts'
-import { ageAt, heldAge, isValid, justRead, type Age, type Ages } from './age.ts'
 import { rowRanges, type HeldCommits } from './commits.ts'
 import type { HeldOffsets } from './offsets.ts'
 
 export interface HeldGroups extends HeldCommits {
-  /** The age of the end offset in each lag. Undefined if the newest poll measured every lag. */
-  readonly endAges?: Ages
+  /** When the end offset in each lag was read, in `mono` ms. Undefined if the newest poll measured every lag. */
+  readonly endsReadAt?: Float64Array
   /** Group id -> when its oldest held end offset was read, in `mono` ms. */
   readonly oldestEnds?: ReadonlyMap<string, number>
 }
 
 interface End {
   readonly end: number
-  readonly age: Age
+  readonly readAt: number
 }
 
 interface Lag extends End {
@@ -42,33 +41,31 @@ export function holdLag(
   const offsetRows = offsets && mapRows(offsets.layout, layout.partitions)
   const leaderRows = partitions && mapRows(partitions.layout, layout.partitions)
   const [end, lag] = [commits.end.slice(), commits.lag.slice()]
-  const times = (): Float64Array => new Float64Array(lag.length).fill(now)
-  const endAges = { readAt: times(), confirmedAt: times() }
+  const endsReadAt = new Float64Array(lag.length).fill(now)
   const oldestEnds = new Map<string, number>()
   for (let row = 0; row < lag.length; row++) {
     const group = groups[layout.groupOf[row] ?? -1]
     if (group === undefined || !lacksLag(row)) continue
     const partition = layout.partitionOf[row] ?? -1
     const isLeaderless = partitions?.leader[leaderRows?.[partition] ?? -1] === noLeader
-    const last = lastLagOf?.(group.id, partition, isLeaderless)
+    const last = lastLagOf?.(group.id, partition)
     const isCommitConfirmed = group.commitsAge === undefined || group.commitsAge.confirmedAt === now
     const commit = committed[row] ?? Number.NaN
-    const ofPartition = offsets && endAt(offsets, offsetRows?.[partition] ?? -1, now)
-    const isEndAsNew = isLeaderless || commit === last?.committed || (ofPartition?.age.readAt ?? -Infinity) >= now
+    const ofPartition = offsets && endAt(offsets, offsetRows?.[partition] ?? -1)
+    const isEndAsNew = isLeaderless || commit === last?.committed || (ofPartition?.readAt ?? -Infinity) >= now
     const held = isCommitConfirmed && isEndAsNew ? countLag(commit, last, ofPartition) : last && sameLag(commit, last)
     if (held === undefined) continue
     end[row] = held.end
     lag[row] = held.lag
-    endAges.readAt[row] = held.age.readAt
-    endAges.confirmedAt[row] = held.age.confirmedAt
-    oldestEnds.set(group.id, Math.min(held.age.readAt, oldestEnds.get(group.id) ?? Infinity))
+    endsReadAt[row] = held.readAt
+    oldestEnds.set(group.id, Math.min(held.readAt, oldestEnds.get(group.id) ?? Infinity))
   }
-  return { ...commits, end, lag, endAges, oldestEnds }
+  return { ...commits, end, lag, endsReadAt, oldestEnds }
 }
 
-function endAt(offsets: HeldOffsets, row: number, now: number): End | undefined {
+function endAt(offsets: HeldOffsets, row: number): End | undefined {
   const end = offsets.latest[row] ?? Number.NaN
-  return Number.isNaN(end) || !isValid(offsets.confirmedAt[row], now) ? undefined : { end, age: ageAt(offsets, row) }
+  return Number.isNaN(end) ? undefined : { end, readAt: offsets.readAt[row] ?? -Infinity }
 }
 
 /** The end moves with the commit, so that the next poll finds the same distance between them. */
@@ -77,28 +74,25 @@ function sameLag(committed: number, last: Lag): Lag {
 }
 
 function countLag(committed: number, last: Lag | undefined, ofPartition: End | undefined): Lag | undefined {
-  const newest = (ofPartition?.age.readAt ?? -Infinity) > (last?.age.readAt ?? -Infinity) ? ofPartition : last
+  const newest = (ofPartition?.readAt ?? -Infinity) > (last?.readAt ?? -Infinity) ? ofPartition : last
   if (newest === undefined) return undefined
   // A share group's lag leaves out the records that it has finished beyond its committed offset.
   const consumed = last?.committed === committed ? last.end - last.lag : committed
   // The end offset may be older than the commit. A negative lag means lost records, so only a measured one may stay.
   const lag = Math.max(newest.end - consumed, Math.min(0, last?.lag ?? 0))
-  return { committed, lag, end: consumed + lag, age: newest.age }
+  return { committed, lag, end: consumed + lag, readAt: newest.readAt }
 }
 
-/** Returns a function that finds the last lag of a group in a partition of the new poll, unless it has expired. */
-function lastLags(
-  before: HeldGroups,
-  { layout, polledAt: now }: HeldCommits,
-): (group: string, partition: number, isLeaderless: boolean) => Lag | undefined {
+/** Returns a function that finds the last lag of a group in a partition of the new poll. */
+function lastLags(before: HeldGroups, { layout }: HeldCommits): (group: string, partition: number) => Lag | undefined {
   const ranges = rowRanges(before.layout)
   const partitionsBefore = mapRows(before.layout.partitions, layout.partitions)
-  return (group, partition, isLeaderless) => {
+  return (group, partition) => {
     const row = findSorted(before.layout.partitionOf, partitionsBefore[partition] ?? -1, ranges.get(group) ?? [0, 0])
     const lag = before.lag[row] ?? Number.NaN
     if (Number.isNaN(lag)) return undefined
-    const age = heldAge(before.endAges ? ageAt(before.endAges, row) : justRead(before.polledAt), isLeaderless, now)
-    return age && { committed: before.committed[row] ?? Number.NaN, end: before.end[row] ?? Number.NaN, lag, age }
+    const readAt = before.endsReadAt?.[row] ?? before.polledAt
+    return { committed: before.committed[row] ?? Number.NaN, end: before.end[row] ?? Number.NaN, lag, readAt }
   }
 }
 

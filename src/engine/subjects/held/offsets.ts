@@ -1,31 +1,29 @@
-/** Holds each partition's offsets by the rule in age.ts. A partition without a leader takes no writes, so they cannot change. */
-import { mapRows, noLeader, type Layout, type Offsets, type Partitions } from '../../../model/facts/topology.ts'
+/** Holds each partition's offsets by the rule in age.ts. */
+import { mapRows, type Layout, type Offsets } from '../../../model/facts/topology.ts'
 import type { FactName, Observed, View } from '../../../model/view.ts'
-import { isValid, type Ages } from './age.ts'
 
 /** The last offsets of the partitions in the newest topology. While all leaders respond, these are the poll's own columns. */
-export interface HeldOffsets extends Ages {
+export interface HeldOffsets {
   readonly layout: Layout
+  /** `mono` ms. -Infinity if the partition was never read. */
+  readonly readAt: Float64Array
   readonly latest: Float64Array
   readonly earliest: Float64Array
 }
 
 export function nextHeldOffsets(
   before: HeldOffsets | undefined,
-  { topology, offsets }: Pick<View, 'topology' | 'offsets'>,
+  { offsets }: Pick<View, 'offsets'>,
   arrived: FactName,
   layout: Layout,
 ): HeldOffsets | undefined {
   if (arrived === 'offsets' && offsets !== undefined) return afterPoll(before, offsets, layout)
-  if (arrived !== 'topology' || topology === undefined || before === undefined) return before
-  const held = before.layout === layout ? before : copyFor(layout, before)
-  return withLeaderlessConfirmed(held, topology.value.partitions, topology.at.mono)
+  return before === undefined || before.layout === layout ? before : copyFor(layout, before)
 }
 
 function afterPoll(before: HeldOffsets | undefined, { value, at }: Observed<Offsets>, layout: Layout): HeldOffsets {
   const { latest, earliest, answeredBy, observedAt } = value
-  if (value.layout === layout && isComplete(value, at.mono))
-    return { layout, latest, earliest, readAt: observedAt, confirmedAt: observedAt }
+  if (value.layout === layout && isComplete(value, at.mono)) return { layout, latest, earliest, readAt: observedAt }
 
   const wasRead = (row: number): boolean => (answeredBy[row] ?? -1) >= 0 && (observedAt[row] ?? -Infinity) >= at.mono
   const held = copyFor(layout, before)
@@ -34,12 +32,11 @@ function afterPoll(before: HeldOffsets | undefined, { value, at }: Observed<Offs
     const from = polledRows[row] ?? -1
     if (!wasRead(from)) continue
     // A new leader responds before it knows its high watermark.
-    const keepsLast = isValid(held.confirmedAt[row], at.mono)
     for (const column of offsetColumns) {
       const offset = value[column][from] ?? Number.NaN
-      if (!Number.isNaN(offset) || !keepsLast) held[column][row] = offset
+      if (!Number.isNaN(offset)) held[column][row] = offset
     }
-    held.readAt[row] = held.confirmedAt[row] = observedAt[from] ?? -Infinity
+    held.readAt[row] = observedAt[from] ?? -Infinity
   }
   return held
 }
@@ -64,14 +61,5 @@ function copyFor(layout: Layout, held: HeldOffsets | undefined): HeldOffsets {
     latest: copy(held?.latest, Number.NaN),
     earliest: copy(held?.earliest, Number.NaN),
     readAt: copy(held?.readAt, -Infinity),
-    confirmedAt: copy(held?.confirmedAt, -Infinity),
   }
-}
-
-function withLeaderlessConfirmed(held: HeldOffsets, { leader }: Partitions, listedAt: number): HeldOffsets {
-  if (!leader.includes(noLeader)) return held
-  const confirmedAt = held.confirmedAt.map((last, row) =>
-    leader[row] === noLeader && isValid(last, listedAt) ? Math.max(last, listedAt) : last,
-  )
-  return { ...held, confirmedAt }
 }

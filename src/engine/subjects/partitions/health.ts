@@ -22,7 +22,8 @@ export const health = { fine: 0, unjudged: 1, underMinIsr: 2, unreachableLeader:
 /**
  * The codes of `PartitionHealth.writes`: whether a partition takes writes with acks=all, and why not. If several apply,
  * the last one does.
- * - `unknown`: the state of the leader is unknown, or the min ISR of a partition that was under it.
+ * - `unknown`: the state of the leader is unknown, or the min ISR of a partition that was under it, or the ISR has an
+ *   unsettled broker.
  * - `stalled`: the high watermark does not advance, or the canary finds that the leader appends nothing.
  * - `waiting`: an in-sync follower is down, so writes wait until the ISR shrinks.
  * - `rejected`: the partition is under min ISR.
@@ -77,6 +78,8 @@ export interface WriteEvidence {
   readonly fetching: ReadonlySet<number>
   /** The brokers that run, although the exporter cannot connect to them. */
   readonly unseen: ReadonlySet<number>
+  /** The brokers that are down, but may have handed over their partitions or have just started (unsettled.ts). */
+  readonly unsettled: ReadonlySet<number>
   /** The topics whose min ISR came to exceed their replication factor by a change. */
   readonly raisedTopics: ReadonlySet<string>
 }
@@ -86,6 +89,7 @@ export const noWriteEvidence: WriteEvidence = {
   notWriting: new Map(),
   fetching: new Set(),
   unseen: new Set(),
+  unsettled: new Set(),
   raisedTopics: new Set(),
 }
 
@@ -115,7 +119,8 @@ export interface HealthPast {
  * No client depends on the partitions of `canary`, so they count as fine whatever the metadata and the probes say. Only a
  * stall that these do not explain counts, because on an idle cluster nothing else shows it.
  */
-export function judgePartitions(facts: HealthFacts, past: HealthPast): PartitionHealth {
+export function judgePartitions(probed: HealthFacts, past: HealthPast): PartitionHealth {
+  const facts = withUnsettled(probed)
   const { state, leaderless, unreachableLeader, unjudged } = judgeStates(facts)
   const { known, since, unusableSince } = trackStates(facts, past, state)
   const writes = trackWrites(facts, past, state, known)
@@ -130,6 +135,16 @@ export function judgePartitions(facts: HealthFacts, past: HealthPast): Partition
     unreachableLeader,
     unjudged,
   }
+}
+
+function withUnsettled(facts: HealthFacts): HealthFacts {
+  const { unsettled } = facts.evidence
+  if (unsettled.size === 0) return facts
+  return { ...facts, reachOf: (id) => (unsettled.has(id) ? reach.unjudged : facts.reachOf(id)) }
+}
+
+function hasUnsettledMember({ partitions, evidence: { unsettled } }: HealthFacts, row: number): boolean {
+  return unsettled.size > 0 && listOf(partitions.isr, row).some((id) => unsettled.has(id))
 }
 
 function judgeStates(
@@ -153,14 +168,14 @@ function judgeStates(
 }
 
 function stateOfPartition({ partitions, reachOf, minIsr, evidence }: HealthFacts, row: number): number {
-  const { unseen, refused, misrouted } = evidence
+  const { unseen, unsettled, refused, misrouted } = evidence
   const leader = partitions.leader[row] ?? noLeader
   if (leader === noLeader) return health.leaderless
   if (leader === hiddenLeader) return health.unjudged
   const reached = reachOf(leader)
   if (reached === reach.down || misrouted?.has(leader) === true || refused?.has(row) === true)
     return health.unreachableLeader
-  if (reached === reach.unjudged && !unseen.has(leader)) return health.unjudged
+  if (reached === reach.unjudged && !unseen.has(leader) && !unsettled.has(leader)) return health.unjudged
   // If min.insync.replicas is unknown (0 or less), the partition counts as healthy.
   if (listLength(partitions.isr, row) < neededInSync(minIsr, partitions, row)) return health.underMinIsr
   return reached === reach.up ? health.fine : health.unjudged
@@ -222,7 +237,7 @@ function trackWrites(
       const since = earlierUnwritableSince(before, rowsBefore, row)
       writes[row] = fault
       unwritableSince[row] = Number.isNaN(since) ? (failingSince ?? wallMs) : since
-    } else if (rejectsWrites(known[row])) {
+    } else if (rejectsWrites(known[row]) || hasUnsettledMember(facts, row)) {
       // Nothing shows that the partition has recovered, so the start of its outage is kept.
       writes[row] = writeStates.unknown
       unwritableSince[row] = earlierUnwritableSince(before, rowsBefore, row)
@@ -248,8 +263,8 @@ function isExemptCanary(facts: HealthFacts, row: number): boolean {
   return stateOfPartition(facts, row) !== health.fine || hasDownReplica(facts, row)
 }
 
-function hasDownReplica({ partitions, reachOf }: HealthFacts, row: number): boolean {
-  return listOf(partitions.replicas, row).some((id) => reachOf(id) === reach.down)
+function hasDownReplica({ partitions, reachOf, evidence }: HealthFacts, row: number): boolean {
+  return listOf(partitions.replicas, row).some((id) => reachOf(id) === reach.down || evidence.unsettled.has(id))
 }
 
 /** What the ISRs have shown so far. One object is updated in place, so that a row allocates nothing. */

@@ -74,7 +74,8 @@ export function nextPartitionVerdicts(
   )
   const adding = reassignments.adding.value
   const minIsr = nextMinIsr(before?.minIsr, partitions.layout, configs?.value, now.mono, inputs.restoredMinIsr)
-  const { stalls, notWriting, refused, misrouted, fetching, unseen } = inputs.writeEvidence ?? noWriteEvidence
+  const { stalls, notWriting, refused, misrouted, fetching, unseen, unsettled } =
+    inputs.writeEvidence ?? noWriteEvidence
   const raisedTopics = new Set(minIsr.raised.keys())
   const current = {
     partitions,
@@ -86,6 +87,7 @@ export function nextPartitionVerdicts(
     misrouted,
     fetching,
     unseen,
+    unsettled,
     raisedTopics,
     canary,
   }

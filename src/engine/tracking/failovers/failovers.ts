@@ -390,8 +390,8 @@ function withCost(history: FailoverHistory, previous: Moment, current: Moment): 
   // A stall can begin long before the broker that causes it is lost, so its time is kept for that failover.
   const keepsRest = isRecent && unwritable.count > 0
   if (owner === undefined) return keepsRest ? history : { ...history, attributedMs: totalMs }
-  const stalled = [...(groups?.open.keys() ?? [])]
-  const hasNewGroup = owner.cost.groups.length < maxGroups && stalled.some((id) => !owner.cost.groups.includes(id))
+  const blocked = [...(groups?.open.keys() ?? [])]
+  const hasNewGroup = owner.cost.groups.length < maxGroups && blocked.some((id) => !owner.cost.groups.includes(id))
   const newMs = totalMs - clusterMsOf(previous.ledger.unwritable, previous.ledger.now)
   // A period that has just opened brings its backdated time with it.
   const accruedIn = previous.ledger.unwritable.open.size === 0 ? current : previous
@@ -402,7 +402,7 @@ function withCost(history: FailoverHistory, previous: Moment, current: Moment): 
     ...owner.cost,
     unwritable: Math.max(owner.cost.unwritable, affectedBy([owner, ...open])),
     unwritableMs: Math.max(0, owner.cost.unwritableMs + chargedMs),
-    groups: hasNewGroup ? [...new Set([...owner.cost.groups, ...stalled])].slice(0, maxGroups) : owner.cost.groups,
+    groups: hasNewGroup ? [...new Set([...owner.cost.groups, ...blocked])].slice(0, maxGroups) : owner.cost.groups,
   }
   const charged = withEarlierImpact({ ...owner, cost }, current.at.wall)
   const next = records.map((record) => (record === owner ? charged : record))

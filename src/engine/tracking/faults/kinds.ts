@@ -871,6 +871,12 @@ export const faultKinds = {
     runbook: 'KafkaAddressWrong',
     forStop: { coveredBy: 'metadata' },
   },
+  /** Lasts for a moment of each stop or crash, and of some starts. */
+  brokers_unsettled: {
+    ...unknown,
+    detect: unknowns.brokersUnsettled,
+    forStop: { blocks: 'any', clause: 'a broker has just stopped or started, and the effect is not known yet' },
+  },
   partitions_unknown: {
     ...unknown,
     detect: unknowns.partitionsUnknown,

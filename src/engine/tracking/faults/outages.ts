@@ -75,7 +75,9 @@ export function stalledLeaders(situation: Situation): readonly number[] {
 /** Only if no partition of a client is stalled, as on an idle cluster. */
 export function canaryFailing(situation: Situation, { isOutageInMetadata }: Context): readonly Detection[] {
   if ((situation.judgement.canary?.failing.size ?? 0) === 0 || stalledLeaders(situation).length > 0) return []
-  const brokers = canaryFailures(situation, isOutageInMetadata()).map(([leader]) => leader)
+  const brokers = canaryFailures(situation, isOutageInMetadata() || situation.history.unsettled.size > 0).map(
+    ([leader]) => leader,
+  )
   return brokers.length === 0 ? [] : [{ ...present, brokers }]
 }
 
@@ -117,7 +119,8 @@ export function isControllerAgreed({ view, judgement: { reachable, controller, c
   return coordinator === 'kraft' || (znode !== undefined && (znode.id ?? -1) === controller?.id)
 }
 
-export function areAllPartitionsAvailable({ view, judgement: { health } }: Situation): boolean {
+export function areAllPartitionsAvailable({ view, history, judgement: { health } }: Situation): boolean {
+  if (history.unsettled.size > 0) return false
   return view.topology !== undefined && health?.leaderless === 0 && health.unreachableLeader === 0
 }
 

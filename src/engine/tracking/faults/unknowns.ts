@@ -28,12 +28,13 @@ function isFirstReading({ at, history }: Situation): boolean {
 /** Why it is not known whether every partition is served. undefined: it is known, or another fault says why not. */
 function gapOf(
   situation: Watched,
-): 'not_probed' | 'over_limit' | 'address' | 'unseen' | 'first_reading' | 'stale' | undefined {
+): 'not_probed' | 'over_limit' | 'unsettled' | 'address' | 'unseen' | 'first_reading' | 'stale' | undefined {
   const { judgement, sources } = situation
   const { health, leaderless, underReplicated, reachable } = judgement
   if (reachable === undefined) return 'not_probed'
   if (reachable && sources.get('topology')?.overLimit !== undefined) return 'over_limit'
   if (!isClusterSeen(situation)) return undefined
+  if (situation.history.unsettled.size > 0) return 'unsettled'
   const areLeadersKnown =
     health !== undefined &&
     (leaderless !== undefined || !sources.has('offsets')) &&
@@ -84,6 +85,10 @@ export function overLimit({ sources }: Watched): readonly Detection<OverLimit>[]
 
 export function leadersUnprobed(situation: Watched): readonly Detection[] {
   return presentIf(gapOf(situation) === 'address')
+}
+
+export function brokersUnsettled({ history: { unsettled } }: Situation): readonly Detection[] {
+  return unsettled.size === 0 ? [] : [{ ...present, brokers: [...unsettled.keys()] }]
 }
 
 export function partitionsUnknown(situation: Watched): readonly Detection[] {

@@ -1,10 +1,9 @@
 /**
- * The ledger: every period in which partitions took no writes or no reads, and in which groups were stalled. Only this
+ * The ledger: every period in which partitions took no writes or no reads, and in which groups were blocked. Only this
  * file dates such a period. The counters, the failover records and the incidents all read their durations from here.
  *
  * The ledger has a clock of its own. It follows the monotonic clock, and stands still while nothing is observed.
  */
-import { offsetsTopic } from '../../../model/facts/groups.ts'
 import { emptyHistogram, observe, type Histogram } from '../../../model/helpers/histogram.ts'
 import { lacksCredentials } from '../../../model/facts/liveness.ts'
 import { sources } from '../../../model/sources.ts'
@@ -12,7 +11,7 @@ import { truncate } from '../../../model/text/text.ts'
 import { mapRows, topicsByName, type Layout } from '../../../model/facts/topology.ts'
 import { leavesWithinMs } from '../failovers/server-loss.ts'
 import { silentSinceOf } from '../failovers/servers.ts'
-import type { StalledGroup } from '../../subjects/groups/stalled-groups.ts'
+import { blockedGroups, type BlockedGroup } from '../../questions/groups/blocked.ts'
 import { isUnusable, isUnwritable, type PartitionHealth } from '../../subjects/partitions/health.ts'
 import type { Situation } from '../../situation.ts'
 import { book, emptyAccount, partitionMsOf, type Account, type Periods } from './account.ts'
@@ -42,7 +41,7 @@ export interface Ledger {
   /** Partitions without a leader that answers. */
   readonly unavailable: Account
   /** undefined: unknown. */
-  readonly groups: (Periods & { readonly stalled: readonly StalledGroup[] }) | undefined
+  readonly groups: (Periods & { readonly blocked: readonly BlockedGroup[] }) | undefined
   /** A broker was down during the open period without writes. */
   readonly hasLostBroker: boolean
   readonly lateIsr: LateIsr | undefined
@@ -147,12 +146,11 @@ function withBookings(ledger: Ledger, last: Moment, current: Moment): Ledger {
   const lost = [...down].filter((id) => ledger.booked?.down.has(id) !== true)
   const lostTimes = lost.map((id) => silentSinceOf(current, id) ?? current.history.changedAt.liveness)
   if (isMetadataBehind(ledger, health, lostTimes, current)) return ledger
-  if (lost.length === 0 && areProbesBehind(ledger, health, current)) return ledger
   // Probes take time to fail, so a fault that shows together with a broker's loss began with that loss.
   const lostAgoMs = current.at.mono - Math.min(current.at.mono, ...lostTimes)
   const booked = withPartitions(ledger, health, { lostAgoMs, last, current })
   const hasLostBroker = booked.unwritable.count > 0 && (ledger.hasLostBroker || down.size > 0)
-  const groupsEndedAt = booked.unwritable.closed.get(offsetsTopic)
+  const groupsEndedAt = [...booked.unwritable.closed.values()].sort((a, b) => b - a)[0]
   return withGroups({ ...booked, booked: { health, down }, hasLostBroker }, current, lostAgoMs, groupsEndedAt)
 }
 
@@ -170,23 +168,12 @@ function isMetadataBehind(
 ): boolean {
   // No metadata is on its way while every broker rejects the exporter.
   if (booked === undefined || lacksCredentials(history.liveness)) return false
+  if (history.unsettled.size > 0) return true
   const readAt = history.topologyAt?.last ?? -Infinity
   const mayBeCleanStop = lostTimes.some((lostAt) => readAt < lostAt && at.mono - lostAt < leavesWithinMs)
   if (mayBeCleanStop && judgement.reachable === true) return true
   const unavailableIn = ({ leaderless, unreachableLeader }: PartitionHealth): number => leaderless + unreachableLeader
   return !isMetadataCurrent({ history }) && unavailableIn(health) < unavailableIn(booked.health)
-}
-
-/** A broker that is down is probed again within this time. */
-const nextProbeMs = 1_000
-
-/** The reverse: the metadata names a returning broker as leader before a probe has found its port open. */
-function areProbesBehind({ booked, unwritable }: Ledger, health: PartitionHealth, { at }: Moment): boolean {
-  if (booked === undefined || booked.down.size === 0 || unwritable.count > 0) return false
-  if (health.unreachableLeader === 0 || health.leaderless > 0) return false
-  const isJustElected = (since: number, row: number): boolean =>
-    isUnusable(health.state[row]) && Math.abs(at.wall - since) < nextProbeMs
-  return health.unwritableSince.every((since, row) => !isUnwritable(health, row) || isJustElected(since, row))
 }
 
 interface Change {
@@ -283,20 +270,21 @@ function withoutDeletedTopics(ledger: Ledger, layout: Layout, mono: number): Led
   return { ...ledger, closedMs: remaining ?? ledger.closedMs, unlistedSince }
 }
 
-/** `endedAt`: when `__consumer_offsets` took writes again (Unix ms), if that has just been booked. */
-function withGroups(ledger: Ledger, { at, judgement }: Moment, lostAgoMs = 0, endedAt = at.wall): Ledger {
-  const { stalledGroups: stalled } = judgement
+/** `endedAt`: when the last topic took writes again (Unix ms), if that has just been booked. */
+function withGroups(ledger: Ledger, current: Moment, lostAgoMs = 0, endedAt = current.at.wall): Ledger {
+  const { at } = current
+  const blocked = blockedGroups(current)
   const { groups: before } = ledger
-  if (stalled === before?.stalled) return ledger
-  if (stalled === undefined) return { ...ledger, groups: undefined }
+  if (blocked === before?.blocked) return ledger
+  if (blocked === undefined) return { ...ledger, groups: undefined }
   const open = new Map(
-    stalled.map(({ id, since }) => {
+    blocked.map(({ id, since = at.wall }) => {
       const period = { since: Math.min(since, at.wall - lostAgoMs), partitions: 0, isInternal: false }
       return [truncate(id), before?.open.get(truncate(id)) ?? period]
     }),
   )
   const ended = [...(before?.open.keys() ?? [])].filter((id) => !open.has(id))
-  return { ...ledger, groups: { stalled, open, closed: new Map(ended.map((id) => [id, endedAt])) } }
+  return { ...ledger, groups: { blocked, open, closed: new Map(ended.map((id) => [id, endedAt])) } }
 }
 
 /** Advances `settledUntil` as far as no later fact can date the end of a period before it, and the counters with it. */

@@ -1,6 +1,7 @@
 /** Streams the /metrics exposition, with backpressure, optional gzip, and limits on concurrency and duration. */
 import { once } from 'node:events'
 import { pipeline } from 'node:stream/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Request, RequestHandler, Response } from 'express'
 import { asScrape, nextSlice, scrapeSlices } from '../../../collect/net/event-loop.ts'
 import type { Scraper } from '../../../model/sources.ts'
@@ -14,7 +15,12 @@ const smallChunkBytes = 100 * 1024
 /** `?omit=kafka_cluster` asks for the series without that label. */
 export const omitParameter = 'omit'
 
-type ScrapeDeps = Pick<WebDeps, 'contentType' | 'render' | 'onError'>
+type ScrapeDeps = Pick<WebDeps, 'contentType' | 'render' | 'onError'> & Partial<Pick<WebDeps, 'readiness'>>
+
+const timeoutHeader = 'X-Prometheus-Scrape-Timeout-Seconds'
+/** For a scraper that does not state its timeout. Telegraf's is 5 s. */
+const defaultWaitMs = 4_000
+const recheckMs = 20
 
 /**
  * Rendering pauses for a slow client and stops if the client disconnects. A client that is too slow is disconnected, so
@@ -25,7 +31,9 @@ export function scrapeHandler(deps: ScrapeDeps, limits: WebLimits): RequestHandl
   return async (request, response) => {
     response.set({ 'Content-Type': deps.contentType, Vary: 'Accept-Encoding' })
     if (request.method === 'HEAD') return void response.end()
-    // The client may have disconnected during the password check.
+    // If the state cannot be read, the rendering reports that.
+    await awaitFirstPolls(deps, request, response).catch(() => undefined)
+    // The client may have disconnected during the password check or the wait.
     if (response.destroyed) return
     if (activeScrapes >= limits.maxScrapes) {
       response.set('Retry-After', '1').status(503).type('text/plain').send('too many concurrent scrapes\n')
@@ -38,6 +46,15 @@ export function scrapeHandler(deps: ScrapeDeps, limits: WebLimits): RequestHandl
       activeScrapes--
     }
   }
+}
+
+/** Leaves half of the scraper's timeout for the response. */
+async function awaitFirstPolls(deps: ScrapeDeps, request: Request, response: Response): Promise<void> {
+  if (scraperOf(request) === undefined) return
+  const timeoutMs = 1_000 * Number(request.get(timeoutHeader))
+  const until = performance.now() + (timeoutMs > 0 ? timeoutMs / 2 : defaultWaitMs)
+  while (deps.readiness?.().delaysScrapes === true && !response.destroyed && performance.now() < until)
+    await sleep(recheckMs)
 }
 
 async function stream(deps: ScrapeDeps, request: Request, response: Response, timeoutMs: number): Promise<void> {
@@ -79,7 +96,7 @@ function scraperOf(request: Request): Scraper | undefined {
   return {
     // Not the port, which changes with each connection. The agent distinguishes Prometheus from a curl on its host.
     client: `${request.socket.remoteAddress ?? ''} ${agent}`,
-    isPrometheus: request.get('X-Prometheus-Scrape-Timeout-Seconds') !== undefined,
+    isPrometheus: request.get(timeoutHeader) !== undefined,
   }
 }
 

@@ -33,6 +33,11 @@ describe('retention', () => {
     expect(outcome(new Story().set({ committed: 1, reads: 0 }).run(60))).toBe('silent')
   })
 
+  it('alerts before the first deletion if the retention time is nearly over', () => {
+    const story = new Story().with({ retentionSeconds: 3 * hour }).set({ committed: 1, reads: 0 })
+    expect(outcome(story.run(60))).toBe('alerts for 0,1')
+  })
+
   it.each([
     ["Kafka's console consumer", () => new Story().with({ id: 'console-consumer-1' }), 'silent'],
     ['an ignored group', () => new Story({ isIgnored: true }), 'silent'],

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { offsetsPartitionOf } from '../../../../src/model/facts/groups.ts'
 import { judgeStalledGroups } from '../../../../src/engine/subjects/groups/stalled-groups.ts'
-import { health, type PartitionHealth } from '../../../../src/engine/subjects/partitions/health.ts'
+import { health, writeStates, type PartitionHealth } from '../../../../src/engine/subjects/partitions/health.ts'
 import { layoutOf } from '../../../support/views.ts'
 
 /** The expected partitions come from kafka-consumer-groups and from the coordinator's log. */
@@ -25,12 +25,12 @@ function healthOf(states: readonly number[], topic = '__consumer_offsets'): Part
     since,
     unusableSince: since,
     unwritableSince: since.map((at, i) => ((states[i] ?? 0) >= health.underMinIsr ? at : Number.NaN)),
+    writes: Uint8Array.from(states, (state) => (state === health.unjudged ? writeStates.unknown : writeStates.ok)),
     waiting: 0,
     leaderless: 0,
     unreachableLeader: 0,
     unjudged: 0,
     unreachableIsr: 0,
-    writes: new Uint8Array(),
     blockingFollowers: [],
   }
 }

@@ -118,7 +118,7 @@ describe('the figures', () => {
       'not writable with acks=all': '0',
       'under min ISR': '0',
       'under-replicated': '0',
-      'groups stalled': '0',
+      'groups blocked': '0',
       'brokers answer': '3 of 3',
       'KRaft quorum': '3 of 3',
       'broker failure tolerated': '1',

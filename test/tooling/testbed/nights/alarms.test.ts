@@ -85,9 +85,8 @@ describe.each([
   })
 })
 
-test('a stopping broker justifies one second of critical, and no more', () => {
+test('a stopping broker justifies no critical level', () => {
   const night = critical(served().act('stop', 'kafka3', 'allowed'))
-  expect(outcomes(judgeCriticals(critical(night.wait(0.6)).record()))).toEqual(['held'])
   expect(outcomes(judgeCriticals(critical(night.wait(0.6)).record()))).toEqual(['violated'])
 })
 

@@ -59,7 +59,7 @@ describe('an alarm', () => {
   test.each<readonly [string, Signal, Event, boolean]>([
     ['justifies a warning', warning, restart(2, 95, 110), true],
     ['justifies no critical level', { kind: 'level', name: 'critical' }, restart(2, 95, 110), false],
-    ['may look like a crash for a moment', silent, restart(2, 98, 110), true],
+    ['must not look like a crash, even for a moment', silent, restart(2, 98, 110), false],
     ['must not look like one as the broker returns', silent, restart(2, 80, 110), false],
     ['must not look like the crash of another broker', silent, restart(1, 98, 110), false],
     ['justifies no stall', stall, restart(2, 95, 110), false],

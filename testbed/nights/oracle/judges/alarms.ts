@@ -6,15 +6,7 @@ import { overlaps, type Period } from '../periods.ts'
 import { hasOperations } from '../plan.ts'
 import type { EventOf, NightRecord } from '../record.ts'
 import { about, type Finding, type Statement } from './finding.ts'
-import {
-  CHANGE_MS,
-  doubtAbout,
-  harmOf,
-  hasLostAnIsr,
-  isMomentOfStop,
-  lossesOfRedundancy,
-  unplannedLossesOf,
-} from './grounds.ts'
+import { CHANGE_MS, doubtAbout, harmOf, hasLostAnIsr, lossesOfRedundancy, unplannedLossesOf } from './grounds.ts'
 
 const LOSS_ALERTS = ['KafkaRecordsTruncated', 'KafkaCanaryRecordsLost', 'KafkaUncleanLeaderElection']
 
@@ -33,10 +25,8 @@ export function judgeCriticals(record: NightRecord): Finding[] {
   return criticalRuns(record).map((run) => {
     const { held } = about('critical', run[0]?.at ?? 0)
     const unseen = run.filter(({ askedAt, at }) => !isWithin(harm, { from: askedAt, until: at }))
-    const [first, last] = [unseen[0], unseen.at(-1)]
-    if (first === undefined || last === undefined) return held('a client failed, or the quorum was lost')
-    if (isMomentOfStop(record, { from: first.at, until: Math.max(first.at, last.askedAt) }))
-      return held('a broker was stopping')
+    const [first] = unseen
+    if (first === undefined) return held('a client failed, or the quorum was lost')
     const judge = ({ askedAt, at, text }: EventOf<'critical'>): Finding =>
       unfounded(record, 'critical', { from: askedAt, until: at }, text)
     return judge(unseen.find((response) => judge(response).outcome === 'violated') ?? first)
@@ -61,8 +51,7 @@ export function judgeImpacts(record: NightRecord): Finding[] {
     .map((incident) => {
       const { from, until = playedPeriodOf(record).until } = incident.impact ?? incident
       const subject = `${incident.id} ("${incident.title}") states an effect on clients`
-      const isTrue =
-        isWithin(harm, { from, until }) || (incident.kind !== 'outage' && isMomentOfStop(record, { from, until }))
+      const isTrue = isWithin(harm, { from, until })
       return isTrue ? about('impact', from).held(subject) : unfounded(record, 'impact', { from, until }, subject)
     })
 }

@@ -16,10 +16,6 @@ const NOTICE_MS = 8_000
 const OUTAGE_MS = 5_000
 /** An alert about a broker that restarts is true only if the restart takes longer than an ordinary one. */
 const LONG_RESTART_MS = 30_000
-/** A clean shutdown closes the broker's port within this time. */
-const SHUTDOWN_MS = 5_000
-/** Until the exporter's next Metadata response, a clean shutdown looks like a crash, which it must show at once. */
-const METADATA_MS = 1_000
 const ALERTS_OF_ABSENCE = ['broker_down', 'KafkaBrokerDown']
 
 /** A signal, from the first to the last consecutive poll that showed it. */
@@ -87,18 +83,17 @@ function delays(record: NightRecord, { kind }: Alarm): Period[] {
     .map(({ sentAt, doneAt }) => ({ from: sentAt, until: doneAt }))
 }
 
+/** The exporter waits this long at most for the metadata and the probes to agree. */
+const UNSETTLED_MS = 2_000
+
 /** A restart justifies a warning, because redundancy is reduced. It never justifies a stall or a degraded broker. */
 function restarts(record: NightRecord, alarm: Alarm): EventOf<'restart'>[] {
   const { kind, name, broker } = alarm
   const all = eventsOf(record, 'restart')
-  if (kind === 'level') return all.filter((restart) => name === 'warning' || isShutdown(alarm, restart))
+  const isUnsettled = name === 'unknown' && alarm.until - alarm.from <= UNSETTLED_MS
+  if (kind === 'level') return name === 'warning' || isUnsettled ? all : []
   if (!ALERTS_OF_ABSENCE.includes(name)) return []
   return all.filter((restart) => restart.broker === broker && restart.at - restart.from >= LONG_RESTART_MS)
-}
-
-function isShutdown({ from, until, text = '' }: Alarm, restart: EventOf<'restart'>): boolean {
-  const isBrief = until - from <= METADATA_MS && from - restart.from <= SHUTDOWN_MS
-  return isBrief && text.includes(`broker ${restart.broker}, which does not answer`)
 }
 
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`

@@ -46,16 +46,6 @@ export function harmOf(record: NightRecord): Period[] {
   ])
 }
 
-/** contributing/drills.md, "False alarms": a restart justifies one second of `critical` as the broker stops. */
-export function isMomentOfStop(record: NightRecord, news: Period): boolean {
-  const isStopping = (at: number): boolean =>
-    record.plan.setup.brokers.some(({ id }) => stateOf(record, brokerProcess(id), at) === 'stopping')
-  return (
-    news.until - news.from <= CHANGE_MS &&
-    periodsWhen(record, isStopping).some((stop) => overlaps(noticed(stop, CHANGE_MS), news))
-  )
-}
-
 /** When redundancy was reduced by something that no turn covers. */
 export function unplannedLossesOf(record: NightRecord): Period[] {
   const voters = votersOf(record.plan.setup)

@@ -13,6 +13,7 @@ export const chartCss = `
 .chart .axis { stroke: var(--line) }
 .chart .limit { stroke: var(--critical); stroke-dasharray: 6 5 }
 .trend { white-space: nowrap }
+.trend .range { display: block; font-size: .8rem }
 .charts { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(20rem, 100%), 1fr)); gap: 1rem 2rem }
 .plot { display: grid; grid-template-columns: auto 1fr; gap: .3rem .5rem; margin-top: .8rem }
 .plot .chart { width: 100%; height: 7rem; margin: 0 }
@@ -21,7 +22,9 @@ export const chartCss = `
 `
 
 export function trendCell({ samples, trend }: LagOverTime): Html {
-  return markup`<span class="trend">${line(samples, peakOf(samples), peakText(samples, records))}${trendText(trend)}</span>`
+  const peak = peakOf(samples)
+  const scale = peak > 0 && markup`<span class="quiet range">scale: 0 to ${numberText(peak)}</span>`
+  return markup`<span class="trend">${line(samples, peak, peakText(samples, records))}${trendText(trend)} ${scale}</span>`
 }
 
 export function trendText(trend: Trend | undefined): HtmlValue {

@@ -71,11 +71,10 @@ function faultCount(label: string, number: number | undefined, level: Level): Co
   return { label, value: thousands(number), level: number > 0 ? level : undefined }
 }
 
-/** "0 groups stalled" would reassure the reader while a group alerts for another reason. */
-function groupCount({ stalledGroups, groupAlerts }: Status): Count {
-  const stalled = stalledGroups?.count
+/** "0 groups blocked" would reassure the reader while a group alerts for another reason. */
+function groupCount({ blockedGroups: blocked, groupAlerts }: Status): Count {
   const { firing = 0, worst = [] } = groupAlerts ?? {}
-  if (stalled || firing === 0) return faultCount(`group${stalled === 1 ? '' : 's'} stalled`, stalled, 'critical')
+  if (blocked || firing === 0) return faultCount(`group${blocked === 1 ? '' : 's'} blocked`, blocked, 'critical')
   return faultCount(`group${firing === 1 ? '' : 's'} alerting`, firing, worst[0]?.severity ?? 'warning')
 }
 

@@ -1,6 +1,6 @@
 /** Decides which entry of the limits applies to a group and a topic, and which groups are expected to exist. */
-import { isExactName, matcherOf, type GroupLimit, type GroupLimits } from '../../../model/settings/group-limits.ts'
-import { memoize } from '../../../model/helpers/memoize.ts'
+import { isExactName, matcherOf, type GroupLimit, type GroupLimits } from './group-limits.ts'
+import { memoize } from '../helpers/memoize.ts'
 
 const groupMatchers = memoize(({ entries }: GroupLimits) => entries.map(({ groups }) => matcherOf(groups)))
 const topicMatcher = memoize(({ topics }: GroupLimit) => matcherOf(topics))

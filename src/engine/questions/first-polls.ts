@@ -1,0 +1,25 @@
+/**
+ * Decides which first polls a scrape should wait for. One scrape without offsets and lag would restart the `for` clause
+ * of every alert on them.
+ */
+import { addressText } from '../../model/helpers/address.ts'
+import type { FactName } from '../../model/sources.ts'
+import type { Watched } from '../situation.ts'
+
+/** The first probes, metadata and groups are read within this time, even if each takes until its deadline. */
+const maxStartMs = 20_000
+
+/** Empty as soon as the cluster turns out to be unreadable, so that this is reported at once. */
+export function awaitedPolls({ at, view, history, judgement, sources }: Watched): readonly FactName[] {
+  if (at.mono - history.startedAt >= maxStartMs || judgement.reachable === false) return []
+  const isUnasked = (name: FactName): boolean => sources.has(name) && sources.get(name)?.hasAsked !== true
+  if (!judgement.hasMetadata) return isUnasked('topology') ? ['topology'] : []
+  // A poll asks only the brokers that had responded to a probe when it began.
+  const isProbing = [...view.knownBrokers.values()].some(
+    ({ address }) => address !== undefined && history.liveness?.targets.has(addressText(address)) !== true,
+  )
+  const probedAt = isProbing ? Infinity : history.changedAt.liveness
+  return (['offsets', 'groups'] as const).filter(
+    (name) => isUnasked(name) || (view[name]?.at.mono ?? Infinity) < probedAt,
+  )
+}

@@ -1,0 +1,56 @@
+/**
+ * Lists the groups that Kafka holds up: the stalled ones, and those whose consumers read a partition that takes no
+ * writes. These are the diagnoses `stalled` and `waiting_for_kafka`, without the cost of judging every group.
+ */
+import { findRow, topicsByName } from '../../../model/facts/topology.ts'
+import { memoize } from '../../../model/helpers/memoize.ts'
+import type { Situation } from '../../situation.ts'
+import { partitionAt } from '../../subjects/groups/pasts.ts'
+import type { StalledGroup } from '../../subjects/groups/stalled-groups.ts'
+import type { TopicUse } from '../../subjects/groups/topic-use.ts'
+import { hasNoConsumers, type GroupUses } from '../../subjects/groups/use.ts'
+import { isUnwritable, type PartitionHealth } from '../../subjects/partitions/health.ts'
+
+export interface BlockedGroup {
+  readonly id: string
+  /** Unix ms. Known only for a stalled group. */
+  readonly since?: number
+}
+
+/** undefined instead of an empty list if such a group could go unnoticed. */
+export function blockedGroups({
+  history,
+  judgement,
+}: Pick<Situation, 'history' | 'judgement'>): readonly BlockedGroup[] | undefined {
+  const { health, stalledGroups } = judgement
+  if (health === undefined || history.groups === undefined) return stalledGroups
+  const isAnyUnwritable = health.waiting + health.leaderless + health.unreachableLeader > 0
+  const blocked = isAnyUnwritable ? withWaiting(history.groupUses, health, stalledGroups) : stalledGroups
+  const isJudged = health.unjudged === 0 && health.unreachableIsr !== undefined
+  return blocked?.length === 0 && !isJudged ? undefined : blocked
+}
+
+const withWaiting = memoize(
+  (
+    { byId }: GroupUses,
+    health: PartitionHealth,
+    stalled: readonly StalledGroup[] | undefined,
+  ): readonly BlockedGroup[] | undefined => {
+    const stalledIds = new Set(stalled?.map(({ id }) => id))
+    const waiting: BlockedGroup[] = []
+    for (const [id, use] of byId) {
+      if (stalledIds.has(id) || use.usedAt === undefined || hasNoConsumers(use, use.seenAt)) continue
+      if (use.topics.some((topic) => readsUnwritable(topic, health))) waiting.push({ id })
+    }
+    return waiting.length === 0 ? stalled : [...(stalled ?? []), ...waiting]
+  },
+)
+
+function readsUnwritable({ topic, isDropped, pasts, firstRow, endRow }: TopicUse, health: PartitionHealth): boolean {
+  const current = topicsByName(health.layout).get(topic)
+  if (current === undefined || isDropped) return false
+  for (let row = firstRow; row < endRow; row++) {
+    if (isUnwritable(health, findRow(health.layout, current, partitionAt(pasts, row)))) return true
+  }
+  return false
+}

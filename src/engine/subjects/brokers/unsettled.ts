@@ -1,0 +1,71 @@
+/**
+ * Finds the brokers that fail their probes while the metadata gives them partitions, and for which one of the two facts
+ * may simply be late. Whether their partitions are served is unknown until the late fact arrives, or its time is up.
+ *
+ * - In a controlled shutdown, a broker hands over its partitions and closes its port. The probe notices at once, but the
+ *   last metadata is up to 5 s old and still names the broker. After a crash, the next metadata names it too.
+ * - After a start, a broker can join an ISR and be elected before a probe has succeeded. A dead broker joins no ISR.
+ */
+import type { Partitions } from '../../../model/facts/topology.ts'
+import { hasClosedPort, type BrokerVerdicts } from './brokers.ts'
+import { sharingAnIsr } from './handovers.ts'
+
+interface Wait {
+  readonly awaits: 'metadata' | 'probe'
+  /** `mono` ms. */
+  readonly since: number
+}
+
+/** By broker id. */
+export type UnsettledBrokers = ReadonlyMap<number, Wait>
+
+/** A crash must show within a second. A probe is due within 0.5 s, and may take 1.5 s. */
+const maxWaitMs = { metadata: 1_000, probe: 2_000 } as const
+
+const isOver = ({ awaits, since }: Wait, now: number): boolean => now - since >= maxWaitMs[awaits]
+
+export function isAnyWaitOver(unsettled: UnsettledBrokers, now: number): boolean {
+  return [...unsettled.values()].some((wait) => isOver(wait, now))
+}
+
+interface Facts {
+  readonly brokers: BrokerVerdicts
+  readonly partitions: Partitions | undefined
+}
+
+interface Earlier extends Facts {
+  /** The followers that were seen to replicate although they fail their probes. */
+  readonly fetching: readonly number[]
+}
+
+/** `metadataAt` is when the newest metadata was requested. Both times are in `mono` ms. */
+export function nextUnsettled(
+  before: UnsettledBrokers,
+  last: Earlier,
+  { brokers, partitions }: Facts,
+  metadataAt: number,
+  now: number,
+): UnsettledBrokers {
+  const next = new Map<number, Wait>()
+  // Only a broker that responds can send newer metadata.
+  if (partitions === undefined || ![...brokers.values()].some(({ state }) => state === 'up')) return next
+  for (const [id, broker] of brokers) {
+    if (broker.state !== 'down') continue
+    const isInSync = sharingAnIsr(partitions).has(id)
+    const stateBefore = last.brokers.get(id)?.state
+    let wait = before.get(id)
+    if (stateBefore === 'up' && hasClosedPort(broker) && (isInSync || partitions.leader.includes(id)))
+      wait = { awaits: 'metadata', since: now }
+    if (stateBefore === 'down' && isInSync && hasJoinedAndLeads(id, last, partitions))
+      wait = { awaits: 'probe', since: now }
+    if (wait === undefined || isOver(wait, now)) continue
+    if (wait.awaits === 'probe' || metadataAt < wait.since) next.set(id, wait)
+  }
+  return next
+}
+
+/** Kafka also elects a dead broker whose session has not expired, but that one was in the ISR all along. */
+function hasJoinedAndLeads(id: number, { partitions: before, fetching }: Earlier, partitions: Partitions): boolean {
+  if (before === undefined || before === partitions || before.leader.includes(id)) return false
+  return partitions.leader.includes(id) && (fetching.includes(id) || !sharingAnIsr(before).has(id))
+}

@@ -1,0 +1,51 @@
+/** Remembers that a group's offsets were moved other than by consuming. That explains a lag or its end, and raises no alert. */
+import { commitsIn } from './expired-offsets.ts'
+import type { PastRows } from './pasts.ts'
+import type { Position } from './skips.ts'
+import { keepSkippedMs, newsMs } from './times.ts'
+
+export interface Reset {
+  readonly topic: string
+  /** `to_end`: after Kafka had expired the offsets, they were set to the log end while the group had no members. */
+  readonly kind: 'rewind' | 'to_end'
+  readonly records: number
+  /** The commits before the reset. */
+  readonly former: readonly Position[]
+  /** `mono` ms. */
+  readonly at: number
+}
+
+type Topics = readonly (PastRows & { readonly topic: string })[]
+
+/** At most one for each topic. */
+export function nextResets(
+  before: readonly Reset[],
+  found: readonly Reset[],
+  topics: Topics,
+  nowMs: number,
+): readonly Reset[] {
+  if (before.length + found.length === 0) return before
+  const byTopic = new Map(before.filter((reset) => isNews(reset, topics, nowMs)).map((reset) => [reset.topic, reset]))
+  for (const reset of found) byTopic.set(reset.topic, joined(byTopic.get(reset.topic), reset))
+  return [...byTopic.values()]
+}
+
+/** A rewind explains the lag until the group is back at its former offsets. */
+function isNews({ topic, kind, former, at }: Reset, topics: Topics, nowMs: number): boolean {
+  const rows = topics.find((each) => each.topic === topic)
+  if (rows === undefined) return false
+  if (nowMs - at < (kind === 'rewind' ? keepSkippedMs : newsMs)) return true
+  const commits = commitsIn(rows)
+  return (
+    kind === 'rewind' && former.some(({ partition, offset }) => (commits.get(partition)?.offset ?? offset) < offset)
+  )
+}
+
+/** The partitions of one reset can show in different polls. Of two resets of a partition, the larger explains more. */
+function joined(earlier: Reset | undefined, later: Reset): Reset {
+  const moved = new Set(later.former.map(({ partition }) => partition))
+  if (earlier?.kind !== later.kind) return later
+  if (earlier.former.some(({ partition }) => moved.has(partition)))
+    return earlier.records > later.records ? earlier : later
+  return { ...later, records: earlier.records + later.records, former: [...earlier.former, ...later.former] }
+}

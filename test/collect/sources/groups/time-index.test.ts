@@ -1,0 +1,90 @@
+import { expect, it } from 'vitest'
+import { RecordTimes } from '../../../../src/collect/sources/groups/record-times.ts'
+import { TimeIndex } from '../../../../src/collect/sources/groups/time-index.ts'
+import { TimeLookups } from '../../../../src/collect/sources/groups/time-lookups.ts'
+import { failed, success } from '../../../../src/model/helpers/result.ts'
+import { topology } from '../../../../testbed/scenes/facts.ts'
+
+const hour = 3_600_000
+const limit = 2 * hour
+
+/** A log whose records are that many hours old at time 0, when the exporter first sees it. */
+function logOf(hours: readonly number[]) {
+  const watched = new RecordTimes()
+  watched.observe(hours.length, 0)
+  const index = new TimeIndex(watched)
+  const asked: number[] = []
+  const hoursAt = (offset: number, now = 15_000): number => {
+    for (;;) {
+      const { writtenAt, askFor } = index.date(offset, limit, now)
+      if (askFor === undefined) return (now - writtenAt) / hour
+      if (asked.push(askFor) > 1_000) throw new Error('the search does not end')
+      const first = hours.findIndex((age) => -age * hour >= askFor)
+      index.add(askFor, first < 0 ? Infinity : first)
+    }
+  }
+  return { index, asked, hoursAt }
+}
+
+it.each([0.1, 1.98, 2.02, 5, 170])(
+  'dates a record of %d hours within a tenth, on the right side of the limit',
+  (hours) => {
+    const { hoursAt, asked } = logOf([500, hours, hours, 0.01])
+    const found = hoursAt(1)
+    expect(found).toBeLessThanOrEqual(hours + 0.005)
+    expect(found).toBeGreaterThan(hours / 1.11)
+    expect(found > 2).toBe(hours > 2)
+    expect(asked.length).toBeLessThanOrEqual(14)
+  },
+)
+
+it('notices within a poll that a stuck group passes its limit, and then asks no more', () => {
+  const { hoursAt, asked } = logOf([1.5, 1.5])
+  for (let now = 15_000; now < 24 * hour; now += 15_000) {
+    if (Math.abs(now - hour / 2) > 15_000) expect(hoursAt(0, now) > 2).toBe(now > hour / 2)
+  }
+  expect(asked.length).toBeLessThanOrEqual(14)
+})
+
+it('shares its answers among 2,000 groups', () => {
+  const hours = Array.from({ length: 2_000 }, (_, i) => 24 - i / 100)
+  const { hoursAt, asked } = logOf(hours)
+  for (const offset of hours.keys()) hoursAt(offset)
+  expect(asked.length).toBeLessThan(40)
+})
+
+it.each([[[5]], [[5, 0.01, 0.01]]])('does not take what may be a transaction marker for an old lag: %j', (hours) => {
+  expect(logOf(hours).hoursAt(0)).toBeNaN()
+})
+
+it('needs no answer for records that it has watched for longer than the limit', () => {
+  const { index } = logOf([1, 1])
+  expect([hour, 3 * hour].map((now) => index.date(0, limit, now).writtenAt)).toEqual([Number.NaN, 0])
+})
+
+const noRecord = success({
+  topics: [{ topic: 't', first: 0, end: 2 }],
+  partitions: Int32Array.of(0, 1),
+  offsets: Float64Array.of(Number.NaN, Number.NaN),
+  errors: new Int16Array(2),
+})
+
+it.each([
+  ['responds', noRecord, 8],
+  ['fails', failed('hung', 'no response'), 1],
+])('sends few requests to a leader that %s, however often it polls', async (_, response, expected) => {
+  const { partitions } = topology({ topics: { t: [0, 1].map(() => ({ leader: 1, replicas: [1] })) } })
+  const positions = [0, 1].map((row) => ({ row, index: logOf([9, 9]).index, offset: 0, maxLagMs: 60_000 }))
+  const broker = { id: 1, address: { host: 'kafka1', port: 1 }, text: 'kafka1:1', returnedAt: undefined }
+  let requests = 0
+  const request = () => {
+    requests++
+    return Promise.resolve(response as never)
+  }
+  const lookups = new TimeLookups({ request }, () => ({ mono: 15_000, wall: 1e12 }))
+  for (let now = 15_000; now < 30_000; now += 2_000)
+    await lookups.search(positions, partitions, [broker], { now, until: 30_000 })
+  expect(requests).toBe(expected)
+  // After one failure, a rough age would refute the true one.
+  expect(positions.filter(({ index }) => lookups.hasFailed(index))).toEqual([])
+})

@@ -1,0 +1,58 @@
+import { describe, expect, it } from 'vitest'
+import { stoppableBrokers } from '../../../../src/answers/may-stop/may-stop.ts'
+import { exposition } from '../../../../testbed/scenes/exposition.ts'
+import { topology, type PartitionSpec } from '../../../../testbed/scenes/facts.ts'
+import type { TestStore } from '../../../../testbed/scenes/state.ts'
+import { answering, onlyAnswering, rf3, running, statusIn } from '../../../support/outages.ts'
+
+const probed = (store: TestStore, afterMs: number, ids = [1, 2]) =>
+  store.pass(afterMs).receives('liveness', answering(ids))
+const listed = (store: TestStore, partition: PartitionSpec) =>
+  store.pass(100).receives('topology', topology({ topics: { t: [partition] } }))
+const levelOf = (store: TestStore) => statusIn(store).level
+
+describe.each([
+  ['a leader', rf3(3)],
+  ['a follower', rf3(1)],
+])('the closed port of %s', (_, partition) => {
+  const closed = () => probed(running([partition]), 3_000)
+
+  it('shows at once, but claims neither an outage nor its absence', () => {
+    const store = closed()
+    expect(levelOf(store)).toBe('unknown')
+    expect(exposition(store.state)).toContain('kafka_ha_broker_up{broker="3"} 0')
+    expect(exposition(store.state)).not.toMatch(/^kafka_ha_(unwritable|unreachable_isr)_partitions/m)
+    expect([...stoppableBrokers(store.state).values()]).not.toContain(true)
+  })
+
+  it('costs nothing if the next metadata shows a handover', () => {
+    const store = listed(closed(), rf3(1, [1, 2]))
+    expect(levelOf(store)).toBe('warning')
+    expect(store.state.ledger.partitionSeconds).toEqual({ unwritable: 0, unavailable: 0 })
+  })
+
+  it('is an outage if the next metadata still names the broker', () => {
+    expect(levelOf(listed(closed(), partition))).toBe('critical')
+  })
+
+  it('is an outage after a second without metadata', () => {
+    expect(levelOf(closed().tick(1_000))).toBe('critical')
+  })
+
+  it('is an outage at once if no broker is left to ask', () => {
+    expect(statusIn(probed(closed(), 1, [])).partitions.unavailable).toBe(1)
+  })
+})
+
+it('does not interrupt the outage that a partition already has', () => {
+  const store = running([rf3(3, [2, 3])], { minIsr: 3 })
+  const since = store.state.judgement.health?.unwritableSince[0]
+  expect(levelOf(probed(store, 3_000))).toBe('critical')
+  expect(store.state.judgement.health?.unwritableSince[0]).toBe(since)
+})
+
+it('waits for the next probe of a broker that has just joined an ISR', () => {
+  const store = listed(onlyAnswering(running([rf3(1)]), [1, 2], [rf3(1, [1, 2])]), rf3(3))
+  expect(levelOf(store)).toBe('unknown')
+  expect(levelOf(probed(store, 2_000))).toBe('critical')
+})

@@ -1,0 +1,68 @@
+import { describe, expect, it } from 'vitest'
+import { breachText } from '../../../../src/answers/status/group-diagnosis.ts'
+import { wordingOf } from '../../../../src/answers/status/groups.ts'
+import { lagBreaches } from '../../../../src/engine/questions/groups/breaches.ts'
+import { expiredGroup, Story } from './story.ts'
+
+const textOf = ({ verdict }: Story) => verdict && wordingOf(verdict).text
+const backBy = (story: Story, records: number) =>
+  story.set({ committed: (story.partitions[0]?.committed ?? 0) - records, reads: 0 }, 0).run(15)
+
+describe('a skip after expired offsets', () => {
+  const skipped = () => expiredGroup().with({ exists: true }).resume().run(600)
+
+  it('outlasts a commit that goes back by one record', () => {
+    expect(backBy(skipped(), 1).loss).toEqual(skipped().loss)
+  })
+
+  it('outlasts such a commit in a partition without newer records', () => {
+    const story = skipped()
+    expect(
+      story
+        .stop()
+        .set({ committed: (expiredGroup().partitions[0]?.end ?? 0) - 1 }, 0)
+        .run(15).loss,
+    ).toEqual(skipped().loss)
+  })
+
+  it('ends for each partition whose commit returns into the skipped range', () => {
+    const story = skipped().stop().set({ committed: 10_060 }, 0).run(15)
+    expect(story.loss).toMatchObject({ records: 604_845, expired: [{ partition: 1, offset: 10_060 }] })
+    expect(story.set({ committed: 20_000 }, 1).run(15).loss).toBeUndefined()
+  })
+
+  const atEnd = (protocolType: string) => {
+    const story = expiredGroup().with({ exists: true, group: { members: 0, state: 'Empty', protocolType } })
+    return story.set({ committed: story.partitions[0]?.end ?? 0 }).run(15)
+  }
+
+  it('is only a note if a tool has set the offsets', () => {
+    const story = atEnd('').resume().run(60)
+    expect([story.outcome, story.loss]).toEqual(['keeping_up, silent', undefined])
+    expect(textOf(story)).toMatch(/set to the log end.*Former offsets: 10060 in partition 0/)
+  })
+
+  it('alerts if a job has come and left between two polls', () => {
+    expect(atEnd('consumer').loss?.kind).toBe('records_skipped')
+  })
+})
+
+describe('a rewind', () => {
+  const stated = /went back by 9,000 records.*Former offsets: 10060 in partition 0\./
+
+  it('is not replaced by a late commit', () => {
+    expect(textOf(backBy(backBy(new Story().run(60), 9_000).run(120), 2))).toMatch(stated)
+  })
+
+  it('is on the page and in the alert for the lag, also after a restart', () => {
+    const story = backBy(new Story().run(60), 9_000).restart(true).run(7_200)
+    expect(textOf(story)).toMatch(stated)
+    expect(lagBreaches(story.state).map((breach) => breachText(breach).text)).toEqual([expect.stringMatching(stated)])
+    expect(story.loss).toBeUndefined()
+    expect(textOf(story.resume().run(30))).not.toMatch(stated)
+  })
+
+  it('is not mentioned if it is a late commit of a few records', () => {
+    expect(backBy(new Story().run(60), 5).verdict?.use.resets).toEqual([])
+  })
+})
