@@ -241,9 +241,6 @@ export class Session {
     this.truth.states.set(unit, state)
     const samplers = this.#samplers.get(unit) ?? []
     if (state === 'up') for (const sampler of samplers) sampler.start()
-    // A controlled shutdown can move the leaders before the next sample. A rule would then miss the stop, and with it
-    // the start of its detection bound.
-    if (state === 'stopping') this.#step('truth')
     if (state === 'up' || state === 'starting' || state === 'stopping') return
     for (const sampler of samplers) sampler.stop()
     const node = Number(/\d+$/.exec(unit)?.[0])

@@ -71,19 +71,15 @@ const nothingLost: Step = {
   },
 }
 
-const TAKES_WRITES = { 'kafka_ha_broker_failure_margin{guarantee="acks_all",scope="all"}': '>= 0' } as const
-
-/**
- * With ZooKeeper, a stopping broker can close its port before the others learn of the handover. A producer then waits
- * for some tenths of a second, so a negative margin for writes is right in that moment.
- */
-function takesWritesAfterStop(id: 1 | 2 | 3): Hold {
+/** Such a count is absent for a moment in each stop, until new metadata shows the handover. */
+function neverAbove0(family: string): Hold {
   return {
-    name: `every partition takes writes once broker ${id} has handed over`,
-    since: { act: `stop kafka${id}`, truth: unregistered(id) },
-    afterS: 1,
-    until: id < 3 ? `stop kafka${id + 1}` : 'writes end',
-    shows: TAKES_WRITES,
+    name: `${family} is never above 0`,
+    since: { act: 'stop kafka1' },
+    afterS: 0,
+    until: 'writes end',
+    given: { [family]: 'present' },
+    shows: { [family]: 0 },
   }
 }
 
@@ -119,21 +115,15 @@ const MAY_STOP: Scenario = {
       shows: {
         'kafka_ha_broker_failure_margin{guarantee="leader",scope="all"}': '>= 0',
         'kafka_ha_broker_failure_margin{guarantee="leader",scope="redundant"}': '>= 0',
+        'kafka_ha_broker_failure_margin{guarantee="acks_all",scope="all"}': '>= 0',
         kafka_ha_leaderless_partitions: 0,
         kafka_ha_under_min_isr_partitions: 0,
         'kafka_ha_leader_changes_total{reason="unclean"}': 0,
         'kafka_ha_broker_awaited_partitions{broker="1"}': 0,
       },
     },
-    {
-      name: 'every partition takes writes until a port closes',
-      since: { act: 'stop kafka1' },
-      afterS: 0,
-      until: 'writes end',
-      given: Object.fromEntries([1, 2, 3].map((id) => [`kafka_ha_broker_up{broker="${id}"}`, 1])),
-      shows: TAKES_WRITES,
-    },
-    ...([1, 2, 3] as const).map(takesWritesAfterStop),
+    neverAbove0('kafka_ha_unavailable_partitions'),
+    neverAbove0('kafka_ha_unreachable_isr_partitions'),
   ],
 }
 
