@@ -78,38 +78,42 @@ groups:
           and on (job, namespace, cluster, kafka_cluster, alertname, kind, broker, problem, topic, address, log_dir, consumergroup, source, routing_id) kafka_ha:alert:active
           or 0 * max without (agreement) (kafka_ha:alert:active)
 
+      # The exporter fires this when a server presents a certificate that has expired or is not valid yet.
+      # Default wait: 15 s.
       - alert: KafkaCertificateExpired
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaCertificateExpired"})
         labels: { severity: critical, component: kafka }
         annotations:
           summary: A server's TLS certificate is not valid, so new connections fail.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A server's TLS certificate is not valid, so new connections fail. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A server's TLS certificate is not valid, so new connections fail. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
           problem: &problem |-
-            {{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id='%.0f',annotation='problem'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+            {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id='%.0f',annotation='problem'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
           ended: &ended |-
-            {{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id='%.0f',annotation='ended'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+            {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id='%.0f',annotation='ended'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
           first_steps: &first_steps |-
-            {{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id='%.0f',annotation='first_steps'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+            {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id='%.0f',annotation='first_steps'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
           affected: &affected |-
-            {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation='affected'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+            {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id='%.0f',annotation='affected'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
           steps: &steps |-
-            {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation='steps'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+            {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id='%.0f',annotation='steps'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
           steps_at: &steps_at |-
-            {{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id='%.0f'})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}
+            {{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id='%.0f'}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}
           incident_url: &incident_url |-
-            {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+            {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id='%.0f',annotation='incident_url'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
           status_url: &status_url |-
-            {{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id='%.0f'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+            {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacertificateexpired
 
+      # The exporter fires this when no broker responds.
+      # Default wait: 30 s.
       - alert: KafkaHaClusterUnreachable
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaHaClusterUnreachable"})
         labels: { severity: critical, component: kafka }
         annotations:
           summary: No exporter can reach any broker.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No exporter can reach any broker. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No exporter can reach any broker. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -121,13 +125,15 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaclusterunreachable
 
+      # The exporter fires this when ZooKeeper or the KRaft controllers have no quorum.
+      # Default wait: 5 s; 30 s with one or two voters.
       - alert: KafkaQuorumLost
         expr: max by (job, namespace, cluster, kafka_cluster, kind) (kafka_ha:alert:firing{alertname="KafkaQuorumLost"})
         labels: { severity: critical, component: quorum }
         annotations:
           summary: The quorum is lost. Nothing fails over.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The quorum is lost. Nothing fails over. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The quorum is lost. Nothing fails over. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -139,13 +145,15 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaquorumlost
 
+      # The exporter fires this when a broker is known to run, but new connections to it fail.
+      # Default wait: 30 s.
       - alert: KafkaBrokerNotAcceptingConnections
         expr: max by (job, namespace, cluster, kafka_cluster, broker) (kafka_ha:alert:firing{alertname="KafkaBrokerNotAcceptingConnections"})
         labels: { severity: critical, component: kafka }
         annotations:
           summary: A running broker takes no new connections.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A running broker takes no new connections. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A running broker takes no new connections. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -157,13 +165,15 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokernotacceptingconnections
 
+      # The exporter fires this when the metadata lists partitions without a leader.
+      # Default wait: 10 s if they have several replicas; 2 min otherwise.
       - alert: KafkaPartitionsLeaderless
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaPartitionsLeaderless"})
         labels: { severity: critical, component: kafka }
         annotations:
           summary: Partitions have no leader and are offline.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks. Do not change min.insync.replicas unless a step says so.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks. Do not change min.insync.replicas unless a step says so.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -175,13 +185,15 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsleaderless
 
+      # The exporter fires this when the metadata lists a leader that does not respond.
+      # Default wait: 30 s.
       - alert: KafkaPartitionLeadersUnreachable
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaPartitionLeadersUnreachable"})
         labels: { severity: critical, component: kafka }
         annotations:
           summary: Partition leaders are unreachable and have not failed over.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partition leaders are unreachable and have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partition leaders are unreachable and have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -193,13 +205,15 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionleadersunreachable
 
+      # The exporter fires this when a high watermark does not follow its log end, or an in-sync replica does not respond.
+      # Default wait: 45 s.
       - alert: KafkaAcksAllWritesStalled
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaAcksAllWritesStalled"})
         labels: { severity: critical, component: kafka }
         annotations:
           summary: Writes with acks=all are stalled.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Writes with acks=all are stalled. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Writes with acks=all are stalled. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -211,13 +225,15 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaacksallwritesstalled
 
+      # The exporter fires this when an ISR has fewer replicas than min.insync.replicas.
+      # Default wait: 10 s if several replicas are out of sync, or min ISR was raised; 1 min otherwise.
       - alert: KafkaPartitionsUnderMinIsr
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaPartitionsUnderMinIsr"})
         labels: { severity: critical, component: kafka }
         annotations:
           summary: Partitions are under min ISR and reject writes with acks=all.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not change min.insync.replicas unless a step says so.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not change min.insync.replicas unless a step says so.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -229,13 +245,15 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsunderminisr
 
+      # The exporter fires this when a group's coordinator cannot take commits.
+      # Default wait: 30 s or longer.
       - alert: KafkaConsumerGroupsStalled
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaConsumerGroupsStalled"})
         labels: { severity: critical, component: kafka }
         annotations:
           summary: Consumer groups are stalled and can neither commit nor rebalance.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Consumer groups are stalled and can neither commit nor rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart consumers: that would prolong the stall.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Consumer groups are stalled and can neither commit nor rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart consumers: that would prolong the stall.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -247,13 +265,15 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaconsumergroupsstalled
 
+      # The exporter fires this when there is no controller, or it is down or lacks its quorum.
+      # Default wait: 45 s.
       - alert: KafkaControllerUnableToAct
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaControllerUnableToAct"})
         labels: { severity: critical, component: kafka }
         annotations:
           summary: No controller is able to act. Nothing fails over.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -265,6 +285,8 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacontrollerunabletoact
 
+      # The exporter fires this when a partition has lost committed records within the last hour.
+      # Default wait: none.
       - alert: KafkaRecordsTruncated
         expr: |-
           max by (job, namespace, cluster, kafka_cluster, topic) (kafka_ha:alert:firing{alertname="KafkaRecordsTruncated"})
@@ -273,13 +295,15 @@ groups:
         annotations:
           summary: Kafka has lost committed records.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Kafka has lost committed records. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Kafka has lost committed records. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkarecordstruncated
 
+      # The exporter fires this when a new leader has lacked acknowledged canary records within the last hour.
+      # Default wait: none.
       - alert: KafkaCanaryRecordsLost
         expr: |-
           max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaCanaryRecordsLost"})
@@ -288,20 +312,22 @@ groups:
         annotations:
           summary: Kafka has lost canary records that it had acknowledged.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Kafka has lost canary records that it had acknowledged. If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Kafka has lost canary records that it had acknowledged. If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacanaryrecordslost
 
+      # The exporter fires this when a broker reports a log directory as offline.
+      # Default wait: 75 s.
       - alert: KafkaLogDirOffline
         expr: max by (job, namespace, cluster, kafka_cluster, broker, log_dir) (kafka_ha:alert:firing{alertname="KafkaLogDirOffline"})
         labels: { severity: critical, component: kafka }
         annotations:
           summary: A broker has an offline log directory.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -313,6 +339,8 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkalogdiroffline
 
+      # The exporter fires this when a group's lag is over --group.max-lag (2 hours), or over its limit in group.limits.
+      # Default wait: 5 min.
       - alert: KafkaConsumerGroupBehind
         expr: |-
           max without (alertname, routing_id) (label_replace(
@@ -324,13 +352,15 @@ groups:
         annotations:
           summary: A consumer group has high lag.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. The group's page says whether Kafka or the application holds it up.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. The group's page says whether Kafka or the application holds it up.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
           group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaconsumergroupbehind
 
+      # The exporter fires this when Kafka has deleted records that a group has not read, or the group has skipped records.
+      # Default wait: 75 s.
       - alert: KafkaRecordsLost
         expr: |-
           max without (alertname, routing_id) (label_replace(
@@ -342,13 +372,15 @@ groups:
         annotations:
           summary: A consumer group may have lost unread records.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group may have lost unread records. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic's retention, then find the cause of the lag.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group may have lost unread records. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic's retention, then find the cause of the lag.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
           group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkarecordslost
 
+      # The exporter fires this when brokers respond, but the source in the label source returns no data.
+      # Default wait: 75 s.
       - alert: KafkaHaBlind
         expr: |-
           max by (job, namespace, cluster, kafka_cluster, source) (kafka_ha:alert:firing{alertname="KafkaHaBlind"})
@@ -358,7 +390,7 @@ groups:
         annotations:
           summary: Brokers respond, but no exporter can read the cluster's state.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Brokers respond, but no exporter can read the cluster's state. (source={{ $labels.source }}) This may be out of date: no exporter has details now. Check the exporter's log and its ACLs.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Brokers respond, but no exporter can read the cluster's state. (source={{ $labels.source }}) This may be out of date: no exporter has details now. Check the exporter's log and its ACLs.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
@@ -369,13 +401,15 @@ groups:
   - name: kafka-ha-kafka
     interval: 5s
     rules:
+      # The exporter fires this when a broker does not respond, except in maintenance.
+      # Default wait: 40 s.
       - alert: KafkaBrokerDown
         expr: max by (job, namespace, cluster, kafka_cluster, broker) (kafka_ha:alert:firing{alertname="KafkaBrokerDown"})
         labels: { severity: warning, component: kafka }
         annotations:
           summary: A broker is down.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is down. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is down. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -387,13 +421,15 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokerdown
 
+      # The exporter fires this when a broker responds, but the cluster does not list it.
+      # Default wait: 1 min.
       - alert: KafkaBrokerUnregistered
         expr: max by (job, namespace, cluster, kafka_cluster, broker) (kafka_ha:alert:firing{alertname="KafkaBrokerUnregistered"})
         labels: { severity: warning, component: kafka }
         annotations:
           summary: A broker is running but not registered.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but not registered. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is running but not registered. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -405,13 +441,15 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokerunregistered
 
+      # The exporter fires this when a running broker makes replication fail, or makes writes slow or fail.
+      # Default wait: 30 s.
       - alert: KafkaBrokerDegraded
         expr: max by (job, namespace, cluster, kafka_cluster, broker) (kafka_ha:alert:firing{alertname="KafkaBrokerDegraded"})
         labels: { severity: warning, component: kafka }
         annotations:
           summary: A broker is running but does not work properly.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but does not work properly. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you stop a broker: it may have the only complete copy of a partition.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is running but does not work properly. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you stop a broker: it may have the only complete copy of a partition.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -423,26 +461,30 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokerdegraded
 
+      # The exporter fires this when a broker has failed three times, each time within 10 minutes of its return.
+      # Default wait: 15 s.
       - alert: KafkaBrokerCrashLooping
         expr: max by (job, namespace, cluster, kafka_cluster, broker) (kafka_ha:alert:firing{alertname="KafkaBrokerCrashLooping"})
         labels: { severity: warning, component: kafka }
         annotations:
           summary: A broker fails again and again.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker fails again and again. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Look for the cause in the logs of the broker and its host. Run may-stop before you restart another broker.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker fails again and again. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Look for the cause in the logs of the broker and its host. Run may-stop before you restart another broker.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkabrokercrashlooping
 
+      # The exporter fires this when a broker responds, but has replicas outside the ISR.
+      # Default wait: 2 min without progress; 15 min if progress is unknown.
       - alert: KafkaPartitionsUnderReplicated
         expr: max by (job, namespace, cluster, kafka_cluster, broker) (kafka_ha:alert:firing{alertname="KafkaPartitionsUnderReplicated"})
         labels: { severity: warning, component: kafka }
         annotations:
           summary: Replicas stay out of sync although their broker is up.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Replicas stay out of sync although their broker is up. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Replicas stay out of sync although their broker is up. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -454,13 +496,15 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsunderreplicated
 
+      # The exporter fires this when replicas are missing, and one more broker failure would stop reads or writes.
+      # Default wait: 5 min.
       - alert: KafkaNoBrokerFailureMargin
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaNoBrokerFailureMargin"})
         labels: { severity: warning, component: kafka }
         annotations:
           summary: No redundancy is left for another broker failure.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No redundancy is left for another broker failure. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No redundancy is left for another broker failure. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -472,13 +516,15 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkanobrokerfailuremargin
 
+      # The exporter fires this when voters are missing, and the quorum tolerates no further failure.
+      # Default wait: 2 min.
       - alert: KafkaQuorumNoFailureMargin
         expr: max by (job, namespace, cluster, kafka_cluster, kind) (kafka_ha:alert:firing{alertname="KafkaQuorumNoFailureMargin"})
         labels: { severity: warning, component: quorum }
         annotations:
           summary: One more voter failure would lose the quorum.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart another voter until the missing one is back.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart another voter until the missing one is back.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -490,13 +536,15 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaquorumnofailuremargin
 
+      # The exporter fires this when a migration to KRaft is held up by the fault in the label problem.
+      # Default wait: 1 min.
       - alert: KafkaMigrationStuck
         expr: max by (job, namespace, cluster, kafka_cluster, problem) (kafka_ha:alert:firing{alertname="KafkaMigrationStuck"})
         labels: { severity: warning, component: kafka }
         annotations:
           summary: The migration to KRaft cannot go on.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft cannot go on. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The migration to KRaft cannot go on. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -507,19 +555,23 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkamigrationstuck
 
+      # The exporter fires this when there were more than 10 elections in 5 minutes.
+      # Default wait: 75 s.
       - alert: KafkaControllerUnstable
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaControllerUnstable"})
         labels: { severity: warning, component: quorum }
         annotations:
           summary: The controller keeps changing.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The controller keeps changing. This may be out of date: no exporter has details now. Check the controllers for long pauses, slow disks and packet loss.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The controller keeps changing. This may be out of date: no exporter has details now. Check the controllers for long pauses, slow disks and packet loss.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacontrollerunstable
 
+      # The exporter fires this when a replica outside the ISR has become the leader within the last hour.
+      # Default wait: none.
       - alert: KafkaUncleanLeaderElection
         expr: |-
           max by (job, namespace, cluster, kafka_cluster, topic) (kafka_ha:alert:firing{alertname="KafkaUncleanLeaderElection"})
@@ -528,20 +580,22 @@ groups:
         annotations:
           summary: An unclean leader election took place. Acknowledged records may be lost.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An unclean leader election took place. Acknowledged records may be lost. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}An unclean leader election took place. Acknowledged records may be lost. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkauncleanleaderelection
 
+      # The exporter fires this when the znode /controller and the metadata name different controllers.
+      # Default wait: 3 min.
       - alert: KafkaControllerDisputed
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaControllerDisputed"})
         labels: { severity: warning, component: kafka }
         annotations:
           summary: ZooKeeper and the brokers disagree on the controller.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}ZooKeeper and the brokers disagree on the controller. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}ZooKeeper and the brokers disagree on the controller. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -552,65 +606,75 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacontrollerdisputed
 
+      # The exporter fires this when a configured or advertised address has the fault in the label problem.
+      # Default wait: 5 min.
       - alert: KafkaAddressWrong
         expr: max by (job, namespace, cluster, kafka_cluster, address, problem) (kafka_ha:alert:firing{alertname="KafkaAddressWrong"})
         labels: { severity: warning, component: kafka }
         annotations:
           summary: An address does not lead to the expected broker.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An address does not lead to the expected broker. (address={{ $labels.address }}, problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}An address does not lead to the expected broker. (address={{ $labels.address }}, problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaaddresswrong
 
+      # The exporter fires this when an internal topic's settings ask for more replicas than it can have.
+      # Default wait: 5 min.
       - alert: KafkaInternalTopicUnusable
         expr: max by (job, namespace, cluster, kafka_cluster, topic) (kafka_ha:alert:firing{alertname="KafkaInternalTopicUnusable"})
         labels: { severity: warning, component: kafka }
         annotations:
           summary: An internal topic cannot be created or written, so its clients cannot work.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An internal topic cannot be created or written, so its clients cannot work. (topic={{ $labels.topic }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}An internal topic cannot be created or written, so its clients cannot work. (topic={{ $labels.topic }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkainternaltopicunusable
 
+      # The exporter fires this when a partition has an open transaction that its coordinator will not end.
+      # Default wait: 2 min.
       - alert: KafkaTransactionHanging
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaTransactionHanging"})
         labels: { severity: warning, component: kafka }
         annotations:
           summary: A hanging transaction blocks consumers.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A hanging transaction blocks consumers. This may be out of date: no exporter has details now. An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A hanging transaction blocks consumers. This may be out of date: no exporter has details now. An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkatransactionhanging
 
+      # The exporter fires this when a certificate is near its expiry, at most 21 days before it.
+      # Default wait: 1 min.
       - alert: KafkaCertificateExpiresSoon
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaCertificateExpiresSoon"})
         labels: { severity: warning, component: kafka }
         annotations:
           summary: A TLS certificate is overdue for renewal.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A TLS certificate is overdue for renewal. This may be out of date: no exporter has details now. The exporter's status page says which certificates to renew.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A TLS certificate is overdue for renewal. This may be out of date: no exporter has details now. The exporter's status page says which certificates to renew.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacertificateexpiressoon
 
+      # The exporter fires this when a broker is known to run, but the exporter's connections to it fail.
+      # Default wait: 30 s.
       - alert: KafkaHaCannotConnect
         expr: max by (job, namespace, cluster, kafka_cluster, broker) (kafka_ha:alert:firing{alertname="KafkaHaCannotConnect"})
         labels: { severity: warning, component: exporter }
         annotations:
           summary: A broker is running, but no exporter can connect to it.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running, but no exporter can connect to it. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is running, but no exporter can connect to it. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -621,26 +685,30 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahacannotconnect
 
+      # The exporter fires this when the canary's set-up has the fault in the label problem.
+      # Default wait: 5 min.
       - alert: KafkaHaCanaryNotWorking
         expr: max by (job, namespace, cluster, kafka_cluster, problem) (kafka_ha:alert:firing{alertname="KafkaHaCanaryNotWorking"})
         labels: { severity: warning, component: exporter }
         annotations:
           summary: The canary is not set up correctly, so writes are not verified.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The canary is not set up correctly, so writes are not verified. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The canary is not set up correctly, so writes are not verified. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahacanarynotworking
 
+      # The exporter fires this when a migration to KRaft has the dangerous fault in the label problem.
+      # Default wait: 30 s.
       - alert: KafkaMigrationUnsafe
         expr: max by (job, namespace, cluster, kafka_cluster, problem) (kafka_ha:alert:firing{alertname="KafkaMigrationUnsafe"})
         labels: { severity: critical, component: kafka }
         annotations:
           summary: The migration to KRaft has put failover or the metadata at risk.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -674,7 +742,7 @@ groups:
         annotations:
           summary: The next steps have changed.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The next steps have changed. Follow the steps on the exporter's status page.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The next steps have changed. Follow the steps on the exporter's status page.{{ end }}
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -708,7 +776,7 @@ groups:
         annotations:
           summary: An outage has become worse since its first page.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An outage has become worse. Follow the steps on the exporter's status page.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}An outage has become worse. Follow the steps on the exporter's status page.{{ end }}
           affected: *affected
           steps: *steps
           steps_at: *steps_at
@@ -744,6 +812,8 @@ groups:
             and on (job, namespace, cluster, kafka_cluster, consumergroup) kafka_ha:consumergroup_in_use:timestamp_seconds > 0
           )
 
+      # The exporter fires this when a group is over 2 hours behind, and near the end of the retention.
+      # Default wait: 5 min.
       - alert: KafkaRecordsAboutToBeLost
         expr: |-
           max without (alertname, routing_id) (label_replace(
@@ -755,13 +825,15 @@ groups:
         annotations:
           summary: Retention is about to delete records that a consumer group has not read.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
           group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkarecordsabouttobelost
 
+      # The exporter fires this when a group's committed offset is higher than the log end offset.
+      # Default wait: 3 min.
       - alert: KafkaCommitsBeyondEnd
         expr: |-
           max without (alertname, routing_id) (label_replace(
@@ -773,13 +845,15 @@ groups:
         annotations:
           summary: A committed offset is beyond the log end. Records were lost.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
           group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacommitsbeyondend
 
+      # The exporter fires this when records have waited for at least an hour in a partition without a commit.
+      # Default wait: 5 min.
       - alert: KafkaPartitionNeverCommitted
         expr: |-
           max without (alertname, routing_id) (label_replace(
@@ -791,7 +865,7 @@ groups:
         annotations:
           summary: A consumer group has never committed in an assigned partition.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer's log for a failing record.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer's log for a failing record.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
@@ -969,7 +1043,7 @@ groups:
         annotations:
           summary: Prometheus cannot scrape an exporter.
           description: |-
-            The exporter at {{ $labels.instance }} ({{ $labels.job }}) cannot be scraped{{ with $labels.kafka_cluster }} for {{ . }}{{ end }}. {{- if printf "kafka_ha_clusters{job=%q,namespace=%q,instance=%q}" $labels.job (or $labels.namespace "") $labels.instance | query }} The process responds, so check its log for errors about this cluster. {{- else }} It responds even when Kafka is down, so check its process, host and network.{{ end }} {{- with printf "last_over_time(kafka_ha_clusters{job=%q,namespace=%q,instance=%q}[6h]) unless kafka_ha_clusters" $labels.job (or $labels.namespace "") $labels.instance | query }} Clusters that it watched: {{ (first .).Value }}.{{ end }}
+            The exporter at {{ $labels.instance }} ({{ $labels.job }}) cannot be scraped{{ with $labels.kafka_cluster }} for {{ . }}{{ end }}. {{- if printf "kafka_ha_clusters{job=%q,namespace=%q,instance=%q}" $labels.job (or $labels.namespace "") $labels.instance | query }} The process responds, so check its log for errors about this cluster. {{- else }} It responds even when Kafka is down, so check its process, host and network.{{ end }} {{- with printf "last_over_time(kafka_ha_clusters{job=%q,namespace=%q,instance=%q}[6h]) unless kafka_ha_clusters" $labels.job (or $labels.namespace "") $labels.instance | query }} Clusters that it watched: {{ (first .).Value }}.{{ else }}{{ if not $labels.kafka_cluster }}{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,instance=%q,kafka_cluster!=''}[6h])))" $labels.job $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }}{{ end }}{{ end }}
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaexporterdown
 
   # Whether the monitoring itself works.

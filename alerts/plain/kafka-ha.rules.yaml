@@ -3,11 +3,14 @@
 # The exporter decides each alert about Kafka: it waits before it fires one (docs/reference/alerts.md), and holds it while its state is unknown.
 # An alert's value is the id under which its annotations look up the exporter's texts. If a scrape fails, the last decision
 # holds for 5 minutes, and the description has a fixed text. The links need the exporter's --web.external-url.
+# Run vmalert with -rule.resendDelay=1m. Otherwise slow or failed queries resolve these alerts, which then page again.
 
 groups:
 - name: kafka-ha-outage
   interval: 5s
   rules:
+  # The exporter fires this when a server presents a certificate that has expired or is not valid yet.
+  # Default wait: 15 s.
   - alert: KafkaCertificateExpired
     expr: |-
       max by (job, namespace, cluster, kafka_cluster) (
@@ -17,23 +20,25 @@ groups:
     annotations:
       summary: A server's TLS certificate is not valid, so new connections fail.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A server's TLS certificate is not valid, so new connections fail. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A server's TLS certificate is not valid, so new connections fail. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
       <<: &texts
         problem: |-
-          {{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id='%.0f',annotation='problem'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+          {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id='%.0f',annotation='problem'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
         ended: |-
-          {{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id='%.0f',annotation='ended'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+          {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id='%.0f',annotation='ended'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
         first_steps: |-
-          {{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id='%.0f',annotation='first_steps'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+          {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id='%.0f',annotation='first_steps'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
         steps_at: |-
-          {{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id='%.0f'})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}
+          {{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id='%.0f'}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}
         status_url: |-
-          {{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id='%.0f'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+          {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
         incident_url: |-
-          {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+          {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id='%.0f',annotation='incident_url'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
         runbook_url: |-
-          {{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id='%.0f',annotation='runbook_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+          {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id='%.0f',annotation='runbook_url'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
 
+  # The exporter fires this when no broker responds.
+  # Default wait: 30 s.
   - alert: KafkaHaClusterUnreachable
     expr: |-
       max by (job, namespace, cluster, kafka_cluster) (
@@ -43,9 +48,11 @@ groups:
     annotations:
       summary: No exporter can reach any broker.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No exporter can reach any broker. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No exporter can reach any broker. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks.{{ end }}
       <<: *texts
 
+  # The exporter fires this when ZooKeeper or the KRaft controllers have no quorum.
+  # Default wait: 5 s; 30 s with one or two voters.
   - alert: KafkaQuorumLost
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, kind) (
@@ -55,9 +62,11 @@ groups:
     annotations:
       summary: The quorum is lost. Nothing fails over.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The quorum is lost. Nothing fails over. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The quorum is lost. Nothing fails over. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a broker is known to run, but new connections to it fail.
+  # Default wait: 30 s.
   - alert: KafkaBrokerNotAcceptingConnections
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, broker) (
@@ -67,9 +76,11 @@ groups:
     annotations:
       summary: A running broker takes no new connections.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A running broker takes no new connections. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A running broker takes no new connections. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
       <<: *texts
 
+  # The exporter fires this when the metadata lists partitions without a leader.
+  # Default wait: 10 s if they have several replicas; 2 min otherwise.
   - alert: KafkaPartitionsLeaderless
     expr: |-
       max by (job, namespace, cluster, kafka_cluster) (
@@ -79,9 +90,11 @@ groups:
     annotations:
       summary: Partitions have no leader and are offline.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks. Do not change min.insync.replicas unless a step says so.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Keep the brokers' disks. Do not change min.insync.replicas unless a step says so.{{ end }}
       <<: *texts
 
+  # The exporter fires this when the metadata lists a leader that does not respond.
+  # Default wait: 30 s.
   - alert: KafkaPartitionLeadersUnreachable
     expr: |-
       max by (job, namespace, cluster, kafka_cluster) (
@@ -91,9 +104,11 @@ groups:
     annotations:
       summary: Partition leaders are unreachable and have not failed over.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partition leaders are unreachable and have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partition leaders are unreachable and have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a high watermark does not follow its log end, or an in-sync replica does not respond.
+  # Default wait: 45 s.
   - alert: KafkaAcksAllWritesStalled
     expr: |-
       max by (job, namespace, cluster, kafka_cluster) (
@@ -103,9 +118,11 @@ groups:
     annotations:
       summary: Writes with acks=all are stalled.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Writes with acks=all are stalled. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Writes with acks=all are stalled. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
       <<: *texts
 
+  # The exporter fires this when an ISR has fewer replicas than min.insync.replicas.
+  # Default wait: 10 s if several replicas are out of sync, or min ISR was raised; 1 min otherwise.
   - alert: KafkaPartitionsUnderMinIsr
     expr: |-
       max by (job, namespace, cluster, kafka_cluster) (
@@ -115,9 +132,11 @@ groups:
     annotations:
       summary: Partitions are under min ISR and reject writes with acks=all.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not change min.insync.replicas unless a step says so.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not change min.insync.replicas unless a step says so.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a group's coordinator cannot take commits.
+  # Default wait: 30 s or longer.
   - alert: KafkaConsumerGroupsStalled
     expr: |-
       max by (job, namespace, cluster, kafka_cluster) (
@@ -127,9 +146,11 @@ groups:
     annotations:
       summary: Consumer groups are stalled and can neither commit nor rebalance.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Consumer groups are stalled and can neither commit nor rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart consumers: that would prolong the stall.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Consumer groups are stalled and can neither commit nor rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart consumers: that would prolong the stall.{{ end }}
       <<: *texts
 
+  # The exporter fires this when there is no controller, or it is down or lacks its quorum.
+  # Default wait: 45 s.
   - alert: KafkaControllerUnableToAct
     expr: |-
       max by (job, namespace, cluster, kafka_cluster) (
@@ -139,9 +160,11 @@ groups:
     annotations:
       summary: No controller is able to act. Nothing fails over.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a migration to KRaft has the dangerous fault in the label problem.
+  # Default wait: 30 s.
   - alert: KafkaMigrationUnsafe
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, problem) (
@@ -151,9 +174,11 @@ groups:
     annotations:
       summary: The migration to KRaft has put failover or the metadata at risk.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a partition has lost committed records within the last hour.
+  # Default wait: none.
   - alert: KafkaRecordsTruncated
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, topic) (
@@ -163,9 +188,11 @@ groups:
     annotations:
       summary: Kafka has lost committed records.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Kafka has lost committed records. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Kafka has lost committed records. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}
       <<: *texts
 
+  # The exporter fires this when a new leader has lacked acknowledged canary records within the last hour.
+  # Default wait: none.
   - alert: KafkaCanaryRecordsLost
     expr: |-
       max by (job, namespace, cluster, kafka_cluster) (
@@ -175,9 +202,11 @@ groups:
     annotations:
       summary: Kafka has lost canary records that it had acknowledged.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Kafka has lost canary records that it had acknowledged. If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Kafka has lost canary records that it had acknowledged. If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}
       <<: *texts
 
+  # The exporter fires this when a broker reports a log directory as offline.
+  # Default wait: 75 s.
   - alert: KafkaLogDirOffline
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, broker, log_dir) (
@@ -187,9 +216,11 @@ groups:
     annotations:
       summary: A broker has an offline log directory.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
       <<: *texts
 
+  # The exporter fires this when brokers respond, but the source in the label source returns no data.
+  # Default wait: 75 s.
   # The second part is for an exporter whose probes have stalled, so that it decides nothing. Its value 0 has no text.
   - alert: KafkaHaBlind
     expr: |-
@@ -202,12 +233,14 @@ groups:
     annotations:
       summary: Brokers respond, but no exporter can read the cluster's state.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Brokers respond, but no exporter can read the cluster's state. (source={{ $labels.source }}) This may be out of date: no exporter has details now. Check the exporter's log and its ACLs.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Brokers respond, but no exporter can read the cluster's state. (source={{ $labels.source }}) This may be out of date: no exporter has details now. Check the exporter's log and its ACLs.{{ end }}
       <<: *texts
 
 - name: kafka-ha-kafka
   interval: 5s
   rules:
+  # The exporter fires this when a broker does not respond, except in maintenance.
+  # Default wait: 40 s.
   - alert: KafkaBrokerDown
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, broker) (
@@ -217,9 +250,11 @@ groups:
     annotations:
       summary: A broker is down.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is down. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is down. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a broker responds, but the cluster does not list it.
+  # Default wait: 1 min.
   - alert: KafkaBrokerUnregistered
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, broker) (
@@ -229,9 +264,11 @@ groups:
     annotations:
       summary: A broker is running but not registered.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but not registered. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is running but not registered. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a running broker makes replication fail, or makes writes slow or fail.
+  # Default wait: 30 s.
   - alert: KafkaBrokerDegraded
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, broker) (
@@ -241,9 +278,11 @@ groups:
     annotations:
       summary: A broker is running but does not work properly.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but does not work properly. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you stop a broker: it may have the only complete copy of a partition.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is running but does not work properly. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you stop a broker: it may have the only complete copy of a partition.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a broker has failed three times, each time within 10 minutes of its return.
+  # Default wait: 15 s.
   - alert: KafkaBrokerCrashLooping
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, broker) (
@@ -253,9 +292,11 @@ groups:
     annotations:
       summary: A broker fails again and again.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker fails again and again. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Look for the cause in the logs of the broker and its host. Run may-stop before you restart another broker.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker fails again and again. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Look for the cause in the logs of the broker and its host. Run may-stop before you restart another broker.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a broker responds, but has replicas outside the ISR.
+  # Default wait: 2 min without progress; 15 min if progress is unknown.
   - alert: KafkaPartitionsUnderReplicated
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, broker) (
@@ -265,9 +306,11 @@ groups:
     annotations:
       summary: Replicas stay out of sync although their broker is up.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Replicas stay out of sync although their broker is up. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Replicas stay out of sync although their broker is up. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
       <<: *texts
 
+  # The exporter fires this when replicas are missing, and one more broker failure would stop reads or writes.
+  # Default wait: 5 min.
   - alert: KafkaNoBrokerFailureMargin
     expr: |-
       max by (job, namespace, cluster, kafka_cluster) (
@@ -277,9 +320,11 @@ groups:
     annotations:
       summary: No redundancy is left for another broker failure.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No redundancy is left for another broker failure. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No redundancy is left for another broker failure. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
       <<: *texts
 
+  # The exporter fires this when voters are missing, and the quorum tolerates no further failure.
+  # Default wait: 2 min.
   - alert: KafkaQuorumNoFailureMargin
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, kind) (
@@ -289,9 +334,11 @@ groups:
     annotations:
       summary: One more voter failure would lose the quorum.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart another voter until the missing one is back.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart another voter until the missing one is back.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a migration to KRaft is held up by the fault in the label problem.
+  # Default wait: 1 min.
   - alert: KafkaMigrationStuck
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, problem) (
@@ -301,9 +348,11 @@ groups:
     annotations:
       summary: The migration to KRaft cannot go on.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft cannot go on. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The migration to KRaft cannot go on. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
       <<: *texts
 
+  # The exporter fires this when there were more than 10 elections in 5 minutes.
+  # Default wait: 75 s.
   - alert: KafkaControllerUnstable
     expr: |-
       max by (job, namespace, cluster, kafka_cluster) (
@@ -313,9 +362,11 @@ groups:
     annotations:
       summary: The controller keeps changing.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The controller keeps changing. This may be out of date: no exporter has details now. Check the controllers for long pauses, slow disks and packet loss.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The controller keeps changing. This may be out of date: no exporter has details now. Check the controllers for long pauses, slow disks and packet loss.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a replica outside the ISR has become the leader within the last hour.
+  # Default wait: none.
   - alert: KafkaUncleanLeaderElection
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, topic) (
@@ -325,9 +376,11 @@ groups:
     annotations:
       summary: An unclean leader election took place. Acknowledged records may be lost.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An unclean leader election took place. Acknowledged records may be lost. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}An unclean leader election took place. Acknowledged records may be lost. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}
       <<: *texts
 
+  # The exporter fires this when the znode /controller and the metadata name different controllers.
+  # Default wait: 3 min.
   - alert: KafkaControllerDisputed
     expr: |-
       max by (job, namespace, cluster, kafka_cluster) (
@@ -337,9 +390,11 @@ groups:
     annotations:
       summary: ZooKeeper and the brokers disagree on the controller.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}ZooKeeper and the brokers disagree on the controller. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}ZooKeeper and the brokers disagree on the controller. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a configured or advertised address has the fault in the label problem.
+  # Default wait: 5 min.
   - alert: KafkaAddressWrong
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, address, problem) (
@@ -349,9 +404,11 @@ groups:
     annotations:
       summary: An address does not lead to the expected broker.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An address does not lead to the expected broker. (address={{ $labels.address }}, problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}An address does not lead to the expected broker. (address={{ $labels.address }}, problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
       <<: *texts
 
+  # The exporter fires this when an internal topic's settings ask for more replicas than it can have.
+  # Default wait: 5 min.
   - alert: KafkaInternalTopicUnusable
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, topic) (
@@ -361,9 +418,11 @@ groups:
     annotations:
       summary: An internal topic cannot be created or written, so its clients cannot work.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An internal topic cannot be created or written, so its clients cannot work. (topic={{ $labels.topic }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}An internal topic cannot be created or written, so its clients cannot work. (topic={{ $labels.topic }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a partition has an open transaction that its coordinator will not end.
+  # Default wait: 2 min.
   - alert: KafkaTransactionHanging
     expr: |-
       max by (job, namespace, cluster, kafka_cluster) (
@@ -373,9 +432,11 @@ groups:
     annotations:
       summary: A hanging transaction blocks consumers.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A hanging transaction blocks consumers. This may be out of date: no exporter has details now. An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A hanging transaction blocks consumers. This may be out of date: no exporter has details now. An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a volume will fill within 45 minutes, or its free space is below both 1 GiB and 5 %.
+  # Default wait: 5 min.
   - alert: KafkaDiskFullSoon
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, broker, log_dir) (
@@ -385,9 +446,11 @@ groups:
     annotations:
       summary: A broker's disk will be full within a day.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker's disk will be full within a day. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker's disk will be full within a day. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a certificate is near its expiry, at most 21 days before it.
+  # Default wait: 1 min.
   - alert: KafkaCertificateExpiresSoon
     expr: |-
       max by (job, namespace, cluster, kafka_cluster) (
@@ -397,9 +460,11 @@ groups:
     annotations:
       summary: A TLS certificate is overdue for renewal.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A TLS certificate is overdue for renewal. This may be out of date: no exporter has details now. The exporter's status page says which certificates to renew.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A TLS certificate is overdue for renewal. This may be out of date: no exporter has details now. The exporter's status page says which certificates to renew.{{ end }}
       <<: *texts
 
+  # The exporter fires this when a broker is known to run, but the exporter's connections to it fail.
+  # Default wait: 30 s.
   - alert: KafkaHaCannotConnect
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, broker) (
@@ -409,9 +474,11 @@ groups:
     annotations:
       summary: A broker is running, but no exporter can connect to it.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running, but no exporter can connect to it. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is running, but no exporter can connect to it. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
       <<: *texts
 
+  # The exporter fires this when the canary's set-up has the fault in the label problem.
+  # Default wait: 5 min.
   - alert: KafkaHaCanaryNotWorking
     expr: |-
       max by (job, namespace, cluster, kafka_cluster, problem) (
@@ -421,12 +488,14 @@ groups:
     annotations:
       summary: The canary is not set up correctly, so writes are not verified.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The canary is not set up correctly, so writes are not verified. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The canary is not set up correctly, so writes are not verified. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
       <<: *texts
 
 - name: kafka-ha-consumers
   interval: 5s
   rules:
+  # The exporter fires this when a group's lag is over --group.max-lag (2 hours), or over its limit in group.limits.
+  # Default wait: 5 min.
   # The alerts about groups keep the labels and the severity from group.limits. label_replace restores a team or owner that
   # a target's label has displaced, and sets the default severity.
   - alert: KafkaConsumerGroupBehind
@@ -438,19 +507,21 @@ groups:
     annotations:
       summary: A consumer group has high lag.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. The group's page says whether Kafka or the application holds it up.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. The group's page says whether Kafka or the application holds it up.{{ end }}
       <<: &texts-of-group
         problem: |-
-          {{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id='%.0f',annotation='problem'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+          {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id='%.0f',annotation='problem'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
         ended: |-
-          {{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id='%.0f',annotation='ended'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+          {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id='%.0f',annotation='ended'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
         steps_at: |-
-          {{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id='%.0f'})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}
+          {{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id='%.0f'}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}
         group_url: |-
-          {{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id='%.0f'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+          {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
         runbook_url: |-
-          {{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id='%.0f',annotation='runbook_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
+          {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id='%.0f',annotation='runbook_url'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
 
+  # The exporter fires this when Kafka has deleted records that a group has not read, or the group has skipped records.
+  # Default wait: 75 s.
   - alert: KafkaRecordsLost
     expr: |-
       max without (alertname, routing_id, instance, pod, container, endpoint, service, node, prometheus_replica, pod_template_hash, controller_revision_hash, kubernetes_pod_name) (label_replace(label_replace(label_replace(
@@ -460,9 +531,11 @@ groups:
     annotations:
       summary: A consumer group may have lost unread records.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group may have lost unread records. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic's retention, then find the cause of the lag.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group may have lost unread records. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic's retention, then find the cause of the lag.{{ end }}
       <<: *texts-of-group
 
+  # The exporter fires this when a group is over 2 hours behind, and near the end of the retention.
+  # Default wait: 5 min.
   - alert: KafkaRecordsAboutToBeLost
     expr: |-
       max without (alertname, routing_id, instance, pod, container, endpoint, service, node, prometheus_replica, pod_template_hash, controller_revision_hash, kubernetes_pod_name) (label_replace(label_replace(label_replace(
@@ -472,9 +545,11 @@ groups:
     annotations:
       summary: Retention is about to delete records that a consumer group has not read.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}
       <<: *texts-of-group
 
+  # The exporter fires this when a group's committed offset is higher than the log end offset.
+  # Default wait: 3 min.
   - alert: KafkaCommitsBeyondEnd
     expr: |-
       max without (alertname, routing_id, instance, pod, container, endpoint, service, node, prometheus_replica, pod_template_hash, controller_revision_hash, kubernetes_pod_name) (label_replace(label_replace(label_replace(
@@ -484,9 +559,11 @@ groups:
     annotations:
       summary: A committed offset is beyond the log end. Records were lost.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}
       <<: *texts-of-group
 
+  # The exporter fires this when records have waited for at least an hour in a partition without a commit.
+  # Default wait: 5 min.
   - alert: KafkaPartitionNeverCommitted
     expr: |-
       max without (alertname, routing_id, instance, pod, container, endpoint, service, node, prometheus_replica, pod_template_hash, controller_revision_hash, kubernetes_pod_name) (label_replace(label_replace(label_replace(
@@ -496,32 +573,39 @@ groups:
     annotations:
       summary: A consumer group has never committed in an assigned partition.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id='%.0f',annotation!='incident_url'})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer's log for a failing record.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer's log for a failing record.{{ end }}
       <<: *texts-of-group
 
 - name: kafka-ha-exporter
   rules:
+  # Fires when a target is down that had the series of an exporter, or has kafka-ha in its job name.
   - alert: KafkaHaExporterDown
     expr: up == 0 and on (job, namespace, instance) (present_over_time(kafka_ha_cluster_reachable[6h]) or up{job=~".*kafka-ha.*"})
     for: 75s
     labels: *warning-exporter
     annotations:
       summary: Prometheus cannot scrape an exporter.
-      description: The exporter at {{ $labels.instance }} does not respond. Check its process, host and network.
+      description: |-
+        The exporter at {{ $labels.instance }} ({{ $labels.job }}) does not respond.{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,instance=%q,kafka_cluster!=''}[6h])))" $labels.job $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }} Check its process, host and network.
 
   # Fires before the other alerts lose their last sample, also if a remote write sends no staleness markers.
-  # The last line leaves out a cluster that was removed from a running fleet.
+  # The lines with "or" leave out a cluster that was removed from a running fleet, and one that has been given
+  # a kafka_cluster: on the same target, or on a new one with the same cluster id.
   - alert: KafkaHaNoExporter
     expr: |-
       group by (job, namespace, cluster, kafka_cluster) (present_over_time(kafka_ha_cluster_reachable[6h]))
       unless on (job, namespace, cluster, kafka_cluster) (present_over_time(kafka_ha_cluster_reachable[2m])
-      or (present_over_time(kafka_ha_cluster_reachable[6h]) and on (job, namespace, instance) kafka_ha_clusters unless on (job, namespace, kafka_cluster) kafka_ha_cluster_configured))
+      or (present_over_time(kafka_ha_cluster_reachable[6h]) and on (job, namespace, instance) kafka_ha_clusters unless on (job, namespace, kafka_cluster) kafka_ha_cluster_configured)
+      or (present_over_time(kafka_ha_cluster_reachable{kafka_cluster=""}[6h]) and ignoring (kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
+      or (present_over_time(kafka_ha_cluster_info{kafka_cluster="",cluster_id!=""}[6h]) and on (job, namespace, cluster_id)
+        (present_over_time(kafka_ha_cluster_info{kafka_cluster!=""}[6h]) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))))
     for: 1m
     labels: *critical-exporter
     annotations:
       summary: No exporter is watching the cluster.
       description: Prometheus cannot scrape any exporter of {{ or $labels.kafka_cluster $labels.cluster $labels.job }}. The cluster's other alerts will resolve even if their faults last. Check the exporter and its scrape.
 
+  # Fires when an exporter is scraped, but the series that these rules read are missing.
   - alert: KafkaHaNoDecisions
     expr: group by (job, namespace, cluster, kafka_cluster) (present_over_time(kafka_ha_cluster_reachable[2m]) unless present_over_time(kafka_ha_alert_firing_series[2m]))
     for: 2m
@@ -530,6 +614,7 @@ groups:
       summary: No exporter of the cluster decides alerts, so an outage would go unnoticed.
       description: Prometheus gets no decisions for {{ or $labels.kafka_cluster $labels.cluster $labels.job }}. Upgrade the exporter, and check that no relabeling drops kafka_ha_alert_*.
 
+  # Fires when no exporter has been scraped for 6 hours.
   - alert: KafkaHaNeverScraped
     expr: absent_over_time(kafka_ha_cluster_reachable[6h])
     for: 30m
@@ -538,18 +623,20 @@ groups:
       summary: Prometheus has these alert rules, but scrapes no kafka-ha-exporter.
       description: No Kafka alert can fire. Add the exporter to the scrape configuration.
 
+  # Fires when an exporter cannot use its --state.file.
   - alert: KafkaHaStateFileUnusable
     expr: min by (job, namespace, cluster, kafka_cluster, instance) (last_over_time(kafka_ha_state_file_up[2m])) == 0
     for: 5m
     labels: *warning-exporter
     annotations:
       summary: An exporter cannot use its state file.
-      description: The exporter at {{ $labels.instance }} does not save its state, so a restart can end its alerts early. Its log has the error.
+      description: '{{ or $labels.kafka_cluster $labels.cluster $labels.job }}: The exporter at {{ $labels.instance }} does not save its state, so a restart can end its alerts early. Its log has the error.'
 
+  # Fires when an exporter's last reload has failed.
   - alert: KafkaHaConfigReloadFailed
     expr: min by (job, namespace, cluster, kafka_cluster, instance) (last_over_time(kafka_ha_config_last_reload_successful[2m])) == 0
     for: 5m
     labels: *warning-exporter
     annotations:
       summary: An exporter could not reload its configuration.
-      description: The exporter at {{ $labels.instance }} rejected its new configuration, and may not start with it. Its log has the error.
+      description: '{{ or $labels.kafka_cluster $labels.cluster $labels.job }}: The exporter at {{ $labels.instance }} rejected its new configuration, and may not start with it. Its log has the error.'

@@ -20,11 +20,11 @@ tests:
         values: '123456789012x4 stale'
       - series: 'kafka_ha_alert_text_rank{job="k",instance="a",alertname="KafkaQuorumLost",kind="kraft"}'
         values: '1100x4 stale'
-      - series: 'kafka_ha_alert_text{job="k",instance="a",text_id="123456789012",annotation="description",piece="0.000",text="No quorum. Affected: "}'
+      - series: 'kafka_ha_alert_description{job="k",instance="a",text_id="123456789012",piece="001",text=" To do: Start controller 2."}'
         values: '1x4 stale'
       - series: 'kafka_ha_alert_text{job="k",instance="a",text_id="123456789012",annotation="affected",piece="1.000",text="orders."}'
         values: '1x4 stale'
-      - series: 'kafka_ha_alert_text{job="k",instance="a",text_id="123456789012",annotation="description",piece="2.000",text=" To do: "}'
+      - series: 'kafka_ha_alert_description{job="k",instance="a",text_id="123456789012",piece="000",text="No quorum. Affected: orders."}'
         values: '1x4 stale'
       - series: 'kafka_ha_alert_text{job="k",instance="a",text_id="123456789012",annotation="steps",piece="3.001",text="ler 2."}'
         values: '1x4 stale'
@@ -57,7 +57,7 @@ tests:
           - exp_labels: { job: k, kind: kraft, severity: critical, component: quorum }
             exp_annotations:
               summary: The quorum is lost. Nothing fails over.
-              description: 'k: No quorum. Affected: orders. To do: Start controller 2.'
+              description: 'k: No quorum. Affected: orders. To do: Start controller 2. (As of 1970-01-01 00:00:01 UTC.)'
               caution: Do not restart running brokers unless a step says so.
               problem: No quorum.
               first_steps: 'To do: Start it.'

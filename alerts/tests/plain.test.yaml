@@ -15,9 +15,9 @@ tests:
         values: '1 1 stale _ _ _ 0'
       - series: 'kafka_ha_alert_firing_text_id{job="k",instance="a",alertname="KafkaBrokerDown",broker="2"}'
         values: '123456789012 123456789012 stale _ _ _ 0'
-      - series: 'kafka_ha_alert_text{job="k",instance="a",text_id="123456789012",annotation="description",piece="0.000",text="Broker 2 is down. To do: "}'
+      - series: 'kafka_ha_alert_description{job="k",instance="a",text_id="123456789012",piece="000",text="Broker 2 is down. To do: "}'
         values: '1 1 stale'
-      - series: 'kafka_ha_alert_text{job="k",instance="a",text_id="123456789012",annotation="steps",piece="3.000",text="Start it, and wait."}'
+      - series: 'kafka_ha_alert_description{job="k",instance="a",text_id="123456789012",piece="001",text="Start it, and wait."}'
         values: '1 1 stale'
       - series: 'kafka_ha_alert_text{job="k",instance="a",text_id="123456789012",annotation="incident_url",piece="4.000",text="https://e/incidents/1"}'
         values: '1 1 stale'
@@ -40,7 +40,7 @@ tests:
           - exp_labels: { job: k, broker: '2', severity: warning, component: kafka }
             exp_annotations:
               summary: A broker is down.
-              description: 'k: Broker 2 is down. To do: Start it, and wait.'
+              description: 'k: Broker 2 is down. To do: Start it, and wait. (As of 1970-01-01 00:00:01 UTC.)'
               problem: Broker 2 is down.
               first_steps: 'To do: Start it.'
               ended: ''
@@ -75,7 +75,7 @@ tests:
         values: '_ 1 1'
       - series: 'kafka_ha_alert_firing_text_id{job="k",alertname="KafkaConsumerGroupBehind",consumergroup="pay",routing_id="x",severity="critical",team="payments",instance="a"}'
         values: '_ 123456789012 123456789012'
-      - series: 'kafka_ha_alert_text{job="k",instance="a",text_id="123456789012",annotation="description",piece="0.000",text="Kafka blocks pay."}'
+      - series: 'kafka_ha_alert_description{job="k",instance="a",text_id="123456789012",piece="000",text="Kafka blocks pay."}'
         values: '_ 1 1'
       - series: 'kafka_ha_alert_brief{job="k",instance="a",text_id="123456789012",annotation="problem",piece="000",text="Kafka blocks pay."}'
         values: '_ 1 1'
@@ -90,7 +90,7 @@ tests:
           - exp_labels: { job: k, consumergroup: pay, team: payments, severity: critical, component: kafka }
             exp_annotations:
               summary: A consumer group has high lag.
-              description: 'k: Kafka blocks pay.'
+              description: 'k: Kafka blocks pay. (As of 1970-01-01 00:00:01 UTC.)'
               problem: Kafka blocks pay.
               ended: ''
               steps_at: '1970-01-01 00:01:00 UTC'
@@ -262,3 +262,48 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 31m
         exp_samples: [{ labels: '{alertname="KafkaHaNeverScraped"}', value: 1 }]
+
+  - name: 'naming a cluster pages nobody, on the same target or on a new pod'
+    interval: 30s
+    input_series:
+      - { series: 'kafka_ha_cluster_reachable{job="same",instance="a"}', values: '1x4 stale' }
+      - { series: 'kafka_ha_cluster_reachable{job="same",instance="a",kafka_cluster="shop"}', values: '_x6 1x30' }
+      - { series: 'kafka_ha_cluster_reachable{job="pod",instance="a"}', values: '1x4 stale' }
+      - { series: 'kafka_ha_cluster_info{job="pod",instance="a",cluster_id="x"}', values: '1x4 stale' }
+      - { series: 'kafka_ha_cluster_reachable{job="pod",instance="b",kafka_cluster="shop"}', values: '_x6 1x30' }
+      - {
+          series: 'kafka_ha_cluster_info{job="pod",instance="b",kafka_cluster="shop",cluster_id="x"}',
+          values: '_x6 1x30',
+        }
+    promql_expr_test:
+      - { expr: 'present_over_time(ALERTS{alertname="KafkaHaNoExporter"}[10m])', eval_time: 10m, exp_samples: [] }
+
+  - name: 'a lost exporter pages: beside another cluster, beside a copy of its cluster, and after it was named'
+    interval: 30s
+    input_series:
+      - { series: 'kafka_ha_cluster_reachable{job="other",instance="a"}', values: '1x4 stale' }
+      - { series: 'kafka_ha_cluster_info{job="other",instance="a",cluster_id="x"}', values: '1x4 stale' }
+      - { series: 'kafka_ha_cluster_reachable{job="other",instance="b",kafka_cluster="shop"}', values: '_x6 1x30' }
+      - {
+          series: 'kafka_ha_cluster_info{job="other",instance="b",kafka_cluster="shop",cluster_id="y"}',
+          values: '_x6 1x30',
+        }
+      - { series: 'kafka_ha_cluster_reachable{job="copy",instance="a",kafka_cluster="pay"}', values: '1x4 stale' }
+      - {
+          series: 'kafka_ha_cluster_info{job="copy",instance="a",kafka_cluster="pay",cluster_id="x"}',
+          values: '1x4 stale',
+        }
+      - { series: 'kafka_ha_cluster_reachable{job="copy",instance="b",kafka_cluster="shop"}', values: '_x6 1x30' }
+      - {
+          series: 'kafka_ha_cluster_info{job="copy",instance="b",kafka_cluster="shop",cluster_id="x"}',
+          values: '_x6 1x30',
+        }
+      - { series: 'kafka_ha_cluster_reachable{job="named",instance="a"}', values: '1x4 stale' }
+      - { series: 'kafka_ha_cluster_reachable{job="named",instance="a",kafka_cluster="shop"}', values: '_x6 1x4 stale' }
+    promql_expr_test:
+      - expr: group by (job) (ALERTS{alertname="KafkaHaNoExporter",alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{job="other"}', value: 1 }
+          - { labels: '{job="copy"}', value: 1 }
+          - { labels: '{job="named"}', value: 1 }

@@ -26,6 +26,7 @@ export const contract: readonly string[] = `
   kafka_ha_alert_text_id gauge alertname kind broker problem topic address log_dir consumergroup source routing_id
   kafka_ha_alert_text_rank gauge alertname kind broker problem topic address log_dir consumergroup source routing_id
   kafka_ha_alert_text gauge text_id annotation piece text
+  kafka_ha_alert_description gauge text_id piece text
   kafka_ha_alert_link gauge text_id piece text
   kafka_ha_alert_new_steps_id gauge alertname kind broker problem topic address log_dir consumergroup source routing_id
   kafka_ha_alert_deferred_wait_seconds gauge alertname consumergroup topic routing_id agreement reason

@@ -204,7 +204,6 @@ async function tryOutageAt(site: Site, outage: Outage, options: Options): Promis
   const kept = pages === undefined ? undefined : keepPages(site.url, join(pages, outage.scenario), end.signal)
   try {
     const times = new Map<string, number>()
-    let repairBegunAt: number | undefined
     const deliveriesBefore = webhook.deliveries.length
     const startedAt = Date.now()
     const { checks } = await runDrill(scenario, cluster, {
@@ -214,7 +213,6 @@ async function tryOutageAt(site: Site, outage: Outage, options: Options): Promis
       print: ({ column, text }) => {
         if (column !== 'act') return
         times.set(text.replace(/: done$/, ''), Date.now())
-        if (REPAIRS.some((act) => text.startsWith(`${act} `))) repairBegunAt ??= Date.now()
         print(`${seconds(Date.now() - startedAt)}  ${text}`)
       },
     })
@@ -229,9 +227,7 @@ async function tryOutageAt(site: Site, outage: Outage, options: Options): Promis
     const evaluatedS = Math.max(everyS, OUTAGE_RULES_EVERY_S)
     const spans = await alertHistory(monitoring.prometheus, (Date.now() - startedAt) / 1_000, evaluatedS)
     const firing = spans.filter(({ labels }) => labels['alertstate'] === 'firing')
-    const fired = firing.map((span) =>
-      firedAlertOf(span, { outage, times, repairBegunAt, repairedAt, startedAt, notified, direct }),
-    )
+    const fired = firing.map((span) => firedAlertOf(span, { outage, times, repairedAt, startedAt, notified, direct }))
     const texts = all.filter(({ annotations }) => /<no value>|<error|\s{2}/.test(JSON.stringify(annotations)))
     return {
       title: `${outage.scenario}: ${outage.what}`,
@@ -314,22 +310,17 @@ interface Run {
   readonly times: ReadonlyMap<string, number>
   readonly startedAt: number
   /** undefined: nothing was repaired. */
-  readonly repairBegunAt: number | undefined
   readonly repairedAt: number
 }
 
 function firedAlertOf({ labels, from, to }: AlertSpan, run: Run): FiredAlert {
-  const { outage, notified, direct, times, startedAt, repairBegunAt, repairedAt } = run
+  const { outage, notified, direct, times, startedAt, repairedAt } = run
   const { alertstate, ...alertLabels } = labels
   const alert = nameOf({ labels: alertLabels })
   const after = outage.expected[alert]?.after ?? ''
   const began = times.get(after) ?? startedAt
   const isOfAlert = (delivery: Delivery): boolean => delivery.status === 'firing' && nameOf(delivery) === alert
-  // An inhibited alert is sent if it outlasts its cause, as for brokers that are still down when the first one returns.
-  const inhibitedUntil = outage.expected[alert]?.to === 'muted' ? repairBegunAt : undefined
-  const deliveries = notified.filter(
-    (delivery) => isOfAlert(delivery) && (inhibitedUntil === undefined || delivery.at < inhibitedUntil),
-  )
+  const deliveries = notified.filter(isOfAlert)
   const afterS = (all: readonly Delivery[]) =>
     new Map(all.toReversed().map(({ receiver, at }) => [receiver, (at - began) / 1_000]))
   return {
@@ -373,7 +364,7 @@ function countMessages(notified: readonly Delivery[]): number {
 function unexpectedDirectly({ expected }: Outage, direct: readonly Delivery[]): readonly string[] {
   const isDirectAlert = (name: string): boolean => alertNames.some((directName) => directName === name.split(' ', 1)[0])
   const wanted = Object.entries(expected).flatMap(([name, { to, isConsequence }]) =>
-    to === 'muted' || isConsequence === true || !isDirectAlert(name) ? [] : [`${name}: ${DIRECT}/${to}`],
+    isConsequence === true || !isDirectAlert(name) ? [] : [`${name}: ${DIRECT}/${to}`],
   )
   const fired = new Set(
     direct.flatMap((delivery) =>

@@ -2,10 +2,9 @@
 import type { Mode } from '../types.ts'
 
 /**
- * `page` and `chat` are the receivers of alerts/alertmanager.yaml. `muted`: the alert fires, but another alert inhibits
- * it. A muted alert may still be sent once the repair has begun.
+ * `page` and `chat` are the receivers of alerts/alertmanager.yaml.
  */
-export type Destination = 'page' | 'chat' | 'muted'
+export type Destination = 'page' | 'chat'
 
 export interface Expected {
   readonly to: Destination
@@ -68,7 +67,7 @@ export function outagesOf(mode: Mode): readonly Outage[] {
     KafkaControllerUnableToAct: { to: 'page', after, withinS: silenceS + CONTROLLER_S, isConsequence: true },
   })
   const noVoterToSpare = (after: string): Outage['expected'] => ({
-    [`KafkaQuorumNoFailureMargin kind=${kind}`]: { to: 'muted', after, withinS: 190 },
+    [`KafkaQuorumNoFailureMargin kind=${kind}`]: { to: 'chat', after, withinS: 190 },
   })
   const killAll = 'kill kafka1 kafka2 kafka3'
   return [

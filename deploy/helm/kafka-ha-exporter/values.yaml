@@ -101,6 +101,8 @@ rules:
   plain: false
   # false leaves out the recording rules that no alert reads.
   deprecated: true
+  # false keeps only the summary, the description and the links, which halves an alert's queries.
+  extraAnnotations: true
   # Restricts the rules to the exporters with these target labels, as in 'namespace="kafka",job=~"pay.*"'.
   selector: ''
   # The labels that distinguish clusters. kafka_cluster is always one of them.

@@ -305,7 +305,7 @@ export const reasons: Readonly<Record<Reason, Row>> = {
     why: 'The brokers and ZooKeeper disagree on the controller.',
     words: () => ({
       instruction:
-        'If this lasts for a minute and no controller.log shows an active controller, delete the znode /controller in ZooKeeper: the brokers then elect a new controller.',
+        'If this has lasted for a minute and no controller.log shows an active controller, delete the znode /controller in ZooKeeper: the brokers then elect a new controller.',
       cautions: [],
     }),
   },

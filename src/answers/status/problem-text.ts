@@ -271,7 +271,7 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
       text,
       advice: judgement.service.isManaged
         ? providerAdvice
-        : 'If this lasts for a minute, check the log of the missing server, and its network to the others.',
+        : 'Check the log of the missing server, and its network to the others.',
     }
   },
   controller_disputed: (_, { brokers: [byBrokers = -1, inZookeeper = -1] }) => {

@@ -15,6 +15,7 @@ Prints the Prometheus alert rules for your settings. It needs no cluster and no 
   --plain                   The recommended rules, for one exporter with a state file for each cluster. They also suit
                             Thanos, Mimir and vmalert. Without this flag you get the full rules, for several exporters.
   --no-deprecated           Leave out the recording rules that no alert reads.
+  --no-extra-annotations    Keep only the summary, the description and the links, which halves an alert's queries.
   --runbook-url=URL         Your copy of docs/runbooks.md, or an exporter's /runbook. Each alert links to it.
                             Without it, the plain rules link to the exporter, and the full rules to example.com.
   --selector=MATCHERS       Only the exporters with these target labels, such as 'env="prod",job=~"kafka.*"'.
@@ -26,7 +27,7 @@ Prints the Prometheus alert rules for your settings. It needs no cluster and no 
                             from 5s (default) to 60s.
   --canary-slo              Print the optional rules for the canary's error budget instead.
   --canary-objective=RATIO  Their objective. Default: ${defaultSettings.canaryObjective}.
-  --format=FORMAT           rules (default), prometheusrule, or alertmanager for the routes and receivers.
+  --format=FORMAT           rules (default), prometheusrule, or alertmanager for an example configuration.
   --name=NAME               The name of the PrometheusRule. Default: kafka-ha-exporter.
   --namespace=NAME          Its namespace.
   --metadata-labels=NAME=VALUE  + Its labels, by which Prometheus selects it.
@@ -58,7 +59,7 @@ export interface RulesOptions {
 
 const singleFlags = ['runbook-url', 'selector', 'interval', 'canary-objective', 'format', 'name', 'namespace']
 const listFlags = ['cluster-labels', 'labels', 'severity', 'metadata-labels']
-const switches = ['canary-slo', 'plain', 'no-deprecated']
+const switches = ['canary-slo', 'plain', 'no-deprecated', 'no-extra-annotations']
 const flags = [...singleFlags, ...listFlags, ...switches]
 
 export const knownSeverities = ['critical', 'warning', 'off']
@@ -96,6 +97,7 @@ export function parseRulesOptions(argv: readonly string[]): {
     interval: read('interval', defaultSettings.interval, intervalOf),
     severities: read('severity', defaultSettings.severities, severitiesOf),
     canaryObjective: read('canary-objective', defaultSettings.canaryObjective, objectiveOf),
+    hasExtraAnnotations: !given.has('no-extra-annotations'),
   }
   const format = read('format', 'rules', formatOf)
   const isCanarySlo = given.has('canary-slo')

@@ -151,12 +151,11 @@ function ownCautionsOf({ name, holds }: Alert, state: State): readonly Caution[]
 
 function wordsOf(alert: Alert, state: State): AlertText {
   const { name, labels, holds } = alert
-  // An alert fires for a while after its fault is over.
-  if (holds === false)
-    return {
-      text: `${alert.endsAt === undefined ? 'About to resolve' : 'No longer seen'}: ${titleOf(alert)}.`,
-      advice: '',
-    }
+  if (holds === false) {
+    // No all-clear: if the fault returns while its alert still fires, Alertmanager sends nothing.
+    const outlook = alert.endsAt === undefined ? ' The alert resolves soon, unless the fault returns.' : ''
+    return { text: `No longer seen: ${titleOf(alert)}.${outlook}`, advice: '' }
+  }
   if (holds === undefined) return { text: `Seen earlier, and cannot be checked now: ${titleOf(alert)}.`, advice: '' }
   const ofGroup = groupTextOf(alert, state)
   if (ofGroup !== undefined) return ofGroup

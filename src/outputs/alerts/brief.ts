@@ -1,7 +1,4 @@
-/**
- * An alert in about 60 words, for a pager or a chat: its own sentences, and the cluster's first steps. Alertmanager's
- * templates print the former for each alert, and the latter once.
- */
+/** An alert in about 60 words, for a pager or a chat: its own sentences, the affected clients, and the cluster's first steps. */
 import { cautionsOfAlert, cautionsOfAlerts } from '../../answers/advice/alert-cautions.ts'
 import { steadyAdviceOf } from '../../answers/advice/full-advice.ts'
 import { downBrokerIds } from '../../answers/advice/recovery.ts'
@@ -11,16 +8,20 @@ import { memoize } from '../../model/helpers/memoize.ts'
 import { truncate } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import { alertRules } from '../../engine/tracking/faults/alerts.ts'
+import { findingsOf } from '../../answers/status/findings.ts'
+import { affectedText } from './affected.ts'
 import { isFixedByNextSteps, type AlertText } from './alert-text.ts'
 import { chatSafe } from './chat-safe.ts'
 
 /** By annotation. An empty one is absent. */
 export interface Brief {
+  /** The whole text, without the cluster's name and the time. The others are its parts, for users' own templates. */
+  readonly description: string
   /** The alert's own sentences, with the advice that applies only to it. */
   readonly problem: string
   /** The same for all alerts of a severity that the cluster's steps fix. */
   readonly first_steps: string
-  /** Set if the fault is over. The alert fires a little longer so that it does not flap, but a message should not list it. */
+  /** Set if the fault is over. The alert fires a little longer so that it does not flap. */
   readonly ended: 'true' | ''
 }
 
@@ -29,6 +30,9 @@ const maxStepsLength = 220
 
 /** PagerDuty shows 1,024 characters, and must not cut the cautions that follow the problem. */
 const maxProblemLength = 300
+const maxAffectedLength = 220
+
+export const affectedOf = memoize((state: State): string => chatSafe(affectedText(state, findingsOf(state))))
 
 /** Such a caution does not guard a step on a server, so it stays with the alert about the consumers. */
 const isAboutConsumers = ({ scope }: Caution): boolean => scope === 'consumers'
@@ -36,8 +40,7 @@ const isAboutConsumers = ({ scope }: Caution): boolean => scope === 'consumers'
 const firstStepsOf = memoize((state: State): string => {
   const pointer = 'The status page has more steps.'
   const cautions = cautionsOfAlerts(state).filter((each) => !isAboutConsumers(each))
-  const steps = steadyAdviceOf(state, { maxLength: maxStepsLength, omitsReasons: true, cautions, pointer })
-  return steps && `To do: ${steps}`
+  return steadyAdviceOf(state, { maxLength: maxStepsLength, omitsReasons: true, cautions, pointer })
 })
 
 /** A page is about partitions or the quorum. The alerts about the brokers behind it go to the chat. */
@@ -50,16 +53,28 @@ function downBrokersText(state: State): string {
 
 const joined = (...texts: readonly string[]): string => texts.filter((text) => text !== '').join(' ')
 
-export function briefOf({ name, holds }: Alert, { text, advice }: AlertText, state: State): Brief {
-  const steps = holds === true && isFixedByNextSteps(name) ? firstStepsOf(state) : ''
-  if (steps === '')
-    return { problem: chatSafe(joined(text, advice)), first_steps: '', ended: holds === false ? 'true' : '' }
+const toDo = (steps: string): string => steps && `To do: ${steps}`
 
-  const cautions = cautionsOfAlert(state, name).filter(isAboutConsumers).map(withoutReason)
+export function briefOf({ name, holds }: Alert, { text, advice }: AlertText, state: State): Brief {
+  const isOfCluster = holds === true && isFixedByNextSteps(name)
+  const steps = isOfCluster ? firstStepsOf(state) : ''
+  const clients = isOfCluster ? truncate(affectedOf(state), maxAffectedLength) : ''
+  const affected = clients && `Affected: ${clients}`
+  if (steps === '')
+    return {
+      description: chatSafe(joined(text, affected, toDo(advice))),
+      problem: chatSafe(joined(text, advice)),
+      first_steps: '',
+      ended: holds === false ? 'true' : '',
+    }
+
+  const problem = truncate(text, maxProblemLength)
+  const cautions = textOf(cautionsOfAlert(state, name).filter(isAboutConsumers).map(withoutReason))
   const cause = alertRules[name].severity === 'critical' ? downBrokersText(state) : ''
   return {
-    problem: chatSafe(joined(truncate(text, maxProblemLength), advice, textOf(cautions))),
-    first_steps: chatSafe(joined(cause, steps)),
+    description: chatSafe(joined(problem, cause, affected, toDo(joined(advice, steps, cautions)))),
+    problem: chatSafe(joined(problem, advice, cautions)),
+    first_steps: chatSafe(joined(cause, toDo(steps))),
     ended: '',
   }
 }

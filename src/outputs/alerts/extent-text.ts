@@ -3,7 +3,7 @@ import { downBrokerIds } from '../../answers/advice/recovery.ts'
 import type { Labels } from '../../engine/tracking/alert-lifecycle/conditions.ts'
 import { exitCauseText } from '../../answers/incidents/exit-cause-text.ts'
 import type { FailureReason } from '../../model/helpers/result.ts'
-import { brokers, count } from '../../model/text/text.ts'
+import { brokers, count, fullList } from '../../model/text/text.ts'
 import { partitionsIn } from '../../answers/status/problem-text.ts'
 import type { AlertName, AlertSubject } from '../../engine/tracking/faults/alerts.ts'
 import { health } from '../../engine/subjects/partitions/health.ts'
@@ -46,6 +46,11 @@ const extents: Readonly<Partial<Record<AlertName, Extent>>> = {
     const servers = quorumServers(situation, kind === 'kraft' ? 'kraft' : 'zookeeper')
     const down = servers.filter(({ state }) => state === 'down').length
     return down === 0 ? undefined : `no response from ${down} of ${count(servers.length, 'server')}`
+  },
+  KafkaQuorumNoFailureMargin: (situation, { kind }) => {
+    const servers = quorumServers(situation, kind === 'kraft' ? 'kraft' : 'zookeeper')
+    const down = servers.filter(({ state }) => state === 'down').map(({ id }) => id)
+    return down.length === 0 ? undefined : `no response from ${fullList(down)}`
   },
   KafkaPartitionsUnderReplicated: ({ judgement }, { broker }) => {
     const dropped = judgement.outOfSync?.get(Number(broker))?.dropped ?? 0

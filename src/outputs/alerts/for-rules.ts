@@ -17,10 +17,10 @@ import type { State } from '../../engine/store.ts'
 import { alertRules, isAboutGroup, type AlertSubject } from '../../engine/tracking/faults/alerts.ts'
 import { areProbesCurrent } from '../../engine/situation.ts'
 import { alertTextOf, isFixedByNextSteps } from './alert-text.ts'
-import { briefOf, type Brief } from './brief.ts'
+import { affectedOf, briefOf, type Brief } from './brief.ts'
 import { chatSafe } from './chat-safe.ts'
 import { groupUrlOf, type RuleLinks } from './links.ts'
-import { affectedOf, type Parts } from './outgoing-alerts.ts'
+import type { Parts } from './outgoing-alerts.ts'
 
 export interface RuleText extends AlertSubject, Parts {
   /**

@@ -3,7 +3,7 @@
  * has is only named. To fit, it names more alerts instead of describing them, and never cuts a step or a link.
  */
 import { brokers, capitalize, durationText, fullList, timeOfDay, truncate } from '../../model/text/text.ts'
-import type { OutgoingAlert, StatusSummary } from './outgoing-alerts.ts'
+import { clusterNameIn, type OutgoingAlert, type StatusSummary } from './outgoing-alerts.ts'
 
 export interface Content {
   /** The alerts that fire, without those whose fault is over. */
@@ -87,8 +87,7 @@ export function isCriticalForCluster(alert: OutgoingAlert): boolean {
 
 function linesOf(content: Content, room: Room, todo: string): readonly string[] {
   const { open, resolved, page } = content
-  const { kafka_cluster: name, cluster, job } = (open[0] ?? resolved[0])?.labels ?? {}
-  const where = truncate(name ?? cluster ?? job ?? 'Kafka', 80)
+  const where = truncate(clusterNameIn((open[0] ?? resolved[0])?.labels ?? {}) || 'Kafka', 80)
   if (open.length === 0 && page.level === 'ok') {
     const allClear = `${where}: RESOLVED (${titlesOf(resolved, room)}). ${truncate(page.summary, maxPart)}`
     return [allClear, ...linksOf(content, room, '')]

@@ -118,8 +118,6 @@ export const calmSummary: StatusSummary = {
   cautions: [],
 }
 
-export const affectedOf = memoize((state: State): string => chatSafe(affectedText(state, findingsOf(state))))
-
 /** What an alert says. Each part but the problem can be empty. */
 export interface Parts {
   readonly problem: string
@@ -129,7 +127,7 @@ export interface Parts {
   readonly todo: string
 }
 
-/** The description in its order, with the annotation that repeats each part. */
+/** The long text that the rules up to 1.3.0 print as the description, with the annotation that repeats each part. */
 export function descriptionParts({
   problem,
   advice,
@@ -168,6 +166,8 @@ const clusterTextsOf = memoize((state: State): Omit<StatusSummary, 'downBrokers'
 export function statusSummaryOf(state: State, maintenance: Stop = serversInMaintenance(state)): StatusSummary {
   return { ...clusterTextsOf(state), downBrokers: downBrokerIds(state).filter((id) => !maintenance.brokers.has(id)) }
 }
+
+export const clusterNameIn = ({ kafka_cluster: name, cluster, job }: Labels): string => name ?? cluster ?? job ?? ''
 
 export function labelsOf(alert: AlertSubject, common: Labels): Labels {
   const { name, labels } = alert
@@ -217,7 +217,8 @@ function statusOf({ startsAt, endsAt, holds }: Alert): OutgoingAlert['status'] {
 
 const hasClusterSteps = ({ name, holds }: Alert): boolean => holds !== false && isFixedByNextSteps(name)
 
-function wordsOf(alert: Alert, state: State, { runbookUrl, externalUrl, incidentOf }: AlertContext): AlertTexts {
+function wordsOf(alert: Alert, state: State, context: AlertContext): AlertTexts {
+  const { runbookUrl, externalUrl, incidentOf } = context
   const { name } = alert
   const incident = externalUrl === undefined ? undefined : incidentOf?.(alert)
   const { text, advice } = alertTextOf(alert, state)
@@ -230,13 +231,16 @@ function wordsOf(alert: Alert, state: State, { runbookUrl, externalUrl, incident
   const clusterId = state.judgement.clusterId
   const groupUrl = groupUrlOf(externalUrl, alert.labels['consumergroup'])
   const isSaid = name === 'KafkaRecordsTruncated' && savesLostRecords(state)
+  const { description, ...brief } = briefOf(alert, { text, advice }, state)
+  const time = `${new Date(state.at.wall).toISOString().slice(0, 19).replace('T', ' ')} UTC`
+  const cluster = clusterNameIn(context.labels)
   return {
     annotations: {
       summary: alertRules[name].summary,
-      description: parts.map(([, part]) => part).join(''),
+      description: `${cluster && `${cluster}: `}${description} (As of ${time}.)`,
       ...(isFixedByNextSteps(name) && Object.fromEntries(ownAnnotations)),
-      ...Object.fromEntries(Object.entries(briefOf(alert, { text, advice }, state)).filter(([, part]) => part !== '')),
-      steps_at: `${new Date(state.at.wall).toISOString().slice(0, 19).replace('T', ' ')} UTC`,
+      ...Object.fromEntries(Object.entries(brief).filter(([, part]) => part !== '')),
+      steps_at: time,
       ...(externalUrl !== undefined && groupUrl === undefined && { status_url: externalUrl }),
       runbook_url: `${runbookUrl}#${name.toLowerCase()}`,
       ...(clusterId !== undefined && { cluster_id: clusterId }),

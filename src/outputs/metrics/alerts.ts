@@ -88,20 +88,27 @@ export function alertFamilies(exporterState: () => ExporterState = () => ({})): 
       ['text_id', 'annotation', 'piece', 'text'],
       (state) => withReplaced(state).flatMap(textSeries),
     ),
+    // The value saves the rules a second query for each alert.
+    gauge(
+      'kafka_ha_alert_description',
+      `The value of kafka_ha_alert_text_timestamp_seconds, with a piece of a firing alert's description. The wording may change. ${aggregation.none}`,
+      ['text_id', 'piece', 'text'],
+      (state) =>
+        withReplaced(state).flatMap(({ id, brief, trueAt }) =>
+          pieceSeries({ text_id: id }, brief.description, Math.floor(trueAt / 1_000)),
+        ),
+    ),
     // Not in kafka_ha_alert_text, because the rules of 1.1.0 would append it to the description.
     gauge(
       'kafka_ha_alert_link',
       `1, with a piece of the URL of a firing alert's consumer group, or of the current steps. Needs --web.external-url. ${aggregation.none}`,
       ['text_id', 'piece', 'text'],
-      (state) =>
-        withReplaced(state).flatMap(({ id, pageUrl }) =>
-          piecesOf(pageUrl).map((text, i) => series({ text_id: id, piece: String(i).padStart(3, '0'), text }, 1)),
-        ),
+      (state) => withReplaced(state).flatMap(({ id, pageUrl }) => pieceSeries({ text_id: id }, pageUrl)),
     ),
     // Not in kafka_ha_alert_text either, because all released rules would.
     gauge(
       'kafka_ha_alert_brief',
-      `1, with a piece of a firing alert's short annotations, which Alertmanager's templates print. The wording may change. ${aggregation.none}`,
+      `1, with a piece of a firing alert's short annotations. The wording may change. ${aggregation.none}`,
       ['text_id', 'annotation', 'piece', 'text'],
       (state) => withReplaced(state).flatMap(briefSeries),
     ),
@@ -176,7 +183,7 @@ function rankOf({ judgement, sources, turns }: State): number {
   return 1_000 * reached + 10 * sources.size + Number(turns.length > 0)
 }
 
-/** The pieces of all annotations but the URL are the description, in the order of `piece`. */
+/** The pieces of all annotations but the URL are the description of the rules up to 1.3.0, in the order of `piece`. */
 function textSeries(text: RuleText): readonly Row[] {
   const parts = [...descriptionParts(text), ['incident_url', text.incidentUrl] as const]
   return parts.flatMap(([annotation, whole], part) =>
@@ -186,10 +193,14 @@ function textSeries(text: RuleText): readonly Row[] {
   )
 }
 
-function briefSeries({ id, brief, runbookUrl }: RuleText): readonly Row[] {
-  return Object.entries({ ...brief, runbook_url: runbookUrl }).flatMap(([annotation, whole]) =>
-    piecesOf(whole).map((text, i) => series({ text_id: id, annotation, piece: String(i).padStart(3, '0'), text }, 1)),
+function briefSeries({ id, brief: { problem, first_steps, ended }, runbookUrl }: RuleText): readonly Row[] {
+  return Object.entries({ problem, first_steps, ended, runbook_url: runbookUrl }).flatMap(([annotation, whole]) =>
+    pieceSeries({ text_id: id, annotation }, whole),
   )
+}
+
+function pieceSeries(labels: Readonly<Record<string, string | number>>, whole: string, value = 1): readonly Row[] {
+  return piecesOf(whole).map((text, i) => series({ ...labels, piece: String(i).padStart(3, '0'), text }, value))
 }
 
 function piecesOf(text: string): readonly string[] {

@@ -1,60 +1,27 @@
-/** Alertmanager's configuration: the routes, and the inhibitions from the table of faults. */
-import { stringify } from 'yaml'
-import { groupBy } from '../../model/helpers/group-by.ts'
-import { alertNames, alertRules, isAboutGroup } from '../../engine/tracking/faults/alerts.ts'
+/** The example configuration for Alertmanager. Its templates only print, and must work on Alertmanager 0.22. */
+import type { AlertName } from '../../engine/tracking/faults/alerts.ts'
 import { dataLossAlerts, outageWorsened, stepsChanged, urgentOutages } from './follow-ups.ts'
 import { namingLabels } from './placeholders.ts'
-import { receiversYaml } from './receivers.ts'
-import { printOptions } from './rule-file.ts'
 import type { Settings } from './settings.ts'
 
-interface InhibitRule {
-  readonly source_matchers: readonly string[]
-  readonly target_matchers: readonly string[]
-  readonly equal: readonly string[]
-}
-
-const named = (names: readonly string[]): string => `alertname=${names.length > 1 ? '~' : ''}"${names.join('|')}"`
+const named = (names: readonly string[]): string => `alertname=~"${names.join('|')}"`
 
 /** An urgent alert must page although an incident is open. A data loss alerts for an hour, and must not keep one open. */
 const withOwnIncident = [...urgentOutages, ...dataLossAlerts]
 
-const isWarningOfCluster = (name: string): boolean =>
-  alertNames.some((each) => each === name && alertRules[each].severity === 'warning' && !isAboutGroup(each))
+const aboutServers: readonly AlertName[] = [
+  'KafkaBrokerDegraded',
+  'KafkaBrokerDown',
+  'KafkaBrokerUnregistered',
+  'KafkaNoBrokerFailureMargin',
+  'KafkaPartitionsUnderReplicated',
+  'KafkaQuorumNoFailureMargin',
+]
 
-/**
- * Alertmanager remembers what it last sent for each notification group, and sends nothing for a group whose alerts are all
- * muted. So an alert that another group's alert mutes would never resolve, and its return would be silent. Only these
- * warnings inhibit each other, and the routes put them into one group.
- */
-const inhibitions = alertNames
-  .flatMap((consequence) => {
-    const { inhibitedBy = [], inhibitedOnBrokerBy = [] } = alertRules[consequence]
-    return [
-      ...inhibitedBy.map((cause) => ({ cause, consequence, labels: [] })),
-      ...inhibitedOnBrokerBy.map((cause) => ({ cause, consequence, labels: ['broker'] })),
-    ]
-  })
-  .filter(({ cause, consequence }) => isWarningOfCluster(cause) && isWarningOfCluster(consequence))
-
-const inhibiting = [...new Set(inhibitions.flatMap(({ cause, consequence }) => [cause, consequence]))].sort()
-
-function inhibitRulesOf({ clusterLabels }: Settings): readonly InhibitRule[] {
-  return [...groupBy(inhibitions, ({ cause, labels }) => [cause, ...labels].join()).values()].flatMap((ofCause) =>
-    ofCause.slice(0, 1).map(({ cause, labels }) => ({
-      source_matchers: [named([cause])],
-      target_matchers: [named(ofCause.map(({ consequence }) => consequence))],
-      // An alert that the user has made critical is in another group.
-      equal: [...clusterLabels, 'severity', ...labels],
-    })),
-  )
-}
-
-function inhibitRuleText(rule: InhibitRule): string {
-  const options = { ...printOptions, collectionStyle: 'flow', flowCollectionPadding: false } as const
-  const lines = Object.entries(rule).map(([key, values]) => `${key}: ${stringify(values, options)}`)
-  return `  - ${lines.join('    ')}`
-}
+const escaped = 'reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;"'
+const oneLine =
+  '{{ range .Alerts.Firing }} {{ .Annotations.summary }} {{ .Annotations.description | reReplaceAll "<" "&lt;" }}{{ end }}'
+const firstAlert = '(index (or .Alerts.Firing .Alerts) 0).Annotations'
 
 /** Prometheus resends an alert at the first evaluation after a minute. The rest is a margin for a late evaluation. */
 const outlastingResends = (evaluationSeconds: number): string =>
@@ -62,7 +29,8 @@ const outlastingResends = (evaluationSeconds: number): string =>
 
 export function alertmanagerFileOf(settings: Settings, header: string): string {
   const labels = settings.clusterLabels.join(', ')
-  const names = namingLabels(settings).map((label) => `.GroupLabels.${label}`)
+  const names = namingLabels(settings).map((label) => `.CommonLabels.${label}`)
+  const cluster = `{{ or ${names.join(' ')} "Kafka" }}`
   return `${header.replaceAll(/^/gm, '# ')}
 route:
   receiver: chat
@@ -91,15 +59,41 @@ route:
             - matchers: ['component!="exporter"', 'consumergroup=""', 'alertname!~"${withOwnIncident.join('|')}"']
               group_by: [${labels}]
               group_interval: ${outlastingResends(Number.parseInt(settings.interval))}
-        # Alerts that inhibit each other must share a group, or a muted one never resolves, and is silent when it returns.
-        - matchers: ['${named(inhibiting)}']
+        # The warnings about servers and redundancy share one message.
+        - matchers: ['${named(aboutServers)}']
           group_by: [${labels}]
     # The critical alerts of your other rules.
     - matchers: ['severity="critical"']
       receiver: page
 
-inhibit_rules:
-${inhibitRulesOf(settings).map(inhibitRuleText).join('')}
-${receiversYaml(`or ${names.join(' ')} "Kafka"`)}  - name: kafka-follow-ups
+# The summary needs no query, so it comes first. Any client can name a consumer group, so names are escaped for Slack.
+receivers:
+  - name: chat
+    slack_configs:
+      - api_url: https://hooks.slack.com/services/FILL-IN
+        send_resolved: true
+        color: '#808080' # Never green, because other alerts may still fire.
+        mrkdwn_in: [pretext] # Keeps underscores in names.
+        title: '${cluster}: {{ or .CommonLabels.alertname .CommonLabels.severity }} {{ .Status }}'
+        fallback: '[${cluster}]${oneLine}{{ range .Alerts.Resolved }} Resolved: {{ .Labels.alertname }}.{{ end }}'
+        text: |-
+          {{ range .Alerts.Firing -}}
+          {{ .Annotations.summary }} {{ .Annotations.description | ${escaped} }}
+          {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.incident_url }} {{ .Annotations.runbook_url }}
+          {{ end }}{{ range .Alerts.Resolved -}}
+          Resolved: {{ .Labels.alertname }} {{ or .Labels.consumergroup .Labels.topic .Labels.broker .Labels.address .Labels.instance | ${escaped} }} {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.incident_url }}
+          {{ end }}
+  - name: page
+    pagerduty_configs:
+      - routing_key: FILL-IN
+        severity: critical
+        description: '[${cluster}]${oneLine}'
+        details: { resolved: '' } # Leaves out the steps of resolved alerts.
+        links: # PagerDuty rejects an empty URL.
+          - text: Current state
+            href: '{{ or .CommonAnnotations.group_url ${firstAlert}.status_url .ExternalURL }}'
+          - text: Runbook
+            href: '{{ or ${firstAlert}.runbook_url .ExternalURL }}'
+  - name: kafka-follow-ups
 `
 }

@@ -15,6 +15,7 @@ import { descriptionOf, lookups } from './lookups.ts'
 import { cluster, group } from './placeholders.ts'
 import { alertLabelsRule, firingWithLabels } from './routing.ts'
 import type { Alerting, Rule } from './rule.ts'
+import { whenFired } from './waits.ts'
 
 /** Their rules look further back than the exporter can, so they are written in PromQL. */
 const needsHistory: readonly AlertName[] = ['KafkaDiskFullSoon']
@@ -136,6 +137,7 @@ function ruleOf(name: AlertName): Alerting {
   const caution = fixedCautionOf(name)
   return {
     alert: name,
+    comment: whenFired(name),
     expr: withoutDecision === undefined ? firing : `${firing}\nor ${withoutDecision}`,
     severity,
     component,

@@ -1,19 +1,37 @@
 /** The annotations that print the exporter's texts. The value of an alert is the id of its texts. */
 import { clusterName } from './placeholders.ts'
 
+/** With a `query_offset`, an alert's value is minutes older than its annotations' queries, and its text may be gone. */
+const ofText = (family: string, matcher = ''): string =>
+  `last_over_time(${family}{text_id='%.0f'${matcher && `,${matcher}`}}[10m])`
+
 /** The exporter splits a text into pieces, because Prometheus may limit the length of a label. */
-function lookup(family: string, matcher = '', otherwise = ''): string {
-  const series = `${family}{text_id='%.0f'${matcher && `,${matcher}`}}`
-  const fallback = otherwise && `{{ else }}${otherwise}`
-  return `{{ range printf "max by (piece, text) (${series})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}${fallback}{{ end }}`
-}
+const pieces = (family: string, matcher = ''): string =>
+  `printf "max by (piece, text) (${ofText(family, matcher)})" $value | query | sortByLabel "piece"`
+
+const lookup = (family: string, matcher = ''): string =>
+  `{{ range ${pieces(family, matcher)} }}{{ .Labels.text }}{{ end }}`
+
+const timeOf = (seconds: string): string => `{{ ${seconds} | humanizeTimestamp | printf "%.19s" }} UTC`
 
 const part = (annotation: string): string => lookup('kafka_ha_alert_text', `annotation='${annotation}'`)
 const brief = (annotation: string): string => lookup('kafka_ha_alert_brief', `annotation='${annotation}'`)
 
-/** The problem with all steps, for templates that print nothing else. */
-export const descriptionOf = (withoutText: string): string =>
-  `${clusterName}: ${lookup('kafka_ha_alert_text', "annotation!='incident_url'", withoutText)}`
+export function descriptionOf(withoutText: string): string {
+  const text = `{{ range . }}{{ .Labels.text }}{{ end }} (As of ${timeOf('first . | value')}.)`
+  return `${clusterName}: {{ with ${pieces('kafka_ha_alert_description')} }}${text}{{ else }}${withoutText}{{ end }}`
+}
+
+/** Parts of the description, which only users' own templates read. */
+export const extraAnnotations: readonly string[] = [
+  'problem',
+  'ended',
+  'first_steps',
+  'steps_at',
+  'affected',
+  'steps',
+  'caution',
+]
 
 export const lookups = {
   problem: brief('problem'),
@@ -21,9 +39,12 @@ export const lookups = {
   ended: brief('ended'),
   affected: part('affected'),
   steps: part('steps'),
-  steps_at: `{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id='%.0f'})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}`,
+  steps_at: `{{ range printf "max(${ofText('kafka_ha_alert_text_timestamp_seconds')})" $value | query }}${timeOf('.Value')}{{ end }}`,
   incident_url: part('incident_url'),
   /** The page of a consumer group for an alert about one, and else the status page. */
   page_url: lookup('kafka_ha_alert_link'),
   runbook_url: brief('runbook_url'),
 }
+
+/** For an alert on `up`, which lacks the labels from --kafka.labels. */
+export const watchedClusters = `{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,instance=%q,kafka_cluster!=''}[6h])))" $labels.job $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }}`

@@ -6,10 +6,12 @@ import { lookbackMinutes } from '../../engine/tracking/alert-lifecycle/held.ts'
 import { alertNames, alertRules, isAboutGroup, type AlertName } from '../../engine/tracking/faults/alerts.ts'
 import { fixedDescriptionOf, undecidable } from './decided.ts'
 import { allAlerts } from './groups.ts'
-import { descriptionOf, lookups } from './lookups.ts'
+import { descriptionOf, lookups, watchedClusters } from './lookups.ts'
 import { cluster, clusterName, exporter, interval, replica, target, withDefaultLabels } from './placeholders.ts'
 import { withEntryLabels } from './routing.ts'
 import type { Alerting, Group } from './rule.ts'
+import { unindented } from './rule-file.ts'
+import { whenFired } from './waits.ts'
 
 function expressionOf(name: AlertName): string {
   const labels = [cluster, ...(alertRules[name].by ?? [])].join(', ')
@@ -37,7 +39,7 @@ function decidedRule(name: AlertName): Alerting {
   const { severity, component, summary } = alertRules[name]
   return {
     alert: name,
-    ...(comments[name] !== undefined && { comment: comments[name] }),
+    comment: `${whenFired(name)}\n${unindented(comments[name] ?? '')}`.trim(),
     expr: expressionOf(name),
     severity,
     component,
@@ -50,38 +52,49 @@ function decidedRule(name: AlertName): Alerting {
 
 const seen = (range: string): string => `present_over_time(kafka_ha_cluster_reachable[${range}])`
 const isZero = (metric: string): string => `min by (${cluster}, instance) (last_over_time(${metric}[2m])) == 0`
-const theExporter = 'The exporter at {{ $labels.instance }}'
+const theExporter = `${clusterName}: The exporter at {{ $labels.instance }}`
+const unnamed = (metric: string, matchers = ''): string =>
+  `present_over_time(${metric}{kafka_cluster=""${matchers}}[6h])`
 
 /** What an exporter cannot decide about itself. The other columns are those of the full rule. */
 const aboutExporters: Readonly<Record<string, Pick<Alerting, 'comment' | 'expr' | 'description' | 'for'>>> = {
   KafkaHaNoExporter: {
     comment: `
       Fires before the other alerts lose their last sample, also if a remote write sends no staleness markers.
-      The last line leaves out a cluster that was removed from a running fleet.`,
+      The lines with "or" leave out a cluster that was removed from a running fleet, and one that has been given
+      a kafka_cluster: on the same target, or on a new one with the same cluster id.`,
     expr: `
       group by (${cluster}) (${seen('6h')})
       unless on (${cluster}) (${seen('2m')}
-      or (${seen('6h')} and on (${exporter}, instance) kafka_ha_clusters unless on (${target}) kafka_ha_cluster_configured))`,
+      or (${seen('6h')} and on (${exporter}, instance) kafka_ha_clusters unless on (${target}) kafka_ha_cluster_configured)
+      or (${unnamed('kafka_ha_cluster_reachable')} and ignoring (kafka_cluster) ${seen('2m')})
+      or (${unnamed('kafka_ha_cluster_info', ',cluster_id!=""')} and on (${exporter}, cluster_id)
+        (present_over_time(kafka_ha_cluster_info{kafka_cluster!=""}[6h]) and on (${cluster}) ${seen('2m')})))`,
     for: '1m',
     description: `Prometheus cannot scrape any exporter of ${clusterName}. The cluster's other alerts will resolve even if their faults last. Check the exporter and its scrape.`,
   },
   KafkaHaNoDecisions: {
+    comment: 'Fires when an exporter is scraped, but the series that these rules read are missing.',
     expr: `group by (${cluster}) (${seen('2m')} unless present_over_time(kafka_ha_alert_firing_series[2m]))`,
     description: `Prometheus gets no decisions for ${clusterName}. Upgrade the exporter, and check that no relabeling drops kafka_ha_alert_*.`,
   },
   KafkaHaNeverScraped: {
+    comment: 'Fires when no exporter has been scraped for 6 hours.',
     expr: 'absent_over_time(kafka_ha_cluster_reachable[6h])',
     description: 'No Kafka alert can fire. Add the exporter to the scrape configuration.',
   },
   KafkaHaExporterDown: {
+    comment: 'Fires when a target is down that had the series of an exporter, or has kafka-ha in its job name.',
     expr: `up == 0 and on (${exporter}, instance) (${seen('6h')} or up{job=~".*kafka-ha.*"})`,
-    description: `${theExporter} does not respond. Check its process, host and network.`,
+    description: `The exporter at {{ $labels.instance }} ({{ $labels.job }}) does not respond.${watchedClusters} Check its process, host and network.`,
   },
   KafkaHaStateFileUnusable: {
+    comment: 'Fires when an exporter cannot use its --state.file.',
     expr: isZero('kafka_ha_state_file_up'),
     description: `${theExporter} does not save its state, so a restart can end its alerts early. Its log has the error.`,
   },
   KafkaHaConfigReloadFailed: {
+    comment: "Fires when an exporter's last reload has failed.",
     expr: isZero('kafka_ha_config_last_reload_successful'),
     description: `${theExporter} rejected its new configuration, and may not start with it. Its log has the error.`,
   },

@@ -1,5 +1,6 @@
 /** Turns the table of rules into a rule file or a PrometheusRule. */
 import { Document, isScalar, Scalar, visit, type Node, type YAMLMap } from 'yaml'
+import { extraAnnotations } from './lookups.ts'
 import { filled, filledDefaults, hasDefaultLabels, runbookUrl, withSelectors } from './placeholders.ts'
 import type { Group, Rule } from './rule.ts'
 import { defaultSettings, type Settings } from './settings.ts'
@@ -133,6 +134,9 @@ export const commentOf = (text: string): string => unindented(text).replaceAll(/
 
 const isOff = (rule: Rule, { severities }: Settings): boolean => 'alert' in rule && severities.get(rule.alert) === 'off'
 
+const withoutExtras = (annotations: Texts): Texts =>
+  Object.fromEntries(Object.entries(annotations).filter(([name]) => !extraAnnotations.includes(name)))
+
 function withSettings(entry: Entry, settings: Settings): Entry {
   const fill = (texts: Texts): Texts =>
     Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, filled(text, settings)]))
@@ -145,7 +149,7 @@ function withSettings(entry: Entry, settings: Settings): Entry {
     ...entry,
     expr: filledDefaults(filled(expr, settings), defaults),
     ...(labels && { labels: { ...fill(labels), ...added, ...ofSeries } }),
-    ...(annotations && { annotations: fill(annotations) }),
+    ...(annotations && { annotations: fill(settings.hasExtraAnnotations ? annotations : withoutExtras(annotations)) }),
   }
 }
 

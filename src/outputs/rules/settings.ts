@@ -17,6 +17,7 @@ export interface Settings {
   /** By alert name. `off` leaves the alert out. */
   readonly severities: ReadonlyMap<string, string>
   readonly canaryObjective: number
+  readonly hasExtraAnnotations: boolean
 }
 
 export const defaultSettings: Settings = {
@@ -27,6 +28,7 @@ export const defaultSettings: Settings = {
   interval: '5s',
   severities: new Map(),
   canaryObjective: 0.999,
+  hasExtraAnnotations: true,
 }
 
 /** The labels that the alerts and their series already use. As a setting, one of them would merge or hide alerts. */

@@ -1,4 +1,5 @@
 /** What only Prometheus knows: which exporters it scrapes, and which clusters none of them watches. */
+import { watchedClusters } from './lookups.ts'
 import { cluster, clusterName, defineAt, exporter, target } from './placeholders.ts'
 import type { Rule } from './rule.ts'
 
@@ -138,7 +139,7 @@ export const targetRules: readonly Rule[] = [
       The exporter at {{ $labels.instance }} ({{ $labels.job }}) cannot be scraped{{ with $labels.kafka_cluster }} for {{ . }}{{ end }}.
       {{- if printf "kafka_ha_clusters{job=%q,namespace=%q,instance=%q}" $labels.job (or $labels.namespace "") $labels.instance | query }} The process responds, so check its log for errors about this cluster.
       {{- else }} It responds even when Kafka is down, so check its process, host and network.{{ end }}
-      {{- with printf "last_over_time(kafka_ha_clusters{job=%q,namespace=%q,instance=%q}[6h]) unless kafka_ha_clusters" $labels.job (or $labels.namespace "") $labels.instance | query }} Clusters that it watched: {{ (first .).Value }}.{{ end }}`,
+      {{- with printf "last_over_time(kafka_ha_clusters{job=%q,namespace=%q,instance=%q}[6h]) unless kafka_ha_clusters" $labels.job (or $labels.namespace "") $labels.instance | query }} Clusters that it watched: {{ (first .).Value }}.{{ else }}{{ if not $labels.kafka_cluster }}${watchedClusters}{{ end }}{{ end }}`,
   },
 ]
 

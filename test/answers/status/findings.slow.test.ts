@@ -868,8 +868,8 @@ describe('what explains the verdict', () => {
     expect(`${findings[2]?.text} -> ${findings[2]?.advice}`).toMatchInlineSnapshot(
       `"Failover is impossible: Kafka's controllers have no quorum. -> Start brokers 2 and 3. Do not restart broker 1."`,
     )
-    expect(headlineIn(combined({ 3: down() }))).toMatchInlineSnapshot(
-      `"unknown: Broker 3 does not answer. Not known yet whether clients are affected. -> Check again in a second."`,
+    expect(headlineIn(combined({ 3: down() }).repeatsMetadata())).toMatchInlineSnapshot(
+      `"critical: Partition t-2 is led by broker 3, which does not answer. 2 partitions of t also accept no writes with acks=all. -> Other brokers take over in 9 s."`,
     )
   })
 

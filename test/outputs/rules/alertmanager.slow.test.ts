@@ -1,4 +1,4 @@
-/** The routes and inhibitions of the shipped alertmanager.yaml, on the Alertmanager that is first on the PATH. */
+/** The routes of the shipped alertmanager.yaml, on the Alertmanager that is first on the PATH. */
 import { execFileSync, execSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -23,7 +23,6 @@ interface Route {
 
 interface File {
   readonly route: Route
-  readonly inhibit_rules: readonly Record<'source_matchers' | 'target_matchers' | 'equal', readonly string[]>[]
   readonly receivers: readonly { readonly name: string }[]
 }
 
@@ -31,11 +30,6 @@ const fileFor = (...flags: readonly string[]) => parse(printedRules('--format=al
 const shipped = fileFor()
 const ours = shipped.route.routes?.[0]
 
-const namesIn = (matchers: readonly string[]): readonly string[] =>
-  matchers.flatMap((matcher) => /^alertname=~?"(.+)"$/.exec(matcher)?.[1]?.split('|') ?? [])
-const pairs = shipped.inhibit_rules.flatMap(({ source_matchers, target_matchers }) =>
-  namesIn(source_matchers).flatMap((cause) => namesIn(target_matchers).map((consequence) => [cause, consequence])),
-)
 const urgent = ['KafkaHaClusterUnreachable', 'KafkaQuorumLost', 'KafkaPartitionsLeaderless']
 
 it('the file is the same for the plain and the full rules, and for any severities', () => {
@@ -81,7 +75,6 @@ describe.skipIf(maySkip && optionalTools.amtool.isMissing)('amtool', () => {
   it("in a shared file, the first route takes only the exporter's alerts", () => {
     const shared = {
       route: { receiver: 'default', routes: [ours, { matchers: ['severity="critical"'], receiver: 'ops' }] },
-      inhibit_rules: shipped.inhibit_rules,
       receivers: [{ name: 'default' }, { name: 'ops' }, ...shipped.receivers],
     }
     const others = ['alertname=DiskFull component=kafka', 'alertname=KafkaRunningOutOfSpace']
@@ -133,7 +126,7 @@ describe.skipIf(maySkip && optionalTools.Alertmanager.isMissing).each([
   })
 
   /** Each test has a cluster of its own. An alert is its name, followed by its further labels. */
-  function cluster(common: Labels = { [siteLabel]: 'a' }, texts: Labels = {}) {
+  function cluster(common: Labels = { [siteLabel]: 'a' }) {
     const name = `cluster-${clusters++}`
     const startsAt = new Date(Date.now() - 1).toISOString()
     async function post(alerts: readonly string[], endsInMs: number): Promise<void> {
@@ -143,7 +136,7 @@ describe.skipIf(maySkip && optionalTools.Alertmanager.isMissing).each([
         const own = Object.fromEntries(more.map((pair) => pair.split('=') as [string, string]))
         return {
           labels: { ...common, kafka_cluster: name, alertname, ...labels, ...own },
-          annotations: { summary: annotations['summary'], problem: `${text}.`, ...texts },
+          annotations: { summary: annotations['summary'], description: `${text}.` },
           startsAt,
           endsAt: new Date(Date.now() + endsInMs).toISOString(),
         }
@@ -188,33 +181,6 @@ describe.skipIf(maySkip && optionalTools.Alertmanager.isMissing).each([
     },
   )
 
-  // A cause and a consequence in different notification groups, and then in the same.
-  it.concurrent.for([
-    ['KafkaRecordsTruncated', 'KafkaCanaryRecordsLost'],
-    ['KafkaQuorumLost', 'KafkaControllerUnableToAct'],
-    ['KafkaHaClusterUnreachable', 'KafkaBrokerDown'],
-    ['KafkaBrokerDown severity=critical', 'KafkaNoBrokerFailureMargin'],
-    ['KafkaBrokerDown', 'KafkaNoBrokerFailureMargin severity=critical'],
-    ['KafkaBrokerDown severity=critical', 'KafkaNoBrokerFailureMargin severity=critical'],
-    ...pairs,
-  ])('after %s, %s notifies again when it returns', async ([cause = '', consequence = ''], { expect }) => {
-    const { fire, end, notified, messages } = cluster()
-    const [causeName, name] = [cause, consequence].map((alert) => alert.split(' ')[0] ?? '')
-    await fire(consequence)
-    await expect.poll(notified).toEqual([name])
-    await fire(cause)
-    await expect.poll(notified).toEqual([name, causeName])
-    await end(consequence)
-    // Lets the group flush while the cause still fires. No notification would show that.
-    await new Promise((resolve) => setTimeout(resolve, 2_500))
-    await end(cause)
-    await expect
-      .poll(() => messages().some(({ resolved }) => resolved.some(({ alertname }) => alertname === causeName)))
-      .toBe(true)
-    await fire(consequence)
-    await expect.poll(() => notified().filter((firing) => firing === name)).toHaveLength(2)
-  })
-
   it.concurrent(
     "a cluster's other critical alerts share an incident, except for data loss, groups and the monitoring",
     async ({ expect }) => {
@@ -228,48 +194,30 @@ describe.skipIf(maySkip && optionalTools.Alertmanager.isMissing).each([
     },
   )
 
-  it.concurrent('a cause mutes its consequences only in its own cluster, and on its own broker', async ({ expect }) => {
-    const [first, second] = [cluster(), cluster()]
-    const muted = ['KafkaBrokerDown broker=3', 'KafkaPartitionsUnderReplicated broker=1', 'KafkaNoBrokerFailureMargin']
-    await first.fire('KafkaBrokerDegraded broker=3', 'KafkaBrokerDown broker=4', 'KafkaNextStepsChanged', ...muted)
-    await second.fire('KafkaNoBrokerFailureMargin')
-    await expect.poll(second.notified).toEqual(['KafkaNoBrokerFailureMargin'])
-    await expect
-      .poll(() => first.messages().at(-1)?.text)
-      .toBe(`${first.name}: warning\nKafkaBrokerDegraded broker=3.\nKafkaBrokerDown broker=4.`)
+  it.concurrent('a dead broker does not hide a dead ZooKeeper server', async ({ expect }) => {
+    const { fire, notified } = cluster()
+    await fire('KafkaBrokerDown broker=3')
+    await expect.poll(notified).toHaveLength(1)
+    await fire('KafkaQuorumNoFailureMargin kind=zookeeper')
+    await expect.poll(notified).toEqual(['KafkaBrokerDown', 'KafkaBrokerDown KafkaQuorumNoFailureMargin'])
   })
 
   it("the manual's silence covers one broker and its consequences", async () => {
     const { name, fire, notified, messages } = cluster()
     const command = /^amtool .*--comment=maintenance \\\n.*/m.exec(textOfPage('may-stop.md'))?.[0] ?? 'false'
     execSync(command.replace('URL', `http://${alertmanager?.address}`).replace('shop', name), { stdio: 'pipe' })
-    await fire('KafkaNoBrokerFailureMargin', 'KafkaQuorumNoFailureMargin', 'KafkaPartitionsUnderMinIsr')
+    await fire('KafkaNoBrokerFailureMargin', 'KafkaQuorumNoFailureMargin kind=kraft', 'KafkaPartitionsUnderMinIsr')
     await expect.poll(notified).toEqual(['KafkaPartitionsUnderMinIsr'])
     await fire('KafkaBrokerDown broker=2', 'KafkaBrokerDown broker=12')
     await expect.poll(notified).toEqual(['KafkaPartitionsUnderMinIsr', 'KafkaBrokerDown'])
     expect(messages()[1]?.firing).toMatchObject([{ broker: '12' }])
   })
 
-  it.concurrent.for(['KafkaBrokerDown', 'KafkaLogDirOffline'])(
-    '%s has its steps, until an alert resolves after their time',
-    async (alert, { expect }) => {
-      const texts = { first_steps: 'To do: Start it.', steps_at: '2020-01-01 00:00:00 UTC', status_url: 'http://e/' }
-      const { fire, end, messages } = cluster(undefined, texts)
-      const last = () => messages().at(-1)?.text
-      await fire(`${alert} broker=1`, `${alert} broker=2`)
-      await expect.poll(last).toMatch(/broker=1.*To do: Start it\. \(As of 2020-01-01 00:00:00 UTC\.\)/s)
-      await end(`${alert} broker=1`)
-      await expect.poll(last).toMatch(/broker=2.*Read the current steps/s)
-      expect(last()).not.toMatch(/broker=1|Start it/)
-      expect(last()).toContain('http://e/')
-    },
-  )
-
   it.concurrent("a lasting warning does not hide a broker's recovery", async ({ expect }) => {
     const { fire, end, notified, messages } = cluster()
     await fire('KafkaCertificateExpiresSoon', 'KafkaBrokerDown broker=1')
     await expect.poll(notified).toHaveLength(2)
     await end('KafkaBrokerDown broker=1')
-    await expect.poll(() => messages().at(-1)?.text).toContain('Resolved: KafkaBrokerDown (broker 1)')
+    await expect.poll(() => messages().at(-1)?.text).toContain('Resolved: KafkaBrokerDown 1')
   })
 })

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest'
 import { stringify } from 'yaml'
 import { replicaLabels } from '../../../src/model/settings/alerts.ts'
 import { allAlerts, canarySloGroups, mainGroups } from '../../../src/outputs/rules/groups.ts'
+import { extraAnnotations } from '../../../src/outputs/rules/lookups.ts'
 import { plainGroups } from '../../../src/outputs/rules/plain.ts'
 import { printOptions, templateOf } from '../../../src/outputs/rules/rule-file.ts'
 import { defaultSettings, labelsUsedByAlerts } from '../../../src/outputs/rules/settings.ts'
@@ -23,6 +24,7 @@ it("the chart's table of rules is current", async () => {
     defaults: { runbookUrl, clusterLabels, interval, canaryObjective },
     reservedLabels: labelsUsedByAlerts,
     replicaLabels,
+    extraAnnotations,
     alerts: allAlerts.map(({ alert }) => alert),
     groups: {
       'kafka-ha': templateOf(mainGroups),

@@ -45,6 +45,23 @@ describe('the file', () => {
     expect(queries.flatMap((query) => unknownNames(query.replace(/without \(.*?\)/, '')))).toEqual([])
   })
 
+  it('says when each rule fires, and has fixed summaries', () => {
+    expect(text.match(/^ *[^#\s].*\n+ *- alert: .*/gm)).toBeNull()
+    expect([...plainRules, ...rules].filter(({ annotations }) => annotations['summary']?.includes('{{'))).toEqual([])
+  })
+
+  it.each([[['--plain']], [[]]])('%j can keep only the summary, the description and the links', (flags) => {
+    const file = parse(printedRules(...flags, '--no-extra-annotations'), { merge: true, maxAliasCount: -1 }) as {
+      groups: { rules: Partial<Rule>[] }[]
+    }
+    const names = file.groups.flatMap((group) =>
+      group.rules.flatMap(({ annotations = {} }) => Object.keys(annotations)),
+    )
+    expect(new Set(names)).toEqual(
+      new Set(['summary', 'description', 'status_url', 'group_url', 'incident_url', 'runbook_url']),
+    )
+  })
+
   it('has a promtool test for each rule', () => {
     const tests = JSON.stringify(testFiles.find(({ name }) => name === 'plain.test.yaml')?.tests)
     expect(plainRules.map(({ alert }) => alert).filter((alert) => !tests.includes(`"${alert}\\"`))).toEqual([])
@@ -97,6 +114,9 @@ describe('a held alert', () => {
     const { pass, section, brief } = inOutage()
     const seen = brief()
     expect(seen?.first_steps).toMatch(/^2 of 3 brokers do not answer\. To do: Start broker 2 first/)
+    expect(seen?.description).toMatch(
+      /^Partition orders-0 has no leader\..* Affected: .* of orders\. To do: Start broker 2 first.*Keep/,
+    )
     pass(60, blind)
     expect(brief()?.problem).toContain(`${seen?.problem} This cannot be checked now.`)
     expect(brief()?.first_steps).toBe('')

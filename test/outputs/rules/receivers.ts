@@ -40,9 +40,10 @@ function filled(templates: readonly string[], alerts: readonly Notified[], group
     const [data, none] = [join(directory, 'data.json'), join(directory, 'none.tmpl')]
     const commonLabels = commonTo(alerts.map(({ labels }) => labels))
     const commonAnnotations = commonTo(alerts.map(({ annotations }) => annotations))
+    const status = alerts.some((alert) => alert.status === 'firing') ? 'firing' : 'resolved'
     const externalURL = 'http://alertmanager'
     writeFileSync(none, '')
-    writeFileSync(data, JSON.stringify({ alerts, groupLabels, commonLabels, commonAnnotations, externalURL }))
+    writeFileSync(data, JSON.stringify({ status, alerts, groupLabels, commonLabels, commonAnnotations, externalURL }))
     const flags = [`--template.glob=${none}`, `--template.data=${data}`]
     return templates.map((template) =>
       execFileSync('amtool', ['template', 'render', ...flags, `--template.text=${template}`], {

@@ -82,10 +82,16 @@ async function expectMessages(recording: string, scrapes: Scrapes, hasAlerts: bo
   expect(faultsOf([...recommended, ...ruleMessagesOf(full, 'shop')], 'shop')).toEqual([])
 
   const mixed = [
-    ruleMessagesOf(alertsFrom(fixture('1.2.0')), 'shop'),
+    ...['1.2.0', '1.3.0-plain'].map((release) => ruleMessagesOf(alertsFrom(fixture(release)), 'shop')),
+    ruleMessagesOf(plain, 'shop', fixture('1.3.0-alertmanager')),
     ...[plain, full].map((alerts) => ruleMessagesOf(alerts, 'shop', fixture('1.2.0-alertmanager'))),
   ]
-  const problems = new Set(plain.flat().map(({ annotations }) => annotations['problem']?.split(/(?<=\.) /)[0] ?? ''))
+  const problems = new Set(
+    plain
+      .flat()
+      .filter(({ annotations }) => !annotations['ended'])
+      .map(({ annotations }) => annotations['problem']?.split(/(?<=\.) /)[0] ?? ''),
+  )
   const sent = [...problems].filter((problem) => recommended.some(({ text }) => text.includes(problem)))
   for (const messages of mixed) {
     const all = messages.map(({ text }) => text).join('\n')

@@ -195,8 +195,11 @@ describe('the notes', () => {
   })
 
   it("say how to keep kube-prometheus-stack from muting a team's alert", () => {
-    expect(notesOf(everything)).toContain('[namespace, alertname, kafka_cluster, consumergroup]')
-    expect(notesOf({ config: { kafka } })).not.toContain('inhibit_rules')
+    const [rules, group] = [{ enabled: true }, { limits: [{ group: 'pay', severity: 'critical' }] }]
+    expect(notesOf({ rules, config: { kafka, group } })).toContain(
+      '[namespace, alertname, kafka_cluster, consumergroup]',
+    )
+    expect(notesOf({ rules, config: { kafka } })).not.toContain('inhibit_rules')
   })
 
   const config = { kafka }
@@ -259,6 +262,8 @@ describe('what it installs', () => {
     [{ plain: null, deprecated: null }, []],
     [{ plain: true }, ['--plain']],
     [{ deprecated: false }, ['--no-deprecated']],
+    [{ extraAnnotations: false }, ['--no-extra-annotations']],
+    [{ plain: true, extraAnnotations: false }, ['--plain', '--no-extra-annotations']],
   ])('has the rules that the rules command prints for the same settings, and %j', (form, formFlags) => {
     const selector = String.raw`region="eu", job=~"pay\\..*|$1",tier!="\"x\""`
     const rules = {

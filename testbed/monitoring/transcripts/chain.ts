@@ -73,9 +73,14 @@ function alertmanagerConfigOf(
   return stringify({
     ...shipped,
     route: { ...shipped.route, routes: [...routes, ...shipped.route.routes] },
-    inhibit_rules: [...shipped.inhibit_rules, ...(isOnSharedStack ? [stackInhibitionOf(build)] : [])],
+    inhibit_rules: [...(shipped.inhibit_rules ?? []), ...(isOnSharedStack ? [stackInhibitionOf(build)] : [])],
     receivers: [...shipped.receivers, ...teams].map((receiver) => redirected(receiver, receivers)),
   })
+}
+
+function strangerConfigOf(receivers: string): string {
+  const file = parse(readFileSync(new URL('stranger.yaml', import.meta.url), 'utf8')) as AlertmanagerFile
+  return stringify({ ...file, receivers: file.receivers.map((receiver) => redirected(receiver, receivers)) })
 }
 
 function exporterConfigOf({ owners }: Story): string {
@@ -121,7 +126,10 @@ export async function startChain(story: Story, cluster: Cluster, options: ChainO
   const serversOf = (route: Route, { alertmanager }: Files) => ({
     directory: cluster.directory,
     files: join(directory, route),
-    routing: alertmanagerConfigOf(story, build, alertmanager, receiversOf(route)),
+    routing:
+      route === 'stranger'
+        ? strangerConfigOf(receiversOf(route))
+        : alertmanagerConfigOf(story, build, alertmanager, receiversOf(route)),
   })
   const direct = await startAlertmanager(serversOf('direct-alerts', fullFilesOf(build)))
   if (direct === undefined) throw new MissingTool(MISSING_TOOLS)
@@ -157,10 +165,12 @@ export async function startChain(story: Story, cluster: Cluster, options: ChainO
     await waitUntil('the first scrapes', hasGroups, DEADLINE_MS, 1_000)
     return monitoring.prometheusProcess
   }
+  const plain = await plainFilesOf(options)
   return {
     page,
     prometheuses: await Promise.all([
-      startRoute('recommended', await plainFilesOf(options)),
+      startRoute('recommended', plain),
+      startRoute('stranger', plain),
       startRoute('full', fullFilesOf(build)),
     ]),
     async restartExporter() {

@@ -53,7 +53,7 @@ function statedAt(line: string, { at }: Message): number | undefined {
 /** A statement in a line with a time must have been true at about that time, and any other at about the sending. */
 function* untrueStatements(message: Message, facts: Facts): Iterable<Finding> {
   const maxAgeMs = NOTICED_MS + (message.receiver === DIRECT ? 0 : RESENT_MS)
-  const ageMs = message.at - (statedAt(message.text, message) ?? message.at)
+  const ageMs = message.at - (statedAt(message.text.replaceAll(/^\[resolved\].*/gm, ''), message) ?? message.at)
   if (ageMs > maxAgeMs) yield { check: 'untrue', text: `its "as of" is ${seconds(ageMs)} old`, message }
   for (const statement of statementsIn(message)) {
     const stated = statedAt(statement.line, message)
@@ -112,6 +112,31 @@ function* missedPages(wakeUps: readonly Message[], { acts }: Facts): Iterable<Fi
           check: 'pager',
           text: `no page for ${alert} within ${seconds(withinMs)} of "${act.do} ${act.units.join(' ')}"`,
         }
+  }
+}
+
+/** With a long `group_interval`, an alert can end before its first notification, which then lists it as resolved. */
+function* unannouncedFaults(messages: readonly Message[], { acts, servers }: Facts): Iterable<Finding> {
+  for (const { act, beganAt } of acts) {
+    if (act.do !== 'kill' && act.do !== 'pause') continue
+    const later = messages.filter(({ at }) => at >= beganAt)
+    const missing = (alert: string): Finding => ({
+      check: 'unannounced',
+      text: `no ${alert} for "${act.do} ${act.units.join(' ')}"`,
+    })
+    const listed = new Set(
+      later.flatMap(({ firing, resolved }) => [...firing, ...resolved].map(({ alertname }) => alertname)),
+    )
+    yield* (act.pages ?? []).filter((alert) => !listed.has(alert)).map(missing)
+    const { warns } = act
+    if (warns === undefined) continue
+    const names = servers
+      .filter(({ unit }) => act.units.includes(unit))
+      .map(({ kind, names: [id, address = ''] }) => (kind === 'broker' ? `broker ${id}` : address))
+    if (
+      !later.some((message) => fires(message, warns) && names.some((name) => message.text.toLowerCase().includes(name)))
+    )
+      yield missing(warns)
   }
 }
 
@@ -196,13 +221,20 @@ function* teamFaults(messages: readonly Message[], { owners, recoveredAt }: Fact
 export function judge(messages: readonly Message[], facts: Facts, route: Route, page: string): readonly Finding[] {
   const byReceiver = groupBy(messages, ({ receiver }) => receiver)
   const isDirect = route === 'webhook'
+  const ofAlerts = [
+    ...messages.flatMap((message) => [...untrueStatements(message, facts)]),
+    ...unannouncedFaults(messages, facts),
+    ...[...byReceiver].flatMap(([receiver, own]) => [...lifeCycleFaults(receiver, own, facts)]),
+  ]
+  // A stranger has chosen the layout, the links and the routes.
+  if (route === 'stranger') return ofAlerts
   return [
-    ...messages.flatMap((message) => [...checkMessage(message, CLUSTER_NAME), ...untrueStatements(message, facts)]),
+    ...messages.flatMap((message) => checkMessage(message, CLUSTER_NAME)),
+    ...ofAlerts,
     ...(route === 'recommended' ? missingPageLinks(messages, page) : []),
     ...(isDirect ? [...checkNews(messages), ...missingSteps(messages, facts)] : []),
     ...missedPages(isDirect ? messages : openingsOf(byReceiver.get('page') ?? []), facts),
     ...incidentFaults(messages, facts),
-    ...[...byReceiver].flatMap(([receiver, own]) => [...lifeCycleFaults(receiver, own, facts)]),
     ...teamFaults(messages, facts, route),
   ]
 }

@@ -4,7 +4,17 @@ import { DIRECT, isShown, linksOf, proseOf, type Labels, type Message } from './
 
 export interface Finding {
   readonly check:
-    'first line' | 'link' | 'done' | 'steps' | 'news' | 'untrue' | 'pager' | 'recovery' | 'resolves' | 'team'
+    | 'first line'
+    | 'link'
+    | 'done'
+    | 'steps'
+    | 'news'
+    | 'untrue'
+    | 'pager'
+    | 'recovery'
+    | 'resolves'
+    | 'team'
+    | 'unannounced'
   readonly text: string
   /** Undefined if the fault is that a message is missing. */
   readonly message?: Message
@@ -45,7 +55,8 @@ function describes(line: string, { alertname = '', consumergroup, topic, broker 
 }
 
 /** Alertmanager also notifies of a group whose alerts only outlast their faults. Such a message reports no fault. */
-export const isRecovering = ({ firstLine }: Message): boolean => firstLine.includes('An alert still fires.')
+export const isRecovering = ({ receiver, text, firing }: Message): boolean =>
+  receiver !== DIRECT && (text.match(/(?<!\[resolved\].*)No longer seen/g) ?? []).length >= firing.length
 
 /** A direct message begins with what changed, which only `checkNews` knows. */
 function* firstLineFaults(message: Message, cluster: string): Iterable<string> {
@@ -61,14 +72,10 @@ function* firstLineFaults(message: Message, cluster: string): Iterable<string> {
     yield `it gives the subject and extent of no firing alert: "${firstLine}"`
 }
 
-function* mentionsOfResolved(message: Message): Iterable<string> {
-  if (message.receiver === DIRECT || message.firing.length === 0) return
-  const [mention] = /\bresolved\b|No longer (?:seen|firing)/i.exec(proseOf(message)) ?? []
-  if (mention !== undefined) yield `a firing message says "${mention}"`
-}
-
 function* contradictions(message: Message): Iterable<string> {
-  const { text, firing, resolved } = message
+  const { receiver, text, firing } = message
+  // From Alertmanager, an alert's steps can be older than another alert's resolution. They give their time.
+  const resolved = receiver === DIRECT ? message.resolved : []
   const down = (alerts: readonly Labels[]) =>
     alerts.flatMap(({ alertname, broker }) => (alertname === 'KafkaBrokerDown' ? [broker] : []))
   for (const broker of new Set(brokersToStart(message)))
@@ -109,7 +116,6 @@ export function checkMessage(message: Message, cluster: string): readonly Findin
   return [
     ...found('first line', firstLineFaults(message, cluster)),
     ...found('link', linksOf(message).length === 0 ? ['it has no link'] : []),
-    ...found('done', mentionsOfResolved(message)),
     ...found('done', contradictions(message)),
     ...found('steps', stepFaults(message)),
     ...found('team', groupLinkFaults(message)),

@@ -15,7 +15,8 @@ import { ROUTES, type PlayedAct, type Route, type Sample, type StoryRecord } fro
 import { downAfter, serversOf, unitOf } from './servers.ts'
 import { FOLLOW, type Act, type Story } from './stories.ts'
 
-const AFTER_RECOVERY_MS = 5 * 60_000
+/** An alert can outlast its fault by 2 minutes, and the stranger's `group_interval` is 5 minutes. */
+const AFTER_RECOVERY_MS = 7 * 60_000
 const RECOVERY_DEADLINE_MS = 180_000
 const SAMPLE_EVERY_MS = 2_000
 
@@ -129,6 +130,7 @@ async function startRoutes(directory: string): Promise<Readonly<Record<Route, Re
     startReceivers((request) => appendFileSync(join(directory, `${route}.jsonl`), `${JSON.stringify(request)}\n`))
   return {
     recommended: await start('recommended'),
+    stranger: await start('stranger'),
     full: await start('full'),
     webhook: await start('webhook'),
     'direct-alerts': await start('direct-alerts'),

@@ -42,7 +42,7 @@ export interface Receiver {
 
 export interface AlertmanagerFile {
   readonly route: { readonly routes: readonly object[] }
-  readonly inhibit_rules: readonly object[]
+  readonly inhibit_rules?: readonly object[]
   readonly receivers: readonly Receiver[]
 }
 

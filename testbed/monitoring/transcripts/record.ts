@@ -4,8 +4,8 @@ import type { Partition } from '../../drills/kafka.ts'
 import type { Unit } from '../../types.ts'
 import type { Act } from './stories.ts'
 
-/** The plain rules, the full rules, the exporter's own webhook, and its own alerts to an Alertmanager. */
-export const ROUTES = ['recommended', 'full', 'webhook', 'direct-alerts'] as const
+/** The plain rules with the example file and with stranger.yaml, the full rules, and the exporter's own two outputs. */
+export const ROUTES = ['recommended', 'stranger', 'full', 'webhook', 'direct-alerts'] as const
 export type Route = (typeof ROUTES)[number]
 
 /** A request to a receiver, as it arrived. */

@@ -14,7 +14,7 @@ import {
   withDeadLeader,
   type Moment,
 } from './facts.ts'
-import { proseOf, type Message } from './message.ts'
+import { DIRECT, proseOf, type Message } from './message.ts'
 import { SERVERS, unitsIn } from './servers.ts'
 
 /** The named groups of a pattern, and the consumer group that the text is about at that place. */
@@ -136,6 +136,9 @@ export interface Statement {
 /** A condition, a caution and a list of what has resolved say nothing about the present. */
 const NO_STATEMENT = /(?:\b(?:If|Once|Unless|Do not)\b|\b[Rr]esolved\b|\bNo longer\b).*?(?:\.(?= |$)|$)/g
 
+/** An alert keeps its fixed summary after its fault has ended. */
+const ENDED = /^\[resolved\]|No longer seen/
+
 /** The group that the text has named last, or else the first that an alert is about. */
 function groupAt(before: string, { firing }: Message): Group | undefined {
   const labelled = firing.map(({ consumergroup }) => consumergroup)
@@ -145,7 +148,8 @@ function groupAt(before: string, { firing }: Message): Group | undefined {
 
 export function statementsIn(message: Message): readonly Statement[] {
   return proseOf(message)
-    .split('\n')
+    .split(/\n|(?<=UTC\.\)) /)
+    .filter((line) => message.receiver === DIRECT || !ENDED.test(line))
     .flatMap((line) => {
       const stated = line.replaceAll(NO_STATEMENT, '')
       return KINDS.flatMap(({ pattern, isTrue }) =>

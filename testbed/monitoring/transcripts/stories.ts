@@ -13,6 +13,8 @@ export type Act =
       readonly do: 'kill' | 'pause'
       readonly units: readonly Unit[]
       readonly pages?: readonly UrgentAlert[]
+      /** This alert must arrive, in a message that names the servers. */
+      readonly warns?: 'KafkaBrokerDown' | 'KafkaQuorumNoFailureMargin'
       /** The alert's wait, if it is longer than usual. */
       readonly waitS?: number
     }
@@ -56,7 +58,7 @@ export const STORIES: readonly Story[] = [
       120,
       { do: 'break', group: 'checkout' },
       120,
-      { do: 'kill', units: ['kafka1'], pages: ['KafkaPartitionsLeaderless'] },
+      { do: 'kill', units: ['kafka1'], pages: ['KafkaPartitionsLeaderless'], warns: 'KafkaBrokerDown' },
       240,
       { do: 'restart the exporter' },
       420,
@@ -68,7 +70,6 @@ export const STORIES: readonly Story[] = [
       FOLLOW,
       60,
       FOLLOW,
-      // The quorum's warning is muted until the brokers' alerts have resolved.
       110,
       FOLLOW,
       { do: 'repair', group: 'checkout' },
@@ -122,6 +123,19 @@ export const STORIES: readonly Story[] = [
       { do: 'repair', group: 'checkout' },
       90,
       { do: 'start', units: ['kafka1'] },
+    ],
+  },
+  {
+    name: 'two-faults',
+    cluster: { kafka: '3.9.1', mode: 'zookeeper' },
+    orders: REPLICATED,
+    owners: [],
+    script: [
+      { do: 'kill', units: ['kafka3'], warns: 'KafkaBrokerDown' },
+      90,
+      { do: 'kill', units: ['zk1'], warns: 'KafkaQuorumNoFailureMargin' },
+      360,
+      { do: 'start', units: ['zk1', 'kafka3'] },
     ],
   },
   {

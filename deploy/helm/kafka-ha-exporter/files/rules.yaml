@@ -38,6 +38,14 @@ replicaLabels:
   - pod_template_hash
   - controller_revision_hash
   - kubernetes_pod_name
+extraAnnotations:
+  - problem
+  - ended
+  - first_steps
+  - steps_at
+  - affected
+  - steps
+  - caution
 alerts:
   - KafkaCertificateExpired
   - KafkaHaClusterUnreachable
@@ -158,15 +166,15 @@ groups:
             component: kafka
           annotations:
             summary: A server's TLS certificate is not valid, so new connections fail.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A server''s TLS certificate is not valid, so new connections fail. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A server''s TLS certificate is not valid, so new connections fail. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacertificateexpired'
         - alert: KafkaHaClusterUnreachable
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaHaClusterUnreachable"})
@@ -175,16 +183,16 @@ groups:
             component: kafka
           annotations:
             summary: No exporter can reach any broker.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No exporter can reach any broker. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Keep the brokers'' disks.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No exporter can reach any broker. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Keep the brokers'' disks.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: Keep the brokers' disks.
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahaclusterunreachable'
         - alert: KafkaQuorumLost
           expr: max by (@cluster@, kind) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaQuorumLost"})
@@ -193,16 +201,16 @@ groups:
             component: quorum
           annotations:
             summary: The quorum is lost. Nothing fails over.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The quorum is lost. Nothing fails over. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The quorum is lost. Nothing fails over. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: Do not restart running brokers unless a step says so.
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaquorumlost'
         - alert: KafkaBrokerNotAcceptingConnections
           expr: max by (@cluster@, broker) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaBrokerNotAcceptingConnections"})
@@ -211,16 +219,16 @@ groups:
             component: kafka
           annotations:
             summary: A running broker takes no new connections.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A running broker takes no new connections. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A running broker takes no new connections. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: Run may-stop before you restart another broker.
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkabrokernotacceptingconnections'
         - alert: KafkaPartitionsLeaderless
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaPartitionsLeaderless"})
@@ -229,16 +237,16 @@ groups:
             component: kafka
           annotations:
             summary: Partitions have no leader and are offline.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Keep the brokers'' disks. Do not change min.insync.replicas unless a step says so.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Keep the brokers'' disks. Do not change min.insync.replicas unless a step says so.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: Keep the brokers' disks. Do not change min.insync.replicas unless a step says so.
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionsleaderless'
         - alert: KafkaPartitionLeadersUnreachable
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaPartitionLeadersUnreachable"})
@@ -247,16 +255,16 @@ groups:
             component: kafka
           annotations:
             summary: Partition leaders are unreachable and have not failed over.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partition leaders are unreachable and have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partition leaders are unreachable and have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: Do not restart running brokers unless a step says so.
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionleadersunreachable'
         - alert: KafkaAcksAllWritesStalled
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaAcksAllWritesStalled"})
@@ -265,16 +273,16 @@ groups:
             component: kafka
           annotations:
             summary: Writes with acks=all are stalled.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Writes with acks=all are stalled. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Writes with acks=all are stalled. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: Do not restart running brokers unless a step says so.
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaacksallwritesstalled'
         - alert: KafkaPartitionsUnderMinIsr
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaPartitionsUnderMinIsr"})
@@ -283,16 +291,16 @@ groups:
             component: kafka
           annotations:
             summary: Partitions are under min ISR and reject writes with acks=all.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not change min.insync.replicas unless a step says so.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not change min.insync.replicas unless a step says so.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: Do not change min.insync.replicas unless a step says so.
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionsunderminisr'
         - alert: KafkaConsumerGroupsStalled
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaConsumerGroupsStalled"})
@@ -301,16 +309,16 @@ groups:
             component: kafka
           annotations:
             summary: Consumer groups are stalled and can neither commit nor rebalance.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Consumer groups are stalled and can neither commit nor rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart consumers: that would prolong the stall.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Consumer groups are stalled and can neither commit nor rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart consumers: that would prolong the stall.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: 'Do not restart consumers: that would prolong the stall.'
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaconsumergroupsstalled'
         - alert: KafkaControllerUnableToAct
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaControllerUnableToAct"})
@@ -319,16 +327,16 @@ groups:
             component: kafka
           annotations:
             summary: No controller is able to act. Nothing fails over.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: Do not restart running brokers unless a step says so.
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacontrollerunabletoact'
         - alert: KafkaRecordsTruncated
           expr: |-
@@ -339,11 +347,11 @@ groups:
             component: kafka
           annotations:
             summary: Kafka has lost committed records.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Kafka has lost committed records. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Kafka has lost committed records. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkarecordstruncated'
         - alert: KafkaCanaryRecordsLost
           expr: |-
@@ -354,11 +362,11 @@ groups:
             component: kafka
           annotations:
             summary: Kafka has lost canary records that it had acknowledged.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Kafka has lost canary records that it had acknowledged. If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Kafka has lost canary records that it had acknowledged. If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacanaryrecordslost'
         - alert: KafkaLogDirOffline
           expr: max by (@cluster@, broker, log_dir) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaLogDirOffline"})
@@ -367,16 +375,16 @@ groups:
             component: kafka
           annotations:
             summary: A broker has an offline log directory.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: Run may-stop before you restart another broker.
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkalogdiroffline'
         - alert: KafkaConsumerGroupBehind
           expr: |-
@@ -390,11 +398,11 @@ groups:
             component: kafka
           annotations:
             summary: A consumer group has high lag.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. The group''s page says whether Kafka or the application holds it up.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. The group''s page says whether Kafka or the application holds it up.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            group_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaconsumergroupbehind'
         - alert: KafkaRecordsLost
           expr: |-
@@ -408,11 +416,11 @@ groups:
             component: kafka
           annotations:
             summary: A consumer group may have lost unread records.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group may have lost unread records. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic''s retention, then find the cause of the lag.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group may have lost unread records. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic''s retention, then find the cause of the lag.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            group_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkarecordslost'
         - alert: KafkaHaBlind
           expr: |-
@@ -424,11 +432,11 @@ groups:
             component: exporter
           annotations:
             summary: Brokers respond, but no exporter can read the cluster's state.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Brokers respond, but no exporter can read the cluster''s state. (source={{ $labels.source }}) This may be out of date: no exporter has details now. Check the exporter''s log and its ACLs.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Brokers respond, but no exporter can read the cluster''s state. (source={{ $labels.source }}) This may be out of date: no exporter has details now. Check the exporter''s log and its ACLs.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahablind'
     - name: kafka-ha-kafka
       interval: '@interval@'
@@ -440,16 +448,16 @@ groups:
             component: kafka
           annotations:
             summary: A broker is down.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is down. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is down. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: Run may-stop before you restart another broker.
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkabrokerdown'
         - alert: KafkaBrokerUnregistered
           expr: max by (@cluster@, broker) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaBrokerUnregistered"})
@@ -458,16 +466,16 @@ groups:
             component: kafka
           annotations:
             summary: A broker is running but not registered.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but not registered. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is running but not registered. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: Run may-stop before you restart another broker.
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkabrokerunregistered'
         - alert: KafkaBrokerDegraded
           expr: max by (@cluster@, broker) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaBrokerDegraded"})
@@ -476,16 +484,16 @@ groups:
             component: kafka
           annotations:
             summary: A broker is running but does not work properly.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but does not work properly. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you stop a broker: it may have the only complete copy of a partition.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is running but does not work properly. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you stop a broker: it may have the only complete copy of a partition.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: 'Run may-stop before you stop a broker: it may have the only complete copy of a partition.'
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkabrokerdegraded'
         - alert: KafkaBrokerCrashLooping
           expr: max by (@cluster@, broker) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaBrokerCrashLooping"})
@@ -494,11 +502,11 @@ groups:
             component: kafka
           annotations:
             summary: A broker fails again and again.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker fails again and again. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Look for the cause in the logs of the broker and its host. Run may-stop before you restart another broker.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker fails again and again. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Look for the cause in the logs of the broker and its host. Run may-stop before you restart another broker.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkabrokercrashlooping'
         - alert: KafkaPartitionsUnderReplicated
           expr: max by (@cluster@, broker) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaPartitionsUnderReplicated"})
@@ -507,16 +515,16 @@ groups:
             component: kafka
           annotations:
             summary: Replicas stay out of sync although their broker is up.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Replicas stay out of sync although their broker is up. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Replicas stay out of sync although their broker is up. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: Run may-stop before you restart another broker.
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionsunderreplicated'
         - alert: KafkaNoBrokerFailureMargin
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaNoBrokerFailureMargin"})
@@ -525,16 +533,16 @@ groups:
             component: kafka
           annotations:
             summary: No redundancy is left for another broker failure.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No redundancy is left for another broker failure. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No redundancy is left for another broker failure. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: Do not restart running brokers unless a step says so.
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkanobrokerfailuremargin'
         - alert: KafkaQuorumNoFailureMargin
           expr: max by (@cluster@, kind) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaQuorumNoFailureMargin"})
@@ -543,16 +551,16 @@ groups:
             component: quorum
           annotations:
             summary: One more voter failure would lose the quorum.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart another voter until the missing one is back.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart another voter until the missing one is back.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: Do not restart another voter until the missing one is back.
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaquorumnofailuremargin'
         - alert: KafkaMigrationStuck
           expr: max by (@cluster@, problem) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaMigrationStuck"})
@@ -561,15 +569,15 @@ groups:
             component: kafka
           annotations:
             summary: The migration to KRaft cannot go on.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft cannot go on. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The migration to KRaft cannot go on. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkamigrationstuck'
         - alert: KafkaControllerUnstable
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaControllerUnstable"})
@@ -578,11 +586,11 @@ groups:
             component: quorum
           annotations:
             summary: The controller keeps changing.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The controller keeps changing. This may be out of date: no exporter has details now. Check the controllers for long pauses, slow disks and packet loss.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The controller keeps changing. This may be out of date: no exporter has details now. Check the controllers for long pauses, slow disks and packet loss.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacontrollerunstable'
         - alert: KafkaUncleanLeaderElection
           expr: |-
@@ -593,11 +601,11 @@ groups:
             component: kafka
           annotations:
             summary: An unclean leader election took place. Acknowledged records may be lost.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An unclean leader election took place. Acknowledged records may be lost. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}An unclean leader election took place. Acknowledged records may be lost. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkauncleanleaderelection'
         - alert: KafkaControllerDisputed
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaControllerDisputed"})
@@ -606,15 +614,15 @@ groups:
             component: kafka
           annotations:
             summary: ZooKeeper and the brokers disagree on the controller.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}ZooKeeper and the brokers disagree on the controller. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}ZooKeeper and the brokers disagree on the controller. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacontrollerdisputed'
         - alert: KafkaAddressWrong
           expr: max by (@cluster@, address, problem) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaAddressWrong"})
@@ -623,11 +631,11 @@ groups:
             component: kafka
           annotations:
             summary: An address does not lead to the expected broker.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An address does not lead to the expected broker. (address={{ $labels.address }}, problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}An address does not lead to the expected broker. (address={{ $labels.address }}, problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaaddresswrong'
         - alert: KafkaInternalTopicUnusable
           expr: max by (@cluster@, topic) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaInternalTopicUnusable"})
@@ -636,11 +644,11 @@ groups:
             component: kafka
           annotations:
             summary: An internal topic cannot be created or written, so its clients cannot work.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An internal topic cannot be created or written, so its clients cannot work. (topic={{ $labels.topic }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}An internal topic cannot be created or written, so its clients cannot work. (topic={{ $labels.topic }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkainternaltopicunusable'
         - alert: KafkaTransactionHanging
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaTransactionHanging"})
@@ -649,11 +657,11 @@ groups:
             component: kafka
           annotations:
             summary: A hanging transaction blocks consumers.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A hanging transaction blocks consumers. This may be out of date: no exporter has details now. An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A hanging transaction blocks consumers. This may be out of date: no exporter has details now. An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkatransactionhanging'
         - alert: KafkaCertificateExpiresSoon
           expr: max by (@cluster@) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaCertificateExpiresSoon"})
@@ -662,11 +670,11 @@ groups:
             component: kafka
           annotations:
             summary: A TLS certificate is overdue for renewal.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A TLS certificate is overdue for renewal. This may be out of date: no exporter has details now. The exporter''s status page says which certificates to renew.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A TLS certificate is overdue for renewal. This may be out of date: no exporter has details now. The exporter''s status page says which certificates to renew.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacertificateexpiressoon'
         - alert: KafkaHaCannotConnect
           expr: max by (@cluster@, broker) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaHaCannotConnect"})
@@ -675,15 +683,15 @@ groups:
             component: exporter
           annotations:
             summary: A broker is running, but no exporter can connect to it.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running, but no exporter can connect to it. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is running, but no exporter can connect to it. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahacannotconnect'
         - alert: KafkaHaCanaryNotWorking
           expr: max by (@cluster@, problem) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaHaCanaryNotWorking"})
@@ -692,11 +700,11 @@ groups:
             component: exporter
           annotations:
             summary: The canary is not set up correctly, so writes are not verified.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The canary is not set up correctly, so writes are not verified. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The canary is not set up correctly, so writes are not verified. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahacanarynotworking'
         - alert: KafkaMigrationUnsafe
           expr: max by (@cluster@, problem) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaMigrationUnsafe"})
@@ -705,16 +713,16 @@ groups:
             component: kafka
           annotations:
             summary: The migration to KRaft has put failover or the metadata at risk.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             caution: Do not restart running brokers unless a step says so.
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkamigrationunsafe'
         - alert: KafkaNextStepsChanged
           expr: |-
@@ -737,12 +745,12 @@ groups:
             component: kafka
           annotations:
             summary: The next steps have changed.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The next steps have changed. Follow the steps on the exporter''s status page.{{ end }}'
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The next steps have changed. Follow the steps on the exporter''s status page.{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkanextstepschanged'
         - alert: KafkaOutageWorsened
           expr: |-
@@ -768,12 +776,12 @@ groups:
             component: kafka
           annotations:
             summary: An outage has become worse since its first page.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An outage has become worse. Follow the steps on the exporter''s status page.{{ end }}'
-            affected: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}An outage has become worse. Follow the steps on the exporter''s status page.{{ end }}'
+            affected: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''affected''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaoutageworsened'
     - name: kafka-ha-consumers
       rules:
@@ -808,11 +816,11 @@ groups:
             component: kafka
           annotations:
             summary: Retention is about to delete records that a consumer group has not read.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            group_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkarecordsabouttobelost'
         - alert: KafkaCommitsBeyondEnd
           expr: |-
@@ -826,11 +834,11 @@ groups:
             component: kafka
           annotations:
             summary: A committed offset is beyond the log end. Records were lost.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            group_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacommitsbeyondend'
         - alert: KafkaPartitionNeverCommitted
           expr: |-
@@ -844,11 +852,11 @@ groups:
             component: kafka
           annotations:
             summary: A consumer group has never committed in an assigned partition.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer''s log for a failing record.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer''s log for a failing record.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            group_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionnevercommitted'
     - name: kafka-ha-disks
       rules:
@@ -990,7 +998,7 @@ groups:
             component: exporter
           annotations:
             summary: Prometheus cannot scrape an exporter.
-            description: 'The exporter at {{ $labels.instance }} ({{ $labels.job }}) cannot be scraped{{ with $labels.kafka_cluster }} for {{ . }}{{ end }}. {{- if printf "kafka_ha_clusters{job=%q,namespace=%q,instance=%q}" $labels.job (or $labels.namespace "") $labels.instance | query }} The process responds, so check its log for errors about this cluster. {{- else }} It responds even when Kafka is down, so check its process, host and network.{{ end }} {{- with printf "last_over_time(kafka_ha_clusters{job=%q,namespace=%q,instance=%q}[6h]) unless kafka_ha_clusters" $labels.job (or $labels.namespace "") $labels.instance | query }} Clusters that it watched: {{ (first .).Value }}.{{ end }}'
+            description: 'The exporter at {{ $labels.instance }} ({{ $labels.job }}) cannot be scraped{{ with $labels.kafka_cluster }} for {{ . }}{{ end }}. {{- if printf "kafka_ha_clusters{job=%q,namespace=%q,instance=%q}" $labels.job (or $labels.namespace "") $labels.instance | query }} The process responds, so check its log for errors about this cluster. {{- else }} It responds even when Kafka is down, so check its process, host and network.{{ end }} {{- with printf "last_over_time(kafka_ha_clusters{job=%q,namespace=%q,instance=%q}[6h]) unless kafka_ha_clusters" $labels.job (or $labels.namespace "") $labels.instance | query }} Clusters that it watched: {{ (first .).Value }}.{{ else }}{{ if not $labels.kafka_cluster }}{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,instance=%q,kafka_cluster!=''''}[6h])))" $labels.job $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }}{{ end }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahaexporterdown'
     - name: kafka-ha-exporter
       rules:
@@ -1351,15 +1359,15 @@ groups:
             component: kafka
           annotations:
             summary: A server's TLS certificate is not valid, so new connections fail.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A server''s TLS certificate is not valid, so new connections fail. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A server''s TLS certificate is not valid, so new connections fail. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacertificateexpired'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaHaClusterUnreachable
           expr: |-
             max by (@cluster@) (
@@ -1370,15 +1378,15 @@ groups:
             component: kafka
           annotations:
             summary: No exporter can reach any broker.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No exporter can reach any broker. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Keep the brokers'' disks.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No exporter can reach any broker. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Keep the brokers'' disks.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahaclusterunreachable'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaQuorumLost
           expr: |-
             max by (@cluster@, kind) (
@@ -1389,15 +1397,15 @@ groups:
             component: quorum
           annotations:
             summary: The quorum is lost. Nothing fails over.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The quorum is lost. Nothing fails over. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The quorum is lost. Nothing fails over. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaquorumlost'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaBrokerNotAcceptingConnections
           expr: |-
             max by (@cluster@, broker) (
@@ -1408,15 +1416,15 @@ groups:
             component: kafka
           annotations:
             summary: A running broker takes no new connections.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A running broker takes no new connections. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A running broker takes no new connections. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkabrokernotacceptingconnections'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaPartitionsLeaderless
           expr: |-
             max by (@cluster@) (
@@ -1427,15 +1435,15 @@ groups:
             component: kafka
           annotations:
             summary: Partitions have no leader and are offline.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Keep the brokers'' disks. Do not change min.insync.replicas unless a step says so.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partitions have no leader and are offline. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Keep the brokers'' disks. Do not change min.insync.replicas unless a step says so.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionsleaderless'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaPartitionLeadersUnreachable
           expr: |-
             max by (@cluster@) (
@@ -1446,15 +1454,15 @@ groups:
             component: kafka
           annotations:
             summary: Partition leaders are unreachable and have not failed over.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partition leaders are unreachable and have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partition leaders are unreachable and have not failed over. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionleadersunreachable'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaAcksAllWritesStalled
           expr: |-
             max by (@cluster@) (
@@ -1465,15 +1473,15 @@ groups:
             component: kafka
           annotations:
             summary: Writes with acks=all are stalled.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Writes with acks=all are stalled. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Writes with acks=all are stalled. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaacksallwritesstalled'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaPartitionsUnderMinIsr
           expr: |-
             max by (@cluster@) (
@@ -1484,15 +1492,15 @@ groups:
             component: kafka
           annotations:
             summary: Partitions are under min ISR and reject writes with acks=all.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not change min.insync.replicas unless a step says so.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Partitions are under min ISR and reject writes with acks=all. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not change min.insync.replicas unless a step says so.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionsunderminisr'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaConsumerGroupsStalled
           expr: |-
             max by (@cluster@) (
@@ -1503,15 +1511,15 @@ groups:
             component: kafka
           annotations:
             summary: Consumer groups are stalled and can neither commit nor rebalance.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Consumer groups are stalled and can neither commit nor rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart consumers: that would prolong the stall.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Consumer groups are stalled and can neither commit nor rebalance. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart consumers: that would prolong the stall.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaconsumergroupsstalled'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaControllerUnableToAct
           expr: |-
             max by (@cluster@) (
@@ -1522,15 +1530,15 @@ groups:
             component: kafka
           annotations:
             summary: No controller is able to act. Nothing fails over.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacontrollerunabletoact'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaMigrationUnsafe
           expr: |-
             max by (@cluster@, problem) (
@@ -1541,15 +1549,15 @@ groups:
             component: kafka
           annotations:
             summary: The migration to KRaft has put failover or the metadata at risk.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The migration to KRaft has put failover or the metadata at risk. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkamigrationunsafe'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaRecordsTruncated
           expr: |-
             max by (@cluster@, topic) (
@@ -1560,15 +1568,15 @@ groups:
             component: kafka
           annotations:
             summary: Kafka has lost committed records.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Kafka has lost committed records. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Kafka has lost committed records. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkarecordstruncated'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaCanaryRecordsLost
           expr: |-
             max by (@cluster@) (
@@ -1579,15 +1587,15 @@ groups:
             component: kafka
           annotations:
             summary: Kafka has lost canary records that it had acknowledged.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Kafka has lost canary records that it had acknowledged. If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Kafka has lost canary records that it had acknowledged. If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacanaryrecordslost'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaLogDirOffline
           expr: |-
             max by (@cluster@, broker, log_dir) (
@@ -1598,15 +1606,15 @@ groups:
             component: kafka
           annotations:
             summary: A broker has an offline log directory.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkalogdiroffline'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaHaBlind
           expr: |-
             max by (@cluster@, source) (
@@ -1619,15 +1627,15 @@ groups:
             component: exporter
           annotations:
             summary: Brokers respond, but no exporter can read the cluster's state.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Brokers respond, but no exporter can read the cluster''s state. (source={{ $labels.source }}) This may be out of date: no exporter has details now. Check the exporter''s log and its ACLs.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Brokers respond, but no exporter can read the cluster''s state. (source={{ $labels.source }}) This may be out of date: no exporter has details now. Check the exporter''s log and its ACLs.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahablind'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
     - name: kafka-ha-kafka
       interval: '@interval@'
       rules:
@@ -1641,15 +1649,15 @@ groups:
             component: kafka
           annotations:
             summary: A broker is down.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is down. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is down. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkabrokerdown'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaBrokerUnregistered
           expr: |-
             max by (@cluster@, broker) (
@@ -1660,15 +1668,15 @@ groups:
             component: kafka
           annotations:
             summary: A broker is running but not registered.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but not registered. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is running but not registered. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkabrokerunregistered'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaBrokerDegraded
           expr: |-
             max by (@cluster@, broker) (
@@ -1679,15 +1687,15 @@ groups:
             component: kafka
           annotations:
             summary: A broker is running but does not work properly.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running but does not work properly. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you stop a broker: it may have the only complete copy of a partition.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is running but does not work properly. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you stop a broker: it may have the only complete copy of a partition.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkabrokerdegraded'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaBrokerCrashLooping
           expr: |-
             max by (@cluster@, broker) (
@@ -1698,15 +1706,15 @@ groups:
             component: kafka
           annotations:
             summary: A broker fails again and again.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker fails again and again. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Look for the cause in the logs of the broker and its host. Run may-stop before you restart another broker.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker fails again and again. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Look for the cause in the logs of the broker and its host. Run may-stop before you restart another broker.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkabrokercrashlooping'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaPartitionsUnderReplicated
           expr: |-
             max by (@cluster@, broker) (
@@ -1717,15 +1725,15 @@ groups:
             component: kafka
           annotations:
             summary: Replicas stay out of sync although their broker is up.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Replicas stay out of sync although their broker is up. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Replicas stay out of sync although their broker is up. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Run may-stop before you restart another broker.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionsunderreplicated'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaNoBrokerFailureMargin
           expr: |-
             max by (@cluster@) (
@@ -1736,15 +1744,15 @@ groups:
             component: kafka
           annotations:
             summary: No redundancy is left for another broker failure.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}No redundancy is left for another broker failure. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No redundancy is left for another broker failure. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart running brokers unless a step says so.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkanobrokerfailuremargin'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaQuorumNoFailureMargin
           expr: |-
             max by (@cluster@, kind) (
@@ -1755,15 +1763,15 @@ groups:
             component: quorum
           annotations:
             summary: One more voter failure would lose the quorum.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart another voter until the missing one is back.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page. Do not restart another voter until the missing one is back.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaquorumnofailuremargin'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaMigrationStuck
           expr: |-
             max by (@cluster@, problem) (
@@ -1774,15 +1782,15 @@ groups:
             component: kafka
           annotations:
             summary: The migration to KRaft cannot go on.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The migration to KRaft cannot go on. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The migration to KRaft cannot go on. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkamigrationstuck'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaControllerUnstable
           expr: |-
             max by (@cluster@) (
@@ -1793,15 +1801,15 @@ groups:
             component: quorum
           annotations:
             summary: The controller keeps changing.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The controller keeps changing. This may be out of date: no exporter has details now. Check the controllers for long pauses, slow disks and packet loss.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The controller keeps changing. This may be out of date: no exporter has details now. Check the controllers for long pauses, slow disks and packet loss.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacontrollerunstable'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaUncleanLeaderElection
           expr: |-
             max by (@cluster@, topic) (
@@ -1812,15 +1820,15 @@ groups:
             component: kafka
           annotations:
             summary: An unclean leader election took place. Acknowledged records may be lost.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An unclean leader election took place. Acknowledged records may be lost. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}An unclean leader election took place. Acknowledged records may be lost. (topic={{ $labels.topic }}) If a broker that is down may still have the records, copy its log directory before it starts (on a managed service, ask the provider).{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkauncleanleaderelection'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaControllerDisputed
           expr: |-
             max by (@cluster@) (
@@ -1831,15 +1839,15 @@ groups:
             component: kafka
           annotations:
             summary: ZooKeeper and the brokers disagree on the controller.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}ZooKeeper and the brokers disagree on the controller. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}ZooKeeper and the brokers disagree on the controller. This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacontrollerdisputed'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaAddressWrong
           expr: |-
             max by (@cluster@, address, problem) (
@@ -1850,15 +1858,15 @@ groups:
             component: kafka
           annotations:
             summary: An address does not lead to the expected broker.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An address does not lead to the expected broker. (address={{ $labels.address }}, problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}An address does not lead to the expected broker. (address={{ $labels.address }}, problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaaddresswrong'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaInternalTopicUnusable
           expr: |-
             max by (@cluster@, topic) (
@@ -1869,15 +1877,15 @@ groups:
             component: kafka
           annotations:
             summary: An internal topic cannot be created or written, so its clients cannot work.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}An internal topic cannot be created or written, so its clients cannot work. (topic={{ $labels.topic }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}An internal topic cannot be created or written, so its clients cannot work. (topic={{ $labels.topic }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkainternaltopicunusable'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaTransactionHanging
           expr: |-
             max by (@cluster@) (
@@ -1888,15 +1896,15 @@ groups:
             component: kafka
           annotations:
             summary: A hanging transaction blocks consumers.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A hanging transaction blocks consumers. This may be out of date: no exporter has details now. An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A hanging transaction blocks consumers. This may be out of date: no exporter has details now. An abort discards its records, so first confirm it with kafka-transactions.sh find-hanging.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkatransactionhanging'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaDiskFullSoon
           expr: |-
             max by (@cluster@, broker, log_dir) (
@@ -1907,15 +1915,15 @@ groups:
             component: kafka
           annotations:
             summary: A broker's disk will be full within a day.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker''s disk will be full within a day. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker''s disk will be full within a day. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkadiskfullsoon'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaCertificateExpiresSoon
           expr: |-
             max by (@cluster@) (
@@ -1926,15 +1934,15 @@ groups:
             component: kafka
           annotations:
             summary: A TLS certificate is overdue for renewal.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A TLS certificate is overdue for renewal. This may be out of date: no exporter has details now. The exporter''s status page says which certificates to renew.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A TLS certificate is overdue for renewal. This may be out of date: no exporter has details now. The exporter''s status page says which certificates to renew.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacertificateexpiressoon'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaHaCannotConnect
           expr: |-
             max by (@cluster@, broker) (
@@ -1945,15 +1953,15 @@ groups:
             component: exporter
           annotations:
             summary: A broker is running, but no exporter can connect to it.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A broker is running, but no exporter can connect to it. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is running, but no exporter can connect to it. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter''s status page.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahacannotconnect'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaHaCanaryNotWorking
           expr: |-
             max by (@cluster@, problem) (
@@ -1964,15 +1972,15 @@ groups:
             component: exporter
           annotations:
             summary: The canary is not set up correctly, so writes are not verified.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}The canary is not set up correctly, so writes are not verified. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            first_steps: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            incident_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The canary is not set up correctly, so writes are not verified. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahacanarynotworking'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
     - name: kafka-ha-consumers
       interval: '@interval@'
       rules:
@@ -1986,13 +1994,13 @@ groups:
             component: kafka
           annotations:
             summary: A consumer group has high lag.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. The group''s page says whether Kafka or the application holds it up.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. The group''s page says whether Kafka or the application holds it up.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            group_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkaconsumergroupbehind'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaRecordsLost
           expr: |-
             max without (alertname, routing_id, @replica@) (@defaults@label_replace(label_replace(
@@ -2003,13 +2011,13 @@ groups:
             component: kafka
           annotations:
             summary: A consumer group may have lost unread records.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group may have lost unread records. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic''s retention, then find the cause of the lag.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group may have lost unread records. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic''s retention, then find the cause of the lag.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            group_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkarecordslost'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaRecordsAboutToBeLost
           expr: |-
             max without (alertname, routing_id, @replica@) (@defaults@label_replace(label_replace(
@@ -2020,13 +2028,13 @@ groups:
             component: kafka
           annotations:
             summary: Retention is about to delete records that a consumer group has not read.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            group_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkarecordsabouttobelost'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaCommitsBeyondEnd
           expr: |-
             max without (alertname, routing_id, @replica@) (@defaults@label_replace(label_replace(
@@ -2037,13 +2045,13 @@ groups:
             component: kafka
           annotations:
             summary: A committed offset is beyond the log end. Records were lost.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            group_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkacommitsbeyondend'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
         - alert: KafkaPartitionNeverCommitted
           expr: |-
             max without (alertname, routing_id, @replica@) (@defaults@label_replace(label_replace(
@@ -2054,13 +2062,13 @@ groups:
             component: kafka
           annotations:
             summary: A consumer group has never committed in an assigned partition.
-            description: '{{ or @names@ }}: {{ range printf "max by (piece, text) (kafka_ha_alert_text{text_id=''%.0f'',annotation!=''incident_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer''s log for a failing record.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''})" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            group_url: '{{ range printf "max by (piece, text) (kafka_ha_alert_link{text_id=''%.0f''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer''s log for a failing record.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            group_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkapartitionnevercommitted'
-          defaultRunbookUrl: '{{ range printf "max by (piece, text) (kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''})" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
     - name: kafka-ha-exporter
       rules:
         - alert: KafkaHaExporterDown
@@ -2071,14 +2079,17 @@ groups:
             component: exporter
           annotations:
             summary: Prometheus cannot scrape an exporter.
-            description: The exporter at {{ $labels.instance }} does not respond. Check its process, host and network.
+            description: The exporter at {{ $labels.instance }} ({{ $labels.job }}) does not respond.{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,instance=%q,kafka_cluster!=''}[6h])))" $labels.job $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }} Check its process, host and network.
             runbook_url: '@runbookUrl@#kafkahaexporterdown'
           defaultRunbookUrl: ''
         - alert: KafkaHaNoExporter
           expr: |-
             group by (@cluster@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]))
             unless on (@cluster@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[2m])
-            or (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) and on (@exporter@, instance) kafka_ha_clusters@{selector}@ unless on (@target@) kafka_ha_cluster_configured@{selector}@))
+            or (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) and on (@exporter@, instance) kafka_ha_clusters@{selector}@ unless on (@target@) kafka_ha_cluster_configured@{selector}@)
+            or (present_over_time(kafka_ha_cluster_reachable{@selector,@kafka_cluster=""}[6h]) and ignoring (kafka_cluster) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
+            or (present_over_time(kafka_ha_cluster_info{@selector,@kafka_cluster="",cluster_id!=""}[6h]) and on (@exporter@, cluster_id)
+              (present_over_time(kafka_ha_cluster_info{@selector,@kafka_cluster!=""}[6h]) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))))
           for: 1m
           labels:
             severity: critical
@@ -2118,7 +2129,7 @@ groups:
             component: exporter
           annotations:
             summary: An exporter cannot use its state file.
-            description: The exporter at {{ $labels.instance }} does not save its state, so a restart can end its alerts early. Its log has the error.
+            description: '{{ or @names@ }}: The exporter at {{ $labels.instance }} does not save its state, so a restart can end its alerts early. Its log has the error.'
             runbook_url: '@runbookUrl@#kafkahastatefileunusable'
           defaultRunbookUrl: ''
         - alert: KafkaHaConfigReloadFailed
@@ -2129,7 +2140,7 @@ groups:
             component: exporter
           annotations:
             summary: An exporter could not reload its configuration.
-            description: The exporter at {{ $labels.instance }} rejected its new configuration, and may not start with it. Its log has the error.
+            description: '{{ or @names@ }}: The exporter at {{ $labels.instance }} rejected its new configuration, and may not start with it. Its log has the error.'
             runbook_url: '@runbookUrl@#kafkahaconfigreloadfailed'
           defaultRunbookUrl: ''
   canary-slo:

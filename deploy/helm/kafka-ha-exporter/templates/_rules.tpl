@@ -36,6 +36,9 @@ Each setting has a default here too, because `helm upgrade --reuse-values` does 
         {{- with $rule.defaultRunbookUrl }}{{ $_ := set $rule.annotations "runbook_url" . }}{{ end }}
       {{- end }}
       {{- $_ := unset $rule "defaultRunbookUrl" }}
+      {{- if eq (toString $settings.extraAnnotations) "false" }}
+        {{- range $table.extraAnnotations }}{{ $_ := unset $rule.annotations . }}{{ end }}
+      {{- end }}
     {{- end }}
     {{- if ne (dig "labels" "severity" "" $rule) "off" }}{{ $rules = append $rules $rule }}{{ end }}
     {{- if contains "@defaults@" $rule.expr }}

@@ -1,6 +1,6 @@
 /**
- * Makes a cause and its consequences end together in Prometheus. Alertmanager mutes a consequence only while its cause
- * fires, and sends one that outlives the cause as a new alert, after the repair.
+ * Makes a cause and its consequences end together in Prometheus. The Alertmanager files up to 1.3.0 mute a consequence
+ * only while its cause fires, and send one that outlives the cause as a new alert, after the repair.
  */
 import { alertRules, isAboutGroup } from '../faults/alerts.ts'
 import { alertKeyOf, inhibits, isFiring, type Alert } from './alerts.ts'

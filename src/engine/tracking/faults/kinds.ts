@@ -499,7 +499,6 @@ export const faultKinds = {
       agreement: 'all',
       ...ofQuorum,
       forMs: 120_000,
-      inhibitedBy: ['KafkaBrokerDown'],
     }),
   },
   migration_unsafe: {
