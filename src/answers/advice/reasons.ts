@@ -409,6 +409,10 @@ export const reasons: Readonly<Record<Reason, Row>> = {
       return { clause: `check that ${targetsText(step)} can reach ${quorum}`, cautions: [] }
     },
   },
+  fatal_error: {
+    why: 'The server logged a fatal error before it exited.',
+    words: (step) => ({ clause: `read the fatal error of ${targetsText(step)}`, cautions: [] }),
+  },
   start_failed: {
     why: 'The last start failed, and another would probably fail too.',
     words: (step) => ({

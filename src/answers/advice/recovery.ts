@@ -5,12 +5,8 @@
 import { groupBy } from '../../model/helpers/group-by.ts'
 import type { FailureReason } from '../../model/helpers/result.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
-import {
-  isDiskFault,
-  isFailedStart,
-  type BrokerExit,
-  type ExitCause,
-} from '../../engine/subjects/brokers/exit-causes.ts'
+import { isFailedStart, type BrokerExit } from '../../engine/subjects/brokers/exit-causes.ts'
+import { isDiskFault, type ExitCause } from '../../model/facts/exit-lines.ts'
 import { hasLastStartFailed, wasStartedTooEarly } from '../../engine/tracking/failovers/failure-runs.ts'
 import { isUnseen } from '../../engine/tracking/faults/connections.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
@@ -366,7 +362,7 @@ function repairOf(cause: ExitCause): Action {
   if (cause === 'disk_full') return 'make_room'
   if (cause === 'id_in_use') return 'check_settings'
   if (cause === 'quorum_timeout') return 'check_network'
-  return cause === 'disk_failed' ? 'check_broker' : 'repair'
+  return cause === 'disk_failed' || cause === 'fatal_error' ? 'check_broker' : 'repair'
 }
 
 /** Kafka takes a log directory offline after any IOException, so only the exception can show that the disk is broken. */
@@ -488,13 +484,22 @@ function startServers(situation: Situation, quorum: QuorumKind): readonly Step[]
 
 function repairServers(situation: Situation, quorum: QuorumKind): readonly Step[] {
   const kind = serverKinds[quorum]
-  return loggedExits(situation).flatMap(({ exit, servers }) => {
+  return loggedExits(situation).flatMap(({ exit, servers, isOfAll }) => {
     if (!servers.every((server) => server.kind === kind)) return []
     // The starts themselves restore the quorum that this server waited for.
     if (exit.cause === 'quorum_timeout' && lostQuorum(situation) !== undefined) return []
     const suspects = quorumServers(situation, quorum).filter(({ id }) => servers.some((server) => server.id === id))
     const targets = targetsOf(situation, quorum, suspects)
-    return [{ action: repairOf(exit.cause), kind, targets, needed: 1, reason: exit.cause, ...factsOf(exit) }]
+    return [
+      {
+        action: repairOf(exit.cause),
+        kind,
+        targets,
+        needed: isOfAll ? targets.length : 1,
+        reason: exit.cause,
+        ...factsOf(exit),
+      },
+    ]
   })
 }
 

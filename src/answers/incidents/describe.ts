@@ -315,7 +315,14 @@ function dataLossOf({ check, records: lost, topics, canaryRecords }: DataLossRec
     const basis = `The canary lost ${records(canaryRecords)} that Kafka had acknowledged. Other topics may have lost records too.`
     return { state: 'lost', basis, records: undefined, topics }
   }
-  return { state: check === 'passed' ? 'none_seen' : 'unknown', basis: checkTexts[check], records: undefined, topics }
+  const state = check === 'passed' ? 'none_seen' : 'unknown'
+  return {
+    state,
+    ...(check === 'unclean_election' && { isSuspected: true }),
+    basis: checkTexts[check],
+    records: undefined,
+    topics,
+  }
 }
 
 // What is not known

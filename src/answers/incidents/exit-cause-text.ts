@@ -1,7 +1,7 @@
 /**
  * The wording of each exit cause. The status page, the failover records and `analyze` all take it from here.
  */
-import type { ExitCause } from '../../engine/subjects/brokers/exit-causes.ts'
+import type { ExitCause } from '../../model/facts/exit-lines.ts'
 
 const withDetail =
   (text: string) =>
@@ -13,7 +13,7 @@ const withoutPeriod = (message?: string): string | undefined => message?.replace
 
 /**
  * Each phrase follows a colon, as in `exited: disk full (/data)`. `detail` is a path, a port or a message from the
- * broker's log. Failover records keep only the detail of a failed start.
+ * broker's log. Failover records keep only the detail of a failed start, or of an error without a name.
  */
 export const exitCauseText: Readonly<Record<ExitCause, (detail?: string) => string>> = {
   disk_full: withDetail('disk full'),
@@ -27,4 +27,5 @@ export const exitCauseText: Readonly<Record<ExitCause, (detail?: string) => stri
   id_in_use: () => 'its id was still registered in ZooKeeper (NodeExists)',
   quorum_timeout: withDetail('it could not register with ZooKeeper or the controllers'),
   start_failed: (message) => withoutPeriod(message) ?? 'it exited during startup',
+  fatal_error: (message) => withoutPeriod(message) ?? 'a fatal error',
 }

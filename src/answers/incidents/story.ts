@@ -175,6 +175,7 @@ function impactSentence(facts: FactsWithImpact): string {
   const clauses = [
     ...withConnectionClause(facts, availabilityClause(facts)),
     ...(state === 'lost' ? [`Kafka lost ${loss}${where}`] : []),
+    ...(facts.dataLoss.isSuspected === true ? ['acknowledged records may be lost'] : []),
     ...timeoutClause(facts),
   ]
   return `${clauses.join('; ')}.`

@@ -5,7 +5,7 @@
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { count, list, records, capitalize, truncate, durationText } from '../../model/text/text.ts'
 import { lossTitle, memberEvents, type TimelineEvent } from '../incidents/loss-text.ts'
-import type { ExitCause } from '../../engine/subjects/brokers/exit-causes.ts'
+import type { ExitCause } from '../../model/facts/exit-lines.ts'
 import { controllerIdAt } from '../../engine/questions/servers/controllers.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { stableAfterMs } from '../../engine/tracking/failovers/failure-runs.ts'
@@ -168,13 +168,10 @@ export function failoverLine({ from, until, text, costText: cost, members, dataL
 export function crashLoopText({ broker, failures, firstAt, lastAt, failedStartAt }: FailureRun): Wording {
   const span = durationText(Math.round((lastAt - firstAt) / 1_000))
   const clause = `broker ${broker} has failed ${failures} times in ${span}, and may fail again.`
-  const hint =
-    failedStartAt === undefined
-      ? 'memory limits, long GC pauses, a liveness probe or the network'
-      : 'its last start failed'
+  const hint = failedStartAt === undefined ? '' : ': its last start failed'
   return {
     text: capitalize(clause),
     whileServing: `Serving, but ${clause}`,
-    advice: `Look for the cause in the logs of broker ${broker} and its host: ${hint}. Until it has been up for ${stableAfterMs / 60_000} minutes, run may-stop before you restart another broker.`,
+    advice: `Look for the cause in the logs of broker ${broker} and its host${hint}. Until it has been up for ${stableAfterMs / 60_000} minutes, run may-stop before you restart another broker.`,
   }
 }

@@ -1,5 +1,5 @@
 /** Words the errors that are quoted from the followed logs. A rule that knows an error only adds its name and a step. */
-import { shownErrors, type QuotedError } from '../../engine/questions/servers/logged-errors.ts'
+import { isBackground, shownErrors, type QuotedError } from '../../engine/questions/servers/logged-errors.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { quoteText, type LoggedError } from '../../model/facts/log-errors.ts'
 import { capitalize, count, timeOfDay, truncate } from '../../model/text/text.ts'
@@ -27,11 +27,11 @@ export function errorFindingsOf(situation: Situation, others: readonly TypedFind
   return [...findings, { kind: 'logged_error', severity: 'note', text, advice: '' }]
 }
 
-/** Whether a step for the same server has the whole exception and its root cause, or else the whole message. */
+/** Whether a step for the same server has the innermost exception, or else the whole message. */
 function isQuotedBy(step: Step, { error, server }: QuotedError): boolean {
   const { message, exception = message, rootCause = exception } = error
   const isOwn = server?.kind === 'broker' ? idsOf(step).includes(server.id) : (server?.kind ?? step.kind) === step.kind
-  return isOwn && [exception, rootCause].every((text) => step.error?.includes(text) === true)
+  return isOwn && step.error?.includes(rootCause) === true
 }
 
 /**
@@ -39,7 +39,7 @@ function isQuotedBy(step: Step, { error, server }: QuotedError): boolean {
  * the log, because any client can cause a repeated error. undefined if no error is quoted.
  */
 export function errorClause(situation: Situation): string | undefined {
-  const [first] = shownErrors(situation).shown
+  const first = shownErrors(situation).shown.find(({ error }) => !isBackground(error))
   if (first === undefined) return undefined
   const { rootCause, exception = '' } = first.error
   const name = /^(?:[\w$]+\.)*([A-Z][\w$]{0,80})(?::|$)/.exec(rootCause ?? exception)?.[1]
@@ -61,7 +61,8 @@ function writerText({ server, error }: QuotedError): string {
   return error.component === 'zookeeper' ? 'a ZooKeeper server' : 'a Kafka server'
 }
 
-function verbOf({ reason, error, isSevere }: QuotedError): string {
+function verbOf({ reason, error, isSevere, isOfFailedStart }: QuotedError): string {
+  if (isOfFailedStart === true) return 'logged a failed start'
   if (reason === 'repeating') return 'keeps logging an error'
   return error.level === 'fatal' && isSevere ? 'logged a fatal error' : 'logged an error'
 }
@@ -71,7 +72,7 @@ function errorText(quoted: QuotedError, now: number): string {
   const when =
     times === 1
       ? ` at ${timeText(lastAt, now)} UTC`
-      : `, ${times} times from ${timeText(firstAt, now)} to ${timeText(lastAt, now)} UTC`
+      : `, ${times} times from ${timeText(firstAt, now)} to ${timeText(lastAt, now)} UTC, most recently`
   // Backticks mark the exporter's own commands.
   return `${writerText(quoted)} ${verbOf(quoted)}${when}: "${quoteText(quoted.error).replaceAll('`', "'")}".`
 }
@@ -97,11 +98,12 @@ const steps: Readonly<Record<string, string>> = {
 /** The rest of a rule's description says how its events are counted. */
 const nameOf = ({ rule }: LoggedError): string | undefined => rule?.meaning.replace(/ Counted .*/, '')
 
-function adviceOf({ error, reason, otherFiles }: QuotedError, { judgement }: Situation): string {
+function adviceOf({ error, reason, otherFiles, isOfFailedStart }: QuotedError, { judgement }: Situation): string {
   const isRunning = reason !== 'before_exit'
   const sentences = [
-    nameOf(error),
-    isRunning ? steps[error.rule?.event ?? ''] : undefined,
+    ...(isOfFailedStart === true
+      ? ['The server responds, so a second process may have been started.']
+      : [nameOf(error), isRunning && steps[error.rule?.event ?? '']]),
     `See ${error.file === '-' ? 'its log' : truncate(error.file)}.`,
     otherFiles !== undefined && `The same error is in ${count(otherFiles, 'more log')}.`,
     reason === 'repeating' && error.rule === undefined && 'A client can cause such errors too.',

@@ -4,7 +4,7 @@
  */
 import type { FailureReason } from '../../model/helpers/result.ts'
 import type { Server } from '../subjects/quorum/metadata-mode.ts'
-import type { ExitCause } from '../subjects/brokers/exit-causes.ts'
+import type { ExitCause } from '../../model/facts/exit-lines.ts'
 
 export const lossCauses = ['clean_stop', 'crash', 'unreachable', 'hung', 'unknown'] as const
 export type LossCause = (typeof lossCauses)[number]

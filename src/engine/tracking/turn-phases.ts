@@ -23,7 +23,8 @@ import {
   type Turn,
   type TurnServer,
 } from '../../model/records/turns.ts'
-import { exitEvidenceByBroker, isFatalEvent } from '../subjects/brokers/exit-causes.ts'
+import { exitEvidenceByBroker } from '../subjects/brokers/exit-causes.ts'
+import { isFatalEvent } from '../../model/facts/exit-lines.ts'
 import { sharingAnIsr } from '../subjects/brokers/handovers.ts'
 import { lastResponseAt } from '../subjects/brokers/responses.ts'
 import { kraftTimeoutMs, zookeeperTimeoutMs } from '../subjects/brokers/session-timeout.ts'

@@ -12,12 +12,14 @@ export interface ErrorQuote {
 
 /**
  * The lines of one file that have the same classes of exception, and whose messages differ only in numbers, ids and
- * partitions. The quote is that of the first.
+ * partitions. The exporter quotes the newest, and `analyze` the first.
  */
 export interface LoggedError extends ErrorQuote {
   /** Equal for such lines, also across files. */
   readonly kind: string
   readonly file: string
+  /** See `LogEvent`. */
+  readonly host?: string | undefined
   /** The number of the first line, counted as in `LogEvent`. */
   readonly line: number
   readonly component: LogComponent

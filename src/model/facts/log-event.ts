@@ -23,6 +23,9 @@ export const eventClasses = [
 ] as const
 export type EventClass = (typeof eventClasses)[number]
 
+/** Only events of these classes can show why a server exited. */
+export const exitClasses: ReadonlySet<EventClass> = new Set(['lifecycle', 'disk', 'fatal'])
+
 /** `noise` is a line that looks like a problem but is harmless. Noise is not counted. */
 export type Severity = 'critical' | 'major' | 'minor' | 'info' | 'noise'
 
@@ -69,6 +72,8 @@ export interface LogEvent {
   readonly facts?: Readonly<Record<string, string>>
   /** The path of the log file, as the user gave it or a glob matched it. */
   readonly file: string
+  /** The host whose log this is. Absent for a local file. */
+  readonly host?: string | undefined
   /** The line number, counted from 1 at the point where reading of the file began. */
   readonly line: number
   /** The message as written, cut to a readable length. */

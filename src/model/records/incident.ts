@@ -138,6 +138,8 @@ export interface GroupImpact {
 
 export interface IncidentDataLoss {
   readonly state: 'none_seen' | 'lost' | 'unknown'
+  /** The state is unknown, and `basis` is an event that can lose records, such as an unclean election. */
+  readonly isSuspected?: true
   /** What `state` rests on, as a sentence. */
   readonly basis: string
   /** undefined unless the number is known. */

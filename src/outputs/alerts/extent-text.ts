@@ -8,6 +8,7 @@ import { partitionsIn } from '../../answers/status/problem-text.ts'
 import type { AlertName, AlertSubject } from '../../engine/tracking/faults/alerts.ts'
 import { health } from '../../engine/subjects/partitions/health.ts'
 import { downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
+import { exitOfBroker } from '../../engine/questions/servers/exits.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
 import type { Situation } from '../../engine/situation.ts'
 
@@ -25,9 +26,10 @@ const symptoms: Readonly<Record<FailureReason, string>> = {
   protocol: 'protocol error',
 }
 
-function whyDown({ judgement }: Situation, id: number): string | undefined {
+function whyDown(situation: Situation, id: number): string | undefined {
+  const { judgement } = situation
   if (judgement.brokers.get(id)?.session.isStarting === true) return 'starting'
-  const exit = judgement.exitCauses.get(id)
+  const exit = exitOfBroker(situation, id)
   if (exit?.failedStartAt !== undefined) return `cannot start: ${exitCauseText[exit.cause](exit.detail)}`
   if (exit !== undefined) return exitCauseText[exit.cause]()
   const reason = downReasonOf(judgement, id)

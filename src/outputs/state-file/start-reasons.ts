@@ -2,10 +2,15 @@
  * Saves the exit causes that 1.1.0 does not know under the key `startReason`. After a rollback, that release would skip
  * a whole record because of an unknown `reason`, whereas it keeps an unknown key.
  */
-import type { ExitCause } from '../../engine/subjects/brokers/exit-causes.ts'
+import type { ExitCause } from '../../model/facts/exit-lines.ts'
 import { isObject } from './unknown-fields.ts'
 
-const startReasons = new Set<unknown>(['id_in_use', 'quorum_timeout', 'start_failed'] satisfies ExitCause[])
+const startReasons = new Set<unknown>([
+  'id_in_use',
+  'quorum_timeout',
+  'start_failed',
+  'fatal_error',
+] satisfies ExitCause[])
 
 export function encodeReason(loss: { readonly reason?: ExitCause | undefined }): object {
   const { reason, ...others } = loss

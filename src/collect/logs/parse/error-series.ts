@@ -1,7 +1,6 @@
 /** Counts the error lines of one kind, and decides whether they keep repeating. Shared by the exporter and `analyze`. */
 import { maxPauseMs, type ErrorQuote, type LoggedError } from '../../../model/facts/log-errors.ts'
-import { withoutSecrets } from '../../../model/text/log-secrets.ts'
-import { owned, printable } from './owned.ts'
+import { owned, quotable } from './owned.ts'
 import type { ErrorLine } from './parser.ts'
 import type { Writable } from '../rules/line-pattern.ts'
 import { isRoutine } from './routine-errors.ts'
@@ -12,9 +11,6 @@ const occasionMs = 10_000
 const minOccasions = (error: LoggedError): number => (error.isRoutine ? 13 : 4)
 
 const maxKindLength = 120
-const maxSearchedLength = 2_000
-/** Kafka names the reason for a rejected record only after about 250 characters. */
-const maxQuotedLength = 320
 
 export class ErrorSeries {
   readonly #error: Writable<LoggedError>
@@ -46,6 +42,11 @@ export class ErrorSeries {
   /** Changes with each `add`, so copy it before keeping it. */
   get error(): LoggedError {
     return this.#error
+  }
+
+  /** Replaces the quote of the first line. */
+  quote(line: ErrorLine): void {
+    Object.assign(this.#error, quoteOf(line))
   }
 
   /** Whether the error had stopped before a line with this time. */
@@ -80,7 +81,6 @@ export function kindOf(line: ErrorLine): string {
 }
 
 function quoteOf({ message, exception, rootCause }: ErrorLine): ErrorQuote {
-  const safe = (text: string): string =>
-    printable(withoutSecrets(text.slice(0, maxSearchedLength)).replaceAll('\t', ' ').trim(), maxQuotedLength)
+  const safe = (text: string): string => quotable(text.replaceAll('\t', ' ').trim())
   return { message: safe(message), exception: exception && safe(exception), rootCause: rootCause && safe(rootCause) }
 }

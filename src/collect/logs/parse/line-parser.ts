@@ -2,8 +2,7 @@
  * Turns the lines of one log file into events: unwraps JSON and table records, parses each line's head, and matches the
  * message against the rules.
  */
-import type { EventFields, LogComponent, LogLevel } from '../../../model/facts/log-event.ts'
-import { withoutSecrets } from '../../../model/text/log-secrets.ts'
+import type { LogComponent, LogLevel } from '../../../model/facts/log-event.ts'
 import { parseTimeZone } from '../../../model/time/time-zone.ts'
 import { allRules } from '../rules/all.ts'
 import { cleanLine, needsCleaning, splitJoined, withoutMarkup } from './clean-line.ts'
@@ -16,7 +15,7 @@ import { levelPattern } from './levels.ts'
 import { Times } from './log-time.ts'
 import { componentOf, originOf } from './logger-name.ts'
 import { Matcher, needsNextLine, type Match, type Message } from './matcher.ts'
-import { owned, printable } from './owned.ts'
+import { owned, printable, quotable, withEachText } from './owned.ts'
 import type { Coverage, LogParser, ParserOptions, ParserSink } from './parser.ts'
 import { composePrefixLength, Prefixes, sourceOf } from './prefixes.ts'
 import { recordsOf, type LogRecord } from './records.ts'
@@ -25,7 +24,7 @@ import { beginsWithField, hasLineBesideMessage, isBase64Text, isKnownBehindField
 import { Unwrapper } from './unwrapper.ts'
 
 const maxMessageLength = 65_536
-const maxTraceLength = 1_024
+const maxTraceLength = 8_192
 /** How deeply records may be nested in other records. */
 const maxDepth = 3
 /**
@@ -522,6 +521,8 @@ class LineParser implements LogParser {
       return
     this.#hasKafkaEvents ||= rule.component !== 'zookeeper'
     if (!this.#repeats.isNew(rule, fields, at, line)) return
+    // The status and the journal quote these lines, and a fatal one may include the setting that it rejects.
+    const safe = rule.class === 'fatal' || rule.class === 'disk' ? quotable : printable
     const event = {
       at,
       component: rule.component,
@@ -529,11 +530,10 @@ class LineParser implements LogParser {
       event: rule.event,
       class: rule.class,
       severity,
-      fields: sanitized(fields),
+      fields: withEachText(fields, safe),
       file: this.#options.file,
       line,
-      // The status and the journal quote these lines, and a fatal one may include the setting that it rejects.
-      text: rule.class === 'fatal' ? withoutSecrets(printable(message.text)) : printable(message.text),
+      text: safe(message.text),
     }
     this.#sink.event(event, source)
   }
@@ -597,13 +597,3 @@ function messageAt(text: string, at: number, logger: string | undefined, head: H
 /** Connection errors of a producer, consumer or admin client, which are no evidence that a broker failed. */
 export const isClientConnectionError = (event: string, message: string): boolean =>
   event.startsWith('kafka_peer_') && /^\[[^\]]{0,80}\bclientId=/.test(message)
-
-/** Copies the string fields, so that they do not retain the input chunk and are safe to print. */
-function sanitized(fields: EventFields): EventFields {
-  const safe: Record<string, unknown> = { ...fields }
-  for (const key in safe) {
-    const value = safe[key]
-    if (typeof value === 'string') safe[key] = printable(value)
-  }
-  return safe
-}

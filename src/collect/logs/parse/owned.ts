@@ -1,4 +1,6 @@
 /** Copies strings that the parser keeps, so that they do not retain the input chunk they were sliced from. */
+import { quoteOfLine } from '../../../model/facts/exit-lines.ts'
+import type { EventFields } from '../../../model/facts/log-event.ts'
 import { withoutControlCharacters } from '../../../model/text/text.ts'
 
 const defaultMaxLength = 300
@@ -17,4 +19,18 @@ export function owned(text: string): string {
 /** Returns a copy that is safe to print in a terminal, and at most `length` characters long. */
 export function printable(text: string, length = defaultMaxLength): string {
   return owned(withoutControlCharacters(text.length > length ? `${text.slice(0, length - 1)}…` : text))
+}
+
+/** Also hides credentials, and keeps the end of the line. */
+export function quotable(text: string, length = defaultMaxLength): string {
+  return printable(quoteOfLine(text, length), Infinity)
+}
+
+export function withEachText(fields: EventFields, change: (text: string) => string): EventFields {
+  const changed: Record<string, unknown> = { ...fields }
+  for (const key in changed) {
+    const value = changed[key]
+    if (typeof value === 'string') changed[key] = change(value)
+  }
+  return changed
 }

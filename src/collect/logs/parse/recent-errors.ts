@@ -14,6 +14,8 @@ type Shelf = Map<string, ErrorSeries>
 export class RecentErrors {
   /** One for each file and level, so that a flood pushes out neither a fatal line nor the errors of another server. */
   readonly #shelves = new Map<string, Shelf>()
+  /** The newest line of each series. Only a snapshot quotes it, because redacting every line of a flood is costly. */
+  readonly #unquoted = new Map<ErrorSeries, ErrorLine>()
   #all: readonly LoggedError[] | undefined
 
   add(file: string, line: ErrorLine, at: number): void {
@@ -24,12 +26,17 @@ export class RecentErrors {
     shelf.delete(kind)
     if (shelf.size >= maxKindsPerShelf) shelf.delete(leastNeeded(shelf))
     const continues = known !== undefined && !known.hasStoppedBy(at)
-    if (continues) known.add(line, at)
+    if (continues) {
+      known.add(line, at)
+      this.#unquoted.set(known, line)
+    }
     shelf.set(owned(kind), continues ? known : new ErrorSeries(file, line, at))
   }
 
   /** An immutable snapshot, the earliest first. It is the same object until a line is added. */
   get all(): readonly LoggedError[] {
+    for (const [series, line] of this.#unquoted) series.quote(line)
+    this.#unquoted.clear()
     this.#all ??= [...this.#shelves.values()]
       .flatMap((shelf) => [...shelf.values()].map(({ error }) => ({ ...error })))
       .sort((a, b) => a.firstAt - b.firstAt || a.line - b.line)

@@ -14,6 +14,12 @@ const routineErrors: readonly (readonly [message: string, trace: string])[] = [
   ['Execution of FlushBatch failed', 'NotLeaderOrFollowerException'],
   // The active controller is shutting down.
   ['because the event queue is now closed', ''],
+  // A producer was fenced, or its transaction timed out.
+  ['Error processing append operation', 'InvalidProducerEpochException'],
+  // A listener is being added, or the brokers differ on purpose.
+  ['Listeners are not identical across brokers', ''],
+  // A health check or a port scan connected to ZooKeeper's TLS port.
+  ['Unsuccessful handshake with session', ''],
   // A reassignment added a replica.
   ['to exist, but it was missing. Creating', ''],
 ]

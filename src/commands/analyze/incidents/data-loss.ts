@@ -39,7 +39,7 @@ export function dataLossOf(lines: readonly TimedEvent[], { hasAllBrokerLogs, isO
     topics: [],
   })
   const [doubt] = lines
-  if (doubt !== undefined) return withoutLoss('unknown', `${doubts[doubt.event] ?? ''}.`)
+  if (doubt !== undefined) return { ...withoutLoss('unknown', `${doubts[doubt.event] ?? ''}.`), isSuspected: true }
   if (!hasAllBrokerLogs)
     return withoutLoss('unknown', 'Input was skipped, or the log of a broker is missing or incomplete.')
   if (!isOver) return withoutLoss('unknown', 'The logs do not show that all replicas returned.')

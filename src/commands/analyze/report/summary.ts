@@ -31,8 +31,9 @@ export function headingOf(incident: Incident, { clock, logsEndAt }: Report): str
 export function entryOf(incident: Incident, { clock }: Report): string {
   const { category, from, title, impactMs, dataLoss } = incident
   const unseen = incident.isLowerBound && category !== 'maintenance' ? ', effect on clients not known' : ''
+  const doubt = dataLoss.isSuspected === true ? ', records may be lost' : ''
   const impact = impactMs === 0 ? unseen : `, clients affected for ${measuredText(impactMs, incident)}`
-  return `${categories[category].name}, ${clock.seconds(from)}${dataLoss.state === 'lost' ? ', records lost' : ''}${impact}: ${title}`
+  return `${categories[category].name}, ${clock.seconds(from)}${dataLoss.state === 'lost' ? ', records lost' : doubt}${impact}: ${title}`
 }
 
 /** Empty if every error was recognized. */
@@ -89,6 +90,7 @@ export function summaryLinesOf(report: Report): string[] {
 
 function storyLinesOf({ incident, limits }: LogIncident, report: Report): string[] {
   const worst = incident.worst === undefined ? [] : [`Worst moment: ${incident.worst.text}.`]
-  const lines = [...openingOf(incident), ...worst, ...limits.slice(0, 1).map((limit) => `Note: ${limit}`)]
+  const doubt = incident.dataLoss.isSuspected === true ? [`Possible data loss: ${incident.dataLoss.basis}`] : []
+  const lines = [...openingOf(incident), ...doubt, ...worst, ...limits.slice(0, 1).map((limit) => `Note: ${limit}`)]
   return [`  ${headingOf(incident, report)}`, ...lines.map((line) => `      ${line}`)]
 }

@@ -1,5 +1,6 @@
 /** Finds the log directories that failed while their broker kept running. */
-import { exitCauseIn, isFatalEvent } from '../../../engine/subjects/brokers/exit-causes.ts'
+import { exitCauseIn } from '../../../engine/subjects/brokers/exit-causes.ts'
+import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
 import type { Actors } from './actors.ts'
 import { between } from './by-time.ts'

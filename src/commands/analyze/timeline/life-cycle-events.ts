@@ -1,13 +1,4 @@
 /** The events that mark the start and the shutdown of a Kafka or ZooKeeper process. */
-import { isFatalEvent } from '../../../engine/subjects/brokers/exit-causes.ts'
-import type { TimedEvent } from '../parsed-logs.ts'
-
-/** ZooKeeper's other fatal errors may end only a thread. */
-const failedZookeeperStart = /, exiting abnormally|^Unable to load database/
-
-/** Whether a Kafka or ZooKeeper process exits after this error. */
-export const isExitError = (event: TimedEvent): boolean =>
-  isFatalEvent(event) || (event.event === 'zk_fatal' && failedZookeeperStart.test(event.text))
 
 export const shutdownEvents: ReadonlySet<string> = new Set([
   'kafka_signal',

@@ -6,7 +6,7 @@ import { isTimeout, type TimedEvent } from '../parsed-logs.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { exporterSessionTimeoutMs } from '../../../model/facts/sessions.ts'
 import { hostOf, isSession, type Actors } from './actors.ts'
-import { isExitError } from './life-cycle-events.ts'
+import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { sameEventMs } from './timing.ts'
 import { electionMs, type MemberStates } from './member-states.ts'
 import type { Actor } from './types.ts'
@@ -108,7 +108,7 @@ const leads: Rule = (event, context) => {
 
 /** Unless a client logged it, a fatal error comes from a server, even if the logs do not show its id. */
 const fatalError: Rule = (event, { self, actors }) => {
-  if (!isExitError(event) || actors.isByClient(event)) return []
+  if (!isFatalEvent(event) || actors.isByClient(event)) return []
   const role = event.component === 'zookeeper' ? 'zookeeper' : actors.kraft ? 'node' : 'broker'
   return [[self ?? { role, id: undefined, name: event.file, isNamedByFile: true }, 'fatal']]
 }

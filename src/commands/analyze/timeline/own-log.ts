@@ -2,7 +2,8 @@
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent, LogFileFacts, ParsedLogs, LogSilence } from '../parsed-logs.ts'
 import type { Actors } from './actors.ts'
-import { firstLineEvents, isExitError, readyEvents, shutdownEvents, startEvents } from './life-cycle-events.ts'
+import { firstLineEvents, readyEvents, shutdownEvents, startEvents } from './life-cycle-events.ts'
+import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { minPauseMs, pausesIn, type Pause, type Pauses } from './pauses.ts'
 import type { Actor, Proof } from './types.ts'
 
@@ -150,7 +151,7 @@ function lifeCycleOf(
   pauses: Pauses,
 ): Pick<OwnLog, 'firstReadyAt' | 'downtimes'> {
   const first = events.find(
-    (event) => lifeCycleEvents.has(event.event) || electionEvents.has(event.event) || isExitError(event),
+    (event) => lifeCycleEvents.has(event.event) || electionEvents.has(event.event) || isFatalEvent(event),
   )
   const initialStart = first !== undefined && first.at - firstAt < firstStartMs ? first : undefined
   const tracker = new LifeCycleTracker(files, initialStart, beginsWithinStart(firstAt, events))
@@ -186,13 +187,13 @@ class LifeCycleTracker {
   add(event: TimedEvent, pause: Pause | undefined, previous: TimedEvent | undefined): void {
     const name = event.event
     this.#closeIfStartIsMissing(event)
-    if (this.#open !== undefined && this.#isRestarting && isExitError(event)) {
+    if (this.#open !== undefined && this.#isRestarting && isFatalEvent(event)) {
       this.#open.failedStart = event
       // The controller of a combined node joins the quorum before the broker fails. The node was never back.
       this.#electingSince = undefined
       this.#hasStartFailed = true
     } else if (startEvents.has(name)) this.#hasStartFailed = false
-    if (pause !== undefined || shutdownEvents.has(name) || isExitError(event) || firstLineEvents.has(name))
+    if (pause !== undefined || shutdownEvents.has(name) || isFatalEvent(event) || firstLineEvents.has(name))
       this.#closeIfElecting()
     if (!this.#isRestarting || firstLineEvents.has(name)) this.#electingSince = undefined
     else if (electionEvents.has(name) && !this.#hasStartFailed) this.#electingSince ??= event.at
@@ -259,7 +260,7 @@ class LifeCycleTracker {
   #onPossibleExit(event: TimedEvent): void {
     const isShutdown = shutdownEvents.has(event.event) || event.event === 'kafka_stopped'
     // Record a fatal error as downtime even during the first start, because the process should have come up.
-    if (isExitError(event)) this.#isFirstStart = false
+    if (isFatalEvent(event)) this.#isFirstStart = false
     else if (!isShutdown || this.#isFirstStart) return
     this.#open ??= this.#begin(event.at)
     this.#open.exitLines.push(event)

@@ -15,7 +15,8 @@ const maxErrors = 20
 /** A failover already reports the cause of an exit. */
 function errorIn(event: TimedEvent): { kind: string; text: string; isExitCause: boolean } | undefined {
   const exit = event.class === 'disk' || event.class === 'fatal' ? exitCauseIn([event]) : undefined
-  if (exit !== undefined) return { kind: exit.cause, text: describeExitCause(exit, [event]), isExitCause: true }
+  if (exit !== undefined && exit.cause !== 'fatal_error')
+    return { kind: exit.cause, text: describeExitCause(exit, [event]), isExitCause: true }
   const text = abandonedWorkText(event)
   return text === undefined ? undefined : { kind: event.event, text, isExitCause: false }
 }

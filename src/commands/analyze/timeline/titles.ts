@@ -67,17 +67,19 @@ function fatalTextOf(
   const last = fatalErrors.at(-1)
   const known = absence.outage && recordedExitCause(absence.outage)
   if (last === undefined) return known && `exited: ${known}`
-  if (actor.role === 'zookeeper') return `failed to start: ${errorTextOf(fatalErrors[0] ?? last)}`
   const isFromActor = (event: TimedEvent): boolean =>
-    event.component !== 'zookeeper' &&
+    (event.component === 'zookeeper') === (actor.role === 'zookeeper') &&
     (actor.id === undefined ? event.file === actor.name : actors.writerOf(event) === actor.id)
   const lines = between(events, from - exitCauseWindowMs, last.at).filter(isFromActor)
   const exit = exitCauseIn(lines)
+  const hasName = exit !== undefined && exit.cause !== 'start_failed' && exit.cause !== 'fatal_error'
+  if (actor.role === 'zookeeper' && exit?.cause === 'start_failed')
+    return `failed to start: ${errorTextOf(fatalErrors[0] ?? last)}`
   const explained = fatalErrors.find(({ fields }) => fields.reason !== undefined)
   const message = explained && messageOf(explained)
   const isDisk = fatalErrors.some(({ event }) => event === 'kafka_logdirs_all_failed')
   // Without its stack trace, the line says no more than that the start failed.
-  const isExplained = exit !== undefined && (exit.cause !== 'start_failed' || message !== undefined)
+  const isExplained = hasName || (exit?.cause === 'start_failed' && message !== undefined)
   const why = isExplained ? describeExitCause(exit, lines) : isDisk ? 'all log directories are offline' : message
   const isStart =
     (exit !== undefined && isFailedStart(exit.cause, exit)) || (ownLog === undefined && last.text.startsWith('# '))

@@ -2,6 +2,7 @@
  * Relates the exits and failed starts in the followed logs to the servers that are down. A log may lack its server's id,
  * and the exporter may not know the id of a ZooKeeper server, so ids can also be matched by elimination.
  */
+import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { Situation } from '../../situation.ts'
 import {
@@ -12,32 +13,41 @@ import {
   type ServerEvidence,
 } from '../../subjects/brokers/exit-causes.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
-import { lossesOf, processesOf, type Process } from './processes.ts'
+import { candidatesFor, lossesOf, type Process } from './processes.ts'
 
 export interface LoggedExit {
   readonly exit: BrokerExit
   /** The server that exited is one of these. */
   readonly servers: readonly Process[]
+  /** Each of them has logged this cause. */
+  readonly isOfAll: boolean
 }
 
 export const loggedExits = memoize((situation: Situation): readonly LoggedExit[] => {
   const logs = exitEvidenceOf(situation.history.logs?.newest ?? [])
-  return logs.flatMap((log) => {
+  const found = logs.flatMap((log) => {
     const exit = lastErrorIn(log.evidence)
     if (exit === undefined) return []
     const servers = possibleWriters(situation, log, logs).filter((server) => {
       const ranOnMs = lostAtOf(situation, server) - (exit.failedStartAt ?? exit.at)
       return server.state === 'down' && loggedExit(log.evidence, server.reason, ranOnMs) !== undefined
     })
-    return servers.length === 0 ? [] : [{ exit, servers }]
+    return servers.length === 0 ? [] : [{ exit, servers, id: log.id }]
+  })
+  const alike = groupBy(found, ({ exit, servers }) => [exit.cause, ...servers.map(({ id }) => id)].join(' '))
+  return [...alike.values()].flatMap((group) => {
+    const writers = new Set(group.flatMap(({ id }) => id ?? [])).size
+    return group
+      .slice(-1)
+      .map(({ exit, servers }) => ({ exit, servers, isOfAll: Math.max(1, writers) >= servers.length }))
   })
 })
 
 /** undefined unless a log is known to be this server's. */
 export function exitOfServer(situation: Situation, kind: Server['kind'], id: string): BrokerExit | undefined {
-  const isOnlyServer = ({ servers }: LoggedExit): boolean =>
-    servers.every((each) => each.kind === kind && each.id === id)
-  return loggedExits(situation).find(isOnlyServer)?.exit
+  const isOwn = ({ servers, isOfAll }: LoggedExit): boolean =>
+    isOfAll && servers.some((each) => each.kind === kind && each.id === id)
+  return loggedExits(situation).find(isOwn)?.exit
 }
 
 export function exitOfBroker(situation: Situation, id: number): BrokerExit | undefined {
@@ -49,12 +59,13 @@ function possibleWriters(
   log: ServerEvidence,
   logs: readonly ServerEvidence[],
 ): readonly Process[] {
-  const all = processesOf(situation, log.isZookeeper)
+  const all = candidatesFor(situation, log.isZookeeper, log.evidence.host)
   const named = all.filter(({ nodeId }) => nodeId !== undefined && nodeId === log.id)
   // The judgement has already decided on a log that names its broker.
   if (named.length > 0) return named.filter(({ kind }) => kind !== 'broker')
   const hasOwnLog = (nodeId: number): boolean =>
     logs.some(({ id, isZookeeper }) => id === nodeId && isZookeeper === log.isZookeeper)
+  if (all.length === 1 && log.id === undefined && log.evidence.host !== undefined) return all
   return all.filter(({ nodeId }) => nodeId === undefined || (log.id === undefined && !hasOwnLog(nodeId)))
 }
 

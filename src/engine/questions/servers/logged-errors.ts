@@ -2,6 +2,7 @@
  * Decides which errors in the followed logs are quoted: a fatal line, an error that keeps repeating, and the last errors
  * of a server that is down. None of them is a fault, because a client can cause such an error, and even forge its line.
  */
+import { firstLineOfFailedStart, lastLineOfFailedStart } from '../../../model/facts/exit-lines.ts'
 import { maxPauseMs, type LoggedError } from '../../../model/facts/log-errors.ts'
 import type { LogEvent } from '../../../model/facts/log-event.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
@@ -9,7 +10,7 @@ import type { Situation } from '../../situation.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { kraftVoters } from './controllers.ts'
 import { logWritersOf, type LogWriter } from './log-writers.ts'
-import { lossesOf, processesOf, type Process } from './processes.ts'
+import { candidatesFor, lossesOf, processesOn, type Process } from './processes.ts'
 
 export interface QuotedError {
   readonly error: LoggedError
@@ -18,12 +19,18 @@ export interface QuotedError {
   readonly server: { readonly kind: Server['kind'] | 'node'; readonly id: number } | undefined
   /** The server is down, or the line says that it cannot go on. */
   readonly isSevere: boolean
+  /** The server responds, and the error ended a start, such as that of a second process. */
+  readonly isOfFailedStart?: boolean
   /** How many other followed files have the same repeating error. The count and the times are those of this file. */
   readonly otherFiles?: number | undefined
 }
 
 /** A JVM may struggle, or write a heap dump, for this long between an error and its exit. */
 const beforeExitMs = 120_000
+
+/** The server has worked for so long with this error that it explains nothing new. */
+export const isBackground = ({ level, isRepeating, firstAt, lastAt }: LoggedError): boolean =>
+  level === 'error' && isRepeating && lastAt - firstAt > 3_600_000
 
 const maxPerFile = 3
 const maxShown = 6
@@ -52,11 +59,22 @@ function quotedErrors(situation: Situation): readonly QuotedError[] {
   const logs = situation.history.logs
   if (logs?.errors === undefined) return []
   const all = logWritersOf(logs)
-    .flatMap((writer) => errorsOf(situation, writer))
+    .flatMap((writer) => oncePerException(errorsOf(situation, writer)))
     .sort((a, b) => a.error.firstAt - b.error.firstAt)
   const others = oncePerKind(all.filter(({ isSevere }) => !isSevere))
   return [...all.filter(({ isSevere }) => isSevere), ...others.toReversed()]
 }
+
+/** A server logs one exception under several messages, and in several files. The first fatal line says most. */
+function oncePerException(errors: readonly QuotedError[]): readonly QuotedError[] {
+  const alike = groupBy(errors, ({ error }) => error.rootCause ?? error.exception ?? error.message)
+  return [...alike.values()].flatMap((same) => same.find(({ error }) => error.level === 'fatal') ?? same.slice(0, 1))
+}
+
+const endsStart = ({ level, message }: LoggedError): boolean =>
+  level === 'fatal' && (firstLineOfFailedStart.test(message) || message.startsWith(lastLineOfFailedStart))
+/** The errors of one failed start are this close together. */
+const attemptMs = 10_000
 
 /** Every broker may repeat the same error, which would leave no room for another one. */
 function oncePerKind(errors: readonly QuotedError[]): readonly QuotedError[] {
@@ -68,8 +86,10 @@ function oncePerKind(errors: readonly QuotedError[]): readonly QuotedError[] {
 }
 
 function errorsOf(situation: Situation, writer: LogWriter): readonly QuotedError[] {
-  const { id, isZookeeper } = writer
-  const peers = processesOf(situation, isZookeeper)
+  const { isZookeeper } = writer
+  const host = writer.errors[0]?.host
+  const peers = candidatesFor(situation, isZookeeper, host)
+  const id = writer.id ?? (peers.length === 1 && processesOn(situation, host).length > 0 ? peers[0]?.nodeId : undefined)
   const own = peers.find(({ nodeId }) => id !== undefined && nodeId === id)
   const isVoter = kraftVoters(situation)?.some((voter) => voter.id === id) === true
   const kind = own?.kind ?? (isZookeeper ? 'zookeeper' : isVoter ? 'controller' : 'node')
@@ -82,18 +102,23 @@ function errorsOf(situation: Situation, writer: LogWriter): readonly QuotedError
   const startedAt = lastTimeOf(writer.events, startEvents)
   const signalAt = lastTimeOf(writer.events, signalEvents)
   const wasAskedToStop = signalAt > startedAt && signalAt >= exitAt - beforeExitMs
+  const failedStartAt = Math.max(...writer.errors.filter(endsStart).map(({ lastAt }) => lastAt))
+  const isUp = possible.length > 0 && possible.every(({ state }) => state === 'up')
 
   return writer.errors.flatMap((error): QuotedError[] => {
-    if (error.lastAt < startedAt) return []
+    const isOfLastAttempt = Math.abs(error.lastAt - failedStartAt) <= attemptMs
+    if (error.lastAt < startedAt || (endsStart(error) && !isOfLastAttempt)) return []
     const isFatal = error.level === 'fatal'
     const isCurrent = situation.at.wall - error.lastAt <= maxPauseMs(error)
     const isCritical = isFatal && (error.rule === undefined || error.rule.severity === 'critical')
-    const mayExplainExit = isFatal || !(error.isRoutine || wasAskedToStop)
+    const mayExplainExit = isFatal || !(error.isRoutine || isBackground(error) || wasAskedToStop)
     if (mayExplainExit && error.lastAt >= exitAt - beforeExitMs) {
       return [{ error, server, reason: 'before_exit', isSevere: own !== undefined || isCritical }]
     }
     const isRepeating = error.isRepeating && own?.state !== 'down' && !followsRestarts(situation, error)
     if (!isCurrent || !(isFatal || isRepeating)) return []
+    if (isFatal && isOfLastAttempt && isUp)
+      return [{ error, server, reason: 'fatal', isSevere: false, isOfFailedStart: true }]
     return [{ error, server, reason: isFatal ? 'fatal' : 'repeating', isSevere: isCritical }]
   })
 }

@@ -1,4 +1,7 @@
 /** Lists the server processes that may have written a followed log, with the ids by which their logs name them. */
+import { parseAddressText } from '../../../model/helpers/address.ts'
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import { memoize } from '../../../model/helpers/memoize.ts'
 import type { LostMember } from '../../records/failovers.ts'
 import type { Situation } from '../../situation.ts'
 import { downReasonOf } from '../../subjects/brokers/brokers.ts'
@@ -27,4 +30,26 @@ export function processesOf(situation: Situation, isZookeeper: boolean): readonl
 /** Each time that a server was lost, as far as the failovers remember. */
 export function lossesOf({ failovers }: Situation): readonly LostMember[] {
   return (failovers?.records ?? []).flatMap(({ members }) => members)
+}
+
+/** Empty if the host is not one by which the exporter knows a server. */
+export function processesOn(situation: Situation, host: string | undefined): readonly Process[] {
+  return host === undefined ? [] : (processesByHost(situation).get(host) ?? [])
+}
+
+const processesByHost = memoize((situation: Situation) =>
+  groupBy([...processesOf(situation, false), ...processesOf(situation, true)], ({ kind, id }) => {
+    const address = kind === 'broker' ? situation.judgement.brokers.get(Number(id))?.address : parseAddressText(id)
+    return address?.host.toLowerCase()
+  }),
+)
+
+/** The processes that can have written a log, going by its program and its host. */
+export function candidatesFor(
+  situation: Situation,
+  isZookeeper: boolean,
+  host: string | undefined,
+): readonly Process[] {
+  const onHost = processesOn(situation, host).filter(({ kind }) => (kind === 'zookeeper') === isZookeeper)
+  return onHost.length > 0 ? onHost : processesOf(situation, isZookeeper)
 }

@@ -1,31 +1,21 @@
 /** Decides why a server exited or fails to start, from the last lines of its log and a broker's last report of its disks. */
 import { quoteText } from '../../../model/facts/log-errors.ts'
-import type { EventClass, LogEvent } from '../../../model/facts/log-event.ts'
-import { withoutSecrets } from '../../../model/text/log-secrets.ts'
+import { exitClasses, type LogEvent } from '../../../model/facts/log-event.ts'
+import {
+  causes,
+  firstLineOfFailedStart,
+  isFatalEvent,
+  lastLineOfFailedStart,
+  quoteOfLine,
+  transientCauses,
+  wrongDirectory,
+  type ExitCause,
+} from '../../../model/facts/exit-lines.ts'
 import type { Logs } from '../../../model/facts/logs.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { FailureReason } from '../../../model/helpers/result.ts'
-import { truncate } from '../../../model/text/text.ts'
 import { isPortClosed, type BrokerVerdicts } from './brokers.ts'
 import type { DiskProblem } from './disks.ts'
-
-/** Why a server exited, or fails to start. */
-export type ExitCause =
-  | 'disk_full'
-  /** Kafka took a log directory offline, as it does after any IOException. The disk may be healthy. */
-  | 'disk_failed'
-  | 'port_taken'
-  | 'wrong_disk'
-  | 'out_of_memory'
-  | 'too_many_files'
-  | 'no_rights'
-  | 'wrong_setting'
-  /** The broker's old session was still alive, or another process has its id. */
-  | 'id_in_use'
-  /** The broker gave up waiting for ZooKeeper or the controllers. */
-  | 'quorum_timeout'
-  /** Any other error that ends a start. */
-  | 'start_failed'
 
 /** An exit cause. It is reported only with positive evidence: the broker's last disk report, or a line in its log. */
 export interface BrokerExit {
@@ -55,11 +45,6 @@ export function isFailedStart(cause: ExitCause, { failedStartAt }: Pick<BrokerEx
   return failedStartAt !== undefined || startupCauses.includes(cause)
 }
 
-/** Whether the operating system blamed the device or its file system. A localized message shows nothing. */
-export function isDiskFault(error = ''): boolean {
-  return /Input\/output error|Structure needs cleaning|I\/O device error|cyclic redundancy check/.test(error)
-}
-
 /** Whether it is the cluster id that differs. A disk with another node id may hold the last copy of that node's data. */
 export function isOfOtherCluster({ cause, detail }: BrokerExit): boolean {
   return cause === 'wrong_disk' && /cluster[ ._]?id/i.test(detail)
@@ -77,6 +62,8 @@ export interface ExitEvidence {
   readonly shutdown?: { readonly from: number; readonly until?: number } | undefined
   /** The errors that took log directories offline. The `detail` of each is a directory or a file. */
   readonly dirErrors: readonly BrokerExit[]
+  /** See `LogEvent`. */
+  readonly host?: string | undefined
 }
 
 const noEvidence: ExitEvidence = { dirErrors: [] }
@@ -105,7 +92,7 @@ export function loggedExit(
 }
 
 /**
- * Broker id -> the log's time of its last failed start or OutOfMemoryError, and when (`mono` ms) that was read. A log's
+ * Broker id -> the log's time of its last fatal line or OutOfMemoryError, and when (`mono` ms) that was read. A log's
  * clock may differ from the exporter's.
  */
 export type FailedStarts = ReadonlyMap<number, { readonly loggedAt: number; readonly readAt: number }>
@@ -114,7 +101,7 @@ export function nextFailedStarts(before: FailedStarts, logs: Logs | undefined, n
   if (logs === undefined) return before
   return new Map(
     [...exitEvidenceByBroker(logs.newest)].flatMap(([id, evidence]) => {
-      const loggedAt = evidence.exit === undefined ? lastErrorIn(evidence)?.at : evidence.exit.failedStartAt
+      const loggedAt = evidence.exit?.failedStartAt ?? lastErrorIn(evidence)?.at
       if (loggedAt === undefined) return []
       const known = before.get(id)
       return [[id, known?.loggedAt === loggedAt ? known : { loggedAt, readAt: now }] as const]
@@ -137,7 +124,8 @@ export function judgeExitCauses(
     if (broker.state !== 'down') continue
     const evidence = exitEvidenceByBroker(logs?.newest ?? []).get(id) ?? noEvidence
     const logged = loggedExit(evidence, broker.reason, ranOnMs?.(id) ?? 0)
-    const found = logged ?? (evidence.phase === 'stopping' ? undefined : diskExitCause(disks, id))
+    const byDisks = evidence.phase === 'stopping' ? undefined : diskExitCause(disks, id)
+    const found = logged?.cause === 'fatal_error' ? (byDisks ?? logged) : (logged ?? byDisks)
     if (found !== undefined) exits.set(id, found)
   }
   return exits
@@ -150,39 +138,6 @@ function diskExitCause(disks: readonly DiskProblem[], id: number): BrokerExit | 
   return { cause, at: disk.brokerExitAt, detail: disk.path, error: disk.error }
 }
 
-/** The first matching pattern gives the cause, and its capture group gives the detail. */
-const causes: readonly (readonly [ExitCause, RegExp])[] = [
-  ['disk_full', /No space left on device|Disk quota exceeded|not enough space on the disk/],
-  ['too_many_files', /Too many open files/],
-  ['out_of_memory', /OutOfMemoryError|insufficient memory|^Could not reserve enough space/],
-  ['port_taken', /(?:bind to (\S+): )?Address already in use/],
-  [
-    'wrong_disk',
-    /Inconsistent(?:ClusterId|BrokerId)Exception|INCONSISTENT_CLUSTER_ID|Invalid cluster\.id in|Stored node id \d+ doesn't match/,
-  ],
-  ['no_rights', /NoAuthException|KeeperErrorCode = (?:NoAuth|AuthFailed)/],
-  // Any failed assertion in Scala says "requirement failed", also one about a corrupt index, so it must name a setting.
-  ['wrong_setting', /ConfigException|requirement failed:.* [a-z]+\.[a-z]+/],
-]
-
-/** These end a start, but may pass without a repair. A running broker survives them. */
-const transientCauses: readonly (readonly [ExitCause, RegExp])[] = [
-  ['id_in_use', /KeeperErrorCode = NodeExists/],
-  ['quorum_timeout', /ZooKeeperClientTimeoutException|waiting for the controller to acknowledge|CancellationException/],
-]
-
-/** A server checks its configuration and storage before it logs that it is starting, and WARN hides that line anyway. */
-const firstLineOfFailedStart =
-  /Fatal error during \w+ startup|^Exiting Kafka due to fatal exception(?! during)|fatal fault: Error starting|none of the specified log dirs|^Could not reserve|, exiting abnormally|^Unable to load database/
-/** Follows another fatal line, unless that one was not read. */
-const lastLineOfFailedStart = 'Exiting Kafka'
-
-/** A log directory with the wrong owner or path has never worked, so it is the start that failed. */
-const wrongDirectory =
-  /AccessDenied|Permission denied|Not a directory|not a readable log directory|Failed to (?:create data directory|load .* during broker startup)/
-
-/** Only events of these classes can show why a server exited. */
-const relevantClasses: ReadonlySet<EventClass> = new Set(['lifecycle', 'disk', 'fatal'])
 const startEvents: ReadonlySet<string> = new Set([
   'kafka_starting',
   'kraft_controller_starting',
@@ -191,11 +146,6 @@ const startEvents: ReadonlySet<string> = new Set([
 ])
 /** ZooKeeper has no line for a completed start. It logs these after it has loaded its database. */
 const startedEvents: ReadonlySet<string> = new Set(['kafka_started', 'zk_listening', 'zk_snapshot'])
-const fatalEvents: ReadonlySet<string> = new Set(['kafka_fatal', 'kafka_logdirs_all_failed'])
-const jvmFatalLine =
-  /^(?:Terminating|Aborting) due to|^# (?:There is insufficient memory|A fatal error)|^Could not reserve enough space/
-/** Whether the process exits after logging this event. */
-export const isFatalEvent = ({ event, text }: LogEvent): boolean => fatalEvents.has(event) || jvmFatalLine.test(text)
 /** An error that was logged up to this long before an exit counts as the cause of that exit. */
 const maxCauseAgeMs = 60_000
 const maxPaths = 100
@@ -233,12 +183,22 @@ function collectEvidence(events: readonly LogEvent[]): ReadonlyMap<number | stri
   const owners = ownersOf(events)
   const evidence = new Map<number | string, ExitEvidence>()
   for (const event of events) {
-    if (!relevantClasses.has(event.class)) continue
     const owner = owners.has(event.file) ? (owners.get(event.file) ?? event.fields.self) : event.file
     if (owner === undefined || event.at === undefined) continue
-    evidence.set(owner, addEvidence(evidence.get(owner) ?? noEvidence, event, event.at))
+    const before = evidence.get(owner)
+    if (exitClasses.has(event.class))
+      evidence.set(owner, { ...addEvidence(before ?? noEvidence, event, event.at), host: event.host })
+    else if (before !== undefined && hasSurvived(before, event.at))
+      evidence.set(owner, { dirErrors: before.dirErrors, host: before.host })
   }
   return evidence
+}
+
+/** Whether a server that logs its ordinary work at this time has outlived its last error. */
+function hasSurvived(evidence: ExitEvidence, at: number): boolean {
+  const error = lastErrorIn(evidence)
+  const hasNewAttempt = evidence.phase === 'starting' || evidence.phase === 'stopping'
+  return error !== undefined && !hasNewAttempt && at - (error.failedStartAt ?? error.at) > outOfMemoryMs
 }
 
 /** Log file -> id of the server that writes it. undefined if the file's lines give different ids. */
@@ -253,7 +213,7 @@ function ownersOf(events: readonly LogEvent[]): ReadonlyMap<string, number | und
 
 /** The exit cause of one process, from the last events in its log. */
 export function exitCauseIn(events: readonly (LogEvent & { readonly at: number })[]): BrokerExit | undefined {
-  const relevant = events.filter((event) => relevantClasses.has(event.class))
+  const relevant = events.filter((event) => exitClasses.has(event.class))
   const { exit, clue } = relevant.reduce((evidence, event) => addEvidence(evidence, event, event.at), noEvidence)
   return exit ?? clue
 }
@@ -269,8 +229,7 @@ function addEvidence(before: ExitEvidence, event: LogEvent, at: number): ExitEvi
     return { ...before, shutdown: before.shutdown && { until: at, ...before.shutdown } }
   if (startEvents.has(event.event))
     return before.phase === 'starting' ? before : { ...before, clue: undefined, shutdown: undefined, phase: 'starting' }
-  if (isFatalEvent(event) || event.event === 'zk_fatal')
-    return { ...addFatalLine(before, event, at), shutdown: undefined }
+  if (isFatalEvent(event)) return { ...addFatalLine(before, event, at), shutdown: undefined }
   const logged = causeIn(event, at)
   // A refused cluster id is fatal only while the broker is starting. A running broker logs the same error without
   // exiting if a controller has a disk from another cluster.
@@ -304,10 +263,12 @@ function addFatalLine(before: ExitEvidence, event: LogEvent, at: number): ExitEv
   const isNewAttempt = before.phase === 'starting' || firstLineOfFailedStart.test(event.text)
   // The first fatal line has the cause. Later ones come from the shutdown that follows it.
   if (!isNewAttempt && before.phase === 'failed' && recent !== undefined) return before
-  if (!isNewAttempt && !event.text.startsWith(lastLineOfFailedStart)) return { ...before, exit: known ?? recent }
+  const quoted = { at, detail: messageOf(event), error: errorOf(event) }
+  if (!isNewAttempt && !event.text.startsWith(lastLineOfFailedStart))
+    return { ...before, exit: known ?? recent ?? { cause: 'fatal_error', ...quoted } }
 
   const [transient] = transientCauses.find(([, pattern]) => pattern.test(event.fields.reason ?? '')) ?? []
-  const failure = known ?? { cause: transient ?? 'start_failed', at, detail: messageOf(event), error: errorOf(event) }
+  const failure = known ?? { cause: transient ?? 'start_failed', ...quoted }
   // A restart that comes too early must not hide why the running broker has just exited.
   const followsCrash = transient !== undefined && recent !== undefined && recent.failedStartAt === undefined
   return {
@@ -321,18 +282,17 @@ function addFatalLine(before: ExitEvidence, event: LogEvent, at: number): ExitEv
 const exceptionName = /^java\.nio\.file\.|^(?:org\.apache\.kafka\.common\.KafkaException: )+|^(?:[\w$]+\.)+[\w$]+: /
 
 /** Fit for alerts and reports. In those, backticks mark the exporter's own commands. */
-const displayed = (text: string, maxLength?: number): string =>
-  truncate(withoutSecrets(text).replaceAll('`', "'").replace(/\p{C}/gu, ' '), maxLength)
+const displayed = (text: string, maxLength = 200): string =>
+  quoteOfLine(text, maxLength).replaceAll('`', "'").replace(/\p{C}/gu, ' ')
 
 /** An error's message without the class of its exception. */
 export function messageOf({ fields, text }: LogEvent): string {
-  return displayed(withoutSecrets(fields.reason ?? text).replace(exceptionName, ''))
+  return displayed(quoteOfLine(fields.reason ?? text, Infinity).replace(exceptionName, ''))
 }
 
-/** `Logs.errors` quotes the first of similar lines, which may belong to an earlier start with another cause. */
 function errorOf({ fields: { reason }, text }: LogEvent): string {
   if (reason === undefined || text.includes(reason)) return displayed(text)
-  return quoteText({ message: displayed(text, 100), exception: displayed(reason) })
+  return quoteText({ message: displayed(text, 100), exception: displayed(reason, 300) })
 }
 
 function causeIn(logged: LogEvent, at: number): BrokerExit | undefined {

@@ -19,6 +19,7 @@ import { hasFailedAgain, relistedAtOf } from './failed-restart.ts'
 import { lostQuorum } from '../../questions/quorum/proof.ts'
 import { presenceOf, sessionStateOf } from '../../questions/brokers/presence.ts'
 import { controllerIdAt } from '../../questions/servers/controllers.ts'
+import { exitOfBroker, exitOfServer } from '../../questions/servers/exits.ts'
 import type { LostMember, LossCause } from '../../records/failovers.ts'
 
 export const lostMemberShifts: FieldShifts<LostMember> = {
@@ -76,7 +77,17 @@ export function followMember(member: LostMember, server: Server | undefined, sit
   // For a ZooKeeper server or a controller, a clean stop and a crash look the same.
   const cause = probed.hasEnded ? 'unknown' : causeByProbe(probed)
   const isOver = isBack && (member.kind !== 'controller' || hasRejoinedQuorum(member, situation))
-  return { ...probed, cause: isBack ? cause : member.cause, overAt: isOver ? now : undefined }
+  const logged = causeFields(exitOfServer(situation, member.kind, member.id), member, now)
+  return { ...probed, ...logged, cause: isBack ? cause : member.cause, overAt: isOver ? now : undefined }
+}
+
+function causeFields(exit: BrokerExit | undefined, member: LostMember, now: number): Partial<LostMember> {
+  if (exit === undefined) return {}
+  const { cause: reason, failedStartAt, detail } = exit
+  if (failedStartAt === undefined)
+    return { reason, startError: reason === 'fatal_error' ? detail : undefined, failedStartSeenAt: undefined }
+  const failedStartSeenAt = failedStartAt === member.failedStartAt ? member.failedStartSeenAt : now
+  return { reason, failedStartAt, failedStartSeenAt, startError: detail }
 }
 
 /**
@@ -105,7 +116,7 @@ interface MetadataAfterLoss {
 type SessionEnd = Situation['history']['sessions']['ends']['newest'][number]
 
 function followBroker(member: LostMember, situation: Situation): LostMember {
-  const { history, judgement, at } = situation
+  const { history, at } = situation
   const id = Number(member.id)
   const session = history.sessions.ends.newest.findLast(
     (end) => end.broker === id && end.at.wall >= member.lostAt - leavesWithinMs,
@@ -116,7 +127,7 @@ function followBroker(member: LostMember, situation: Situation): LostMember {
   const listedAt = relistedAtOf(id, situation) ?? -Infinity
   // An earlier listing belongs to the start that this loss ended.
   const relistedAt = member.relistedAt ?? (listedAt > (givenUpAt ?? Infinity) ? listedAt : undefined)
-  const logged = judgement.exitCauses.get(id)
+  const logged = exitOfBroker(situation, id)
   const isEarly = logged !== undefined && isEarlyStart(logged, { ...member, givenUpAt }, situation)
   const exit = isEarly ? undefined : logged
   const updated = {
@@ -129,14 +140,7 @@ function followBroker(member: LostMember, situation: Situation): LostMember {
     neededAt: isNeeded ? metadata.readAt : member.neededAt,
     givenUpAt,
     ...electionProgress(member, metadata, situation),
-    reason: exit?.cause ?? member.reason,
-    ...(exit?.failedStartAt !== undefined && {
-      failedStartAt: exit.failedStartAt,
-      failedStartSeenAt: exit.failedStartAt === member.failedStartAt ? member.failedStartSeenAt : at.wall,
-      startError: exit.detail,
-    }),
-    ...(exit !== undefined &&
-      exit.failedStartAt === undefined && { startError: undefined, failedStartSeenAt: undefined }),
+    ...causeFields(exit, member, at.wall),
     sessionMs: member.sessionMs ?? sessionTimeoutMs(situation, id),
     overAt: isBackInSync(member, metadata, situation) && servesItsPartitions(member, situation) ? at.wall : undefined,
   }

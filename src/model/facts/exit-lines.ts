@@ -1,0 +1,87 @@
+/** The one table of the log lines that end a Kafka or ZooKeeper process, and of the causes that their words show. */
+import { withoutSecrets } from '../text/log-secrets.ts'
+import { withoutMiddle } from '../text/text.ts'
+import type { LogEvent } from './log-event.ts'
+
+/** Why a server exited, or fails to start. */
+export type ExitCause =
+  | 'disk_full'
+  /** Kafka took a log directory offline, as it does after any IOException. The disk may be healthy. */
+  | 'disk_failed'
+  | 'port_taken'
+  | 'wrong_disk'
+  | 'out_of_memory'
+  | 'too_many_files'
+  | 'no_rights'
+  | 'wrong_setting'
+  /** The broker's old session was still alive, or another process has its id. */
+  | 'id_in_use'
+  /** The broker gave up waiting for ZooKeeper or the controllers. */
+  | 'quorum_timeout'
+  /** Any other error that ends a start. */
+  | 'start_failed'
+  /** Any other error that ends a running server. */
+  | 'fatal_error'
+
+/** The first matching pattern gives the cause, and its capture group gives the detail. */
+export const causes: readonly (readonly [ExitCause, RegExp])[] = [
+  ['disk_full', /No space left on device|Disk quota exceeded|not enough space on the disk/],
+  ['too_many_files', /Too many open files/],
+  ['out_of_memory', /OutOfMemoryError|insufficient memory|^Could not reserve enough space/],
+  ['port_taken', /(?:bind to ([\w.:[\]%-]{1,270}): )?Address already in use/],
+  [
+    'wrong_disk',
+    /Inconsistent(?:ClusterId|BrokerId)Exception|INCONSISTENT_CLUSTER_ID|Invalid cluster\.id in|Stored node id \d+ doesn't match/,
+  ],
+  ['no_rights', /NoAuthException|KeeperErrorCode = (?:NoAuth|AuthFailed)/],
+  // Any failed assertion in Scala says "requirement failed", also one about a corrupt index, so it must name a setting.
+  ['wrong_setting', /ConfigException|requirement failed:(?=.* [a-z]+\.[a-z]+)/],
+]
+
+/** These end a start, but may pass without a repair. A running broker survives them. */
+export const transientCauses: readonly (readonly [ExitCause, RegExp])[] = [
+  ['id_in_use', /KeeperErrorCode = NodeExists/],
+  ['quorum_timeout', /ZooKeeperClientTimeoutException|waiting for the controller to acknowledge|CancellationException/],
+]
+
+/** A server checks its configuration and storage before it logs that it is starting, and WARN hides that line anyway. */
+export const firstLineOfFailedStart =
+  /Fatal error during \w+ startup|^Exiting Kafka due to fatal exception(?! during)|fatal fault: Error starting|none of the specified log dirs|^Could not reserve|, exiting abnormally|^Unable to load database/
+/** Follows another fatal line, unless that one was not read. */
+export const lastLineOfFailedStart = 'Exiting Kafka'
+
+/** A log directory with the wrong owner or path has never worked, so it is the start that failed. */
+export const wrongDirectory =
+  /AccessDenied|Permission denied|Not a directory|not a readable log directory|Failed to (?:create data directory|load(?= .* during broker startup))/
+
+const diskFault = /Input\/output error|Structure needs cleaning|I\/O device error|cyclic redundancy check/
+
+/** Whether the operating system blamed the device or its file system. A localized message shows nothing. */
+export const isDiskFault = (error = ''): boolean => diskFault.test(error)
+
+const fatalEvents: ReadonlySet<string> = new Set(['kafka_fatal', 'kafka_logdirs_all_failed'])
+const jvmFatalLine =
+  /^(?:Terminating|Aborting) due to|^# (?:There is insufficient memory|A fatal error)|^Could not reserve enough space/
+const zookeeperFatalLine = /, exiting|^Unable to load database/
+
+/**
+ * Whether the process exits after logging this event. ZooKeeper also calls it unrecoverable if a thread loses its
+ * connection to the leader, which the server survives. So that line counts only with a known cause.
+ */
+export function isFatalEvent({ event, text, fields: { reason = '' } }: LogEvent): boolean {
+  if (event !== 'zk_fatal') return fatalEvents.has(event) || jvmFatalLine.test(text)
+  return zookeeperFatalLine.test(text) || isDiskFault(reason) || causes.some(([, pattern]) => pattern.test(reason))
+}
+
+const tellingWords = [...[...causes, ...transientCauses].map(([, pattern]) => pattern), diskFault, wrongDirectory]
+const maxSearchedLength = 8_192
+
+/** Redacts and shortens a raw line. The words of this table survive both, so a quote has the same cause as its line. */
+export function quoteOfLine(line: string, maxLength: number): string {
+  const raw = line.slice(0, maxSearchedLength)
+  const safe = withoutSecrets(raw)
+  const quote = withoutMiddle(safe, maxLength)
+  if (quote === raw) return quote
+  const lost = tellingWords.flatMap((pattern) => pattern.exec(raw)?.[0] ?? []).filter((words) => !quote.includes(words))
+  return [quote, ...lost].join(' … ')
+}
