@@ -43,11 +43,11 @@ receivers:
         color: '#808080' # Never green, because other alerts may still fire.
         mrkdwn_in: [pretext] # Keeps underscores in names.
         title: '{{ or .CommonLabels.kafka_cluster .CommonLabels.cluster .CommonLabels.job "Kafka" }}: {{ or .CommonLabels.alertname .CommonLabels.severity }} {{ .Status }}'
-        fallback: '[{{ or .CommonLabels.kafka_cluster .CommonLabels.cluster .CommonLabels.job "Kafka" }}]{{ range .Alerts.Firing }} {{ .Annotations.summary }} {{ .Annotations.description | reReplaceAll "<" "&lt;" }}{{ end }}{{ range .Alerts.Resolved }} Resolved: {{ .Labels.alertname }}.{{ end }}'
+        fallback: '[{{ or .CommonLabels.kafka_cluster .CommonLabels.cluster .CommonLabels.job "Kafka" }}]{{ range .Alerts.Firing }} {{ or .Annotations.summary .Labels.alertname }}{{ end }}{{ range .Alerts.Firing }} {{ .Annotations.description | reReplaceAll "<" "&lt;" }}{{ end }}{{ range .Alerts.Resolved }} Resolved: {{ .Labels.alertname }}.{{ end }}'
         text: |-
           {{ range .Alerts.Firing -}}
-          {{ .Annotations.summary }} {{ .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;" }}
-          {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.incident_url }} {{ .Annotations.runbook_url }}
+          {{ or .Annotations.summary .Labels.alertname }} {{ .Annotations.description | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;" }}
+          {{ .Labels.alertname }} {{ or .Labels.consumergroup .Labels.topic .Labels.broker .Labels.address .Labels.instance | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;" }} {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.incident_url }} {{ .Annotations.runbook_url }}
           {{ end }}{{ range .Alerts.Resolved -}}
           Resolved: {{ .Labels.alertname }} {{ or .Labels.consumergroup .Labels.topic .Labels.broker .Labels.address .Labels.instance | reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;" }} {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.incident_url }}
           {{ end }}
@@ -55,7 +55,7 @@ receivers:
     pagerduty_configs:
       - routing_key: FILL-IN
         severity: critical
-        description: '[{{ or .CommonLabels.kafka_cluster .CommonLabels.cluster .CommonLabels.job "Kafka" }}]{{ range .Alerts.Firing }} {{ .Annotations.summary }} {{ .Annotations.description | reReplaceAll "<" "&lt;" }}{{ end }}'
+        description: '[{{ or .CommonLabels.kafka_cluster .CommonLabels.cluster .CommonLabels.job "Kafka" }}]{{ range .Alerts.Firing }} {{ or .Annotations.summary .Labels.alertname }}{{ end }}{{ range .Alerts.Firing }} {{ .Annotations.description | reReplaceAll "<" "&lt;" }}{{ end }}'
         details: { resolved: '' } # Leaves out the steps of resolved alerts.
         links: # PagerDuty rejects an empty URL.
           - text: Current state

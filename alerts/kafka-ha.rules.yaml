@@ -359,7 +359,7 @@ groups:
           group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaconsumergroupbehind
 
-      # The exporter fires this when Kafka has deleted records that a group has not read, or the group has skipped records.
+      # The exporter fires this when Kafka has deleted records that a group has not read, or its consumers have jumped past unread records.
       # Default wait: 75 s.
       - alert: KafkaRecordsLost
         expr: |-
@@ -379,7 +379,7 @@ groups:
           group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkarecordslost
 
-      # The exporter fires this when brokers respond, but the source in the label source returns no data.
+      # The exporter fires this when brokers respond, but the exporter cannot read their state.
       # Default wait: 75 s.
       - alert: KafkaHaBlind
         expr: |-
@@ -496,7 +496,7 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkapartitionsunderreplicated
 
-      # The exporter fires this when replicas are missing, and one more broker failure would stop reads or writes.
+      # The exporter fires this when redundancy has been lost, and one more broker failure would stop reads or writes.
       # Default wait: 5 min.
       - alert: KafkaNoBrokerFailureMargin
         expr: max by (job, namespace, cluster, kafka_cluster) (kafka_ha:alert:firing{alertname="KafkaNoBrokerFailureMargin"})
@@ -536,7 +536,7 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaquorumnofailuremargin
 
-      # The exporter fires this when a migration to KRaft is held up by the fault in the label problem.
+      # The exporter fires this when a migration to KRaft is held up by a fault, which the label "problem" names.
       # Default wait: 1 min.
       - alert: KafkaMigrationStuck
         expr: max by (job, namespace, cluster, kafka_cluster, problem) (kafka_ha:alert:firing{alertname="KafkaMigrationStuck"})
@@ -606,7 +606,7 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacontrollerdisputed
 
-      # The exporter fires this when a configured or advertised address has the fault in the label problem.
+      # The exporter fires this when a configured or advertised address leads to the wrong place.
       # Default wait: 5 min.
       - alert: KafkaAddressWrong
         expr: max by (job, namespace, cluster, kafka_cluster, address, problem) (kafka_ha:alert:firing{alertname="KafkaAddressWrong"})
@@ -685,7 +685,7 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahacannotconnect
 
-      # The exporter fires this when the canary's set-up has the fault in the label problem.
+      # The exporter fires this when the canary cannot write because of its set-up.
       # Default wait: 5 min.
       - alert: KafkaHaCanaryNotWorking
         expr: max by (job, namespace, cluster, kafka_cluster, problem) (kafka_ha:alert:firing{alertname="KafkaHaCanaryNotWorking"})
@@ -700,7 +700,22 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahacanarynotworking
 
-      # The exporter fires this when a migration to KRaft has the dangerous fault in the label problem.
+      # The exporter fires this when a server responds, and its logs on another host have been unreadable for a minute.
+      # Default wait: 4 min.
+      - alert: KafkaHaRemoteLogsNotRead
+        expr: max by (job, namespace, cluster, kafka_cluster, address) (kafka_ha:alert:firing{alertname="KafkaHaRemoteLogsNotRead"})
+        labels: { severity: warning, component: exporter }
+        annotations:
+          summary: The logs of a running server do not reach the exporter.
+          description: |-
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The logs of a running server do not reach the exporter. (address={{ $labels.address }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
+          problem: *problem
+          ended: *ended
+          steps_at: *steps_at
+          status_url: *status_url
+          runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaharemotelogsnotread
+
+      # The exporter fires this when a migration to KRaft has a dangerous fault, which the label "problem" names.
       # Default wait: 30 s.
       - alert: KafkaMigrationUnsafe
         expr: max by (job, namespace, cluster, kafka_cluster, problem) (kafka_ha:alert:firing{alertname="KafkaMigrationUnsafe"})
@@ -812,7 +827,7 @@ groups:
             and on (job, namespace, cluster, kafka_cluster, consumergroup) kafka_ha:consumergroup_in_use:timestamp_seconds > 0
           )
 
-      # The exporter fires this when a group is over 2 hours behind, and near the end of the retention.
+      # The exporter fires this when a group is over 2 hours behind, and has yet to read over 80 % of a partition.
       # Default wait: 5 min.
       - alert: KafkaRecordsAboutToBeLost
         expr: |-
@@ -852,7 +867,7 @@ groups:
           group_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkacommitsbeyondend
 
-      # The exporter fires this when records have waited for at least an hour in a partition without a commit.
+      # The exporter fires this when records have waited for at least an hour in a partition without a commit, while the group commits in others.
       # Default wait: 5 min.
       - alert: KafkaPartitionNeverCommitted
         expr: |-
@@ -1036,6 +1051,7 @@ groups:
             unless on (job, namespace, kafka_cluster, instance) ALERTS{alertname="KafkaHaExporterDown",alertstate="firing"}
           )
 
+      # Fires when the rule above has recorded a target as down.
       - alert: KafkaHaExporterDown
         expr: kafka_ha:exporter:down
         for: 75s
@@ -1043,7 +1059,7 @@ groups:
         annotations:
           summary: Prometheus cannot scrape an exporter.
           description: |-
-            The exporter at {{ $labels.instance }} ({{ $labels.job }}) cannot be scraped{{ with $labels.kafka_cluster }} for {{ . }}{{ end }}. {{- if printf "kafka_ha_clusters{job=%q,namespace=%q,instance=%q}" $labels.job (or $labels.namespace "") $labels.instance | query }} The process responds, so check its log for errors about this cluster. {{- else }} It responds even when Kafka is down, so check its process, host and network.{{ end }} {{- with printf "last_over_time(kafka_ha_clusters{job=%q,namespace=%q,instance=%q}[6h]) unless kafka_ha_clusters" $labels.job (or $labels.namespace "") $labels.instance | query }} Clusters that it watched: {{ (first .).Value }}.{{ else }}{{ if not $labels.kafka_cluster }}{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,instance=%q,kafka_cluster!=''}[6h])))" $labels.job $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }}{{ end }}{{ end }}
+            The exporter at {{ $labels.instance }} ({{ $labels.job }}) cannot be scraped{{ with $labels.kafka_cluster }} for {{ . }}{{ end }}. {{- if printf "kafka_ha_clusters{job=%q,namespace=%q,instance=%q}" $labels.job (or $labels.namespace "") $labels.instance | query }} The process responds, so check its log for errors about this cluster. {{- else }} It responds even when Kafka is down, so check its process, host and network.{{ end }} {{- with printf "last_over_time(kafka_ha_clusters{job=%q,namespace=%q,instance=%q}[6h]) unless kafka_ha_clusters" $labels.job (or $labels.namespace "") $labels.instance | query }} Clusters that it watched: {{ (first .).Value }}.{{ else }}{{ if not $labels.kafka_cluster }}{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,namespace=%q,instance=%q,kafka_cluster!=''}[6h])))" $labels.job (or $labels.namespace "") $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }}{{ end }}{{ end }}
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaexporterdown
 
   # Whether the monitoring itself works.
@@ -1104,6 +1120,7 @@ groups:
           description: The exporter {{ $labels.instance }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} does not decide every alert, so the rules miss faults that only it sees. Upgrade it.
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaexporteroutdated
 
+      # Fires when exporters with the same labels report different cluster ids.
       - alert: KafkaHaClustersMixed
         expr: |-
           count by (job, namespace, cluster, kafka_cluster) (
@@ -1130,6 +1147,7 @@ groups:
           description: Prometheus has no target for the exporter {{ $labels.service }} in the namespace {{ $labels.namespace }}. Check whether its pod is Pending or missing. If the pod runs, check that Prometheus selects its ServiceMonitor.
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahareplicamissing
 
+      # Fires when no exporter has been scraped for 6 hours.
       - alert: KafkaHaNeverScraped
         expr: absent_over_time(kafka_ha_cluster_reachable[6h])
         for: 30m
@@ -1169,9 +1187,10 @@ groups:
             {{ if lt $value 0.0 }}Source {{ $labels.source }} of {{ $labels.instance }}{{ with $labels.kafka_cluster }} ({{ . }}){{ end }} has not recovered. Check that exporter's log.{{ else -}} {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" (or $labels.job "") (or $labels.namespace "") (or $labels.cluster "") (or $labels.kafka_cluster "") -}} Source {{ $labels.source }} of {{ $labels.instance }}{{ with $labels.kafka_cluster }} ({{ . }}){{ end }} last returned usable data {{ $value | humanizeDuration }} ago. The metrics that depend on it are absent. {{- range printf "topk(1, sum by (target, reason) (increase(kafka_ha_source_errors_total{source=%q,instance=%q,%s}[5m])) > 0)" $labels.source $labels.instance $at | query }} Reason: {{ .Labels.reason | reReplaceAll "_" " " | reReplaceAll "^(refused|closed|timeout)$" "connection $1" | reReplaceAll "^(tls|auth|protocol|dns)$" "$1 error" }}{{ with .Labels.target }} at {{ . }}{{ end }}.{{ end }} Check the exporter's log. {{- end }}
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahasourcestale
 
+      # Fires when an exporter cannot read a log file on its own disk.
       - alert: KafkaHaLogNotRead
         expr: |-
-          count by (job, namespace, cluster, kafka_cluster, instance) (last_over_time(kafka_ha_log_file_up[2m]) == 0) > 0
+          count by (job, namespace, cluster, kafka_cluster, instance) (last_over_time(kafka_ha_log_file_up{log_origin=""}[2m]) == 0) > 0
           or -1 * group by (job, namespace, cluster, kafka_cluster, instance) (ALERTS{alertname="KafkaHaLogNotRead",alertstate="firing"})
           and on (job, namespace, instance) up == 0
           unless on (job, namespace, kafka_cluster, instance) up == 1
@@ -1199,6 +1218,7 @@ groups:
           description: '{{ if lt $value 0.0 }}{{ $labels.instance }}{{ with $labels.kafka_cluster }} ({{ . }}){{ end }} could not keep up with the logs that it follows, and is down now.{{ else -}} {{ $labels.instance }}{{ with $labels.kafka_cluster }} ({{ . }}){{ end }} has {{ $value | humanize1024 }}B of unread logs. Events are counted late, and are lost if rotation deletes them first. Give the exporter more CPU, or find out what fills the logs. {{- end }}'
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahalogsbehind
 
+      # Fires when an exporter cannot use its --state.file.
       - alert: KafkaHaStateFileUnusable
         expr: |-
           min by (job, namespace, cluster, kafka_cluster, instance) (last_over_time(kafka_ha_state_file_up[2m])) == 0
@@ -1213,6 +1233,7 @@ groups:
           description: '{{ $labels.instance }}{{ with $labels.kafka_cluster }} ({{ . }}){{ end }} does not save its state. After a restart in an outage it would not know which broker to start first. Its status page and its log show the file, the cause and the fix.'
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahastatefileunusable
 
+      # Fires when the last reload of an exporter has failed.
       - alert: KafkaHaConfigReloadFailed
         expr: |-
           min by (job, namespace, cluster, kafka_cluster, instance) (last_over_time(kafka_ha_config_last_reload_successful[2m])) == 0

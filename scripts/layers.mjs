@@ -73,6 +73,7 @@ const mayImport = {
   'collect/logs/follow/': [net],
   'collect/logs/rules/': [],
   'collect/logs/parse/': ['collect/logs/rules/'],
+  'collect/logs/remote/': [net, 'collect/logs/parse/', 'collect/logs/rules/'],
   [sources]: protocols,
 
   'engine/': [],
@@ -103,6 +104,7 @@ const mayImport = {
   'outputs/metrics/': [...judged, store, 'answers/may-stop/may-stop.ts', `${status}verdict.ts`, 'outputs/alerts/'],
   'outputs/alerts/': [...judged, store, incidentLog, stateFile, status, 'config/', net],
   'outputs/rules/': [faults, `${lifecycle}held.ts`, 'answers/advice/alert-cautions.ts', 'outputs/alerts/alert-text.ts'],
+  'outputs/rules/waits.ts': verdicts,
   // Renders model/records/incident.ts for both the web server and analyze, so it depends on neither.
   'outputs/report/': [],
   // The kinds of cause are enumerated values of the public JSON.
@@ -121,8 +123,10 @@ const mayImport = {
 
   'server/': [...verdicts, store, 'config/', net, 'collect/kubernetes/', sources, turns],
   'server/running-sources.ts': [...verdicts, store, 'config/', net, sources, 'server/', 'server/create-sources.ts'],
-  // Only this file maps the configuration to sources. The sources themselves do not depend on config/.
-  'server/create-sources.ts': [sources, ...protocols, 'config/'],
+  // Only these files map the configuration to sources. The sources themselves do not depend on config/.
+  'server/create-sources.ts': [sources, ...protocols, 'config/', 'server/log-files.ts'],
+  'server/log-files.ts': [sources, 'collect/logs/', 'config/'],
+  'server/web-access.ts': ['config/', 'outputs/web/'],
   'server/cluster.ts': [
     ...judged,
     ...decisions,
@@ -142,7 +146,7 @@ const mayImport = {
   'server/reload/': ['config/', net, journal, 'outputs/web/fleet-contract.ts'],
 
   'app.ts': [
-    ...['server/cluster.ts', 'server/fleet.ts', 'server/reload/'],
+    ...['server/cluster.ts', 'server/fleet.ts', 'server/reload/', 'server/web-access.ts'],
     ...['collect/kubernetes/pods.ts', 'config/', journal, 'outputs/metrics/', 'outputs/web/'],
   ],
 
@@ -167,8 +171,13 @@ const mayImport = {
     ...[...decisions, journal, status, failoverTest],
     ...['outputs/alerts/', 'outputs/rules/', 'outputs/report/'],
   ],
+  // It runs on every host, so it loads neither the engine nor a Kafka client.
+  'commands/sidecar/': [
+    ...['collect/logs/parse/', `${sources}runner.ts`, 'config/', `${journal}logger.ts`, 'outputs/web/http/'],
+    ...['outputs/web/contract.ts', 'server/log-files.ts', 'server/web-access.ts', 'commands/cli/'],
+  ],
 
-  'main.ts': ['commands/cli/', 'commands/analyze/', 'config/'],
+  'main.ts': ['commands/cli/', 'commands/sidecar/', 'commands/analyze/', 'config/'],
 }
 
 const inSource = (path) => relative(source, path).replaceAll(sep, '/')

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import type { RequestListener } from 'node:http'
 import { familiesOf, type ClusterView } from './server/cluster.ts'
 import { isSame } from './config/comparison.ts'
-import type { Config, WebTls } from './config/config.ts'
+import type { Config } from './config/config.ts'
 import { verifiesClients } from './config/security/roles.ts'
 import { Fleet } from './server/fleet.ts'
 import { errorLog } from './answers/journal/error-log.ts'
@@ -21,7 +21,7 @@ import { Reloader, watchIntervalMs, type Applied, type ReloaderDeps } from './se
 import { Renewal, renewalIntervalMs } from './server/reload/renewal.ts'
 import { applicable, clustersOf } from './server/reload/restart-only.ts'
 import { portRules, rolesText, type Access } from './outputs/web/http/access.ts'
-import { basicAuth } from './outputs/web/http/basic-auth.ts'
+import { passwordCheckOf, serverTlsOf } from './server/web-access.ts'
 import { startComparer } from './outputs/web/http/bcrypt.ts'
 import type { Authenticate, RenderOptions, WebDeps } from './outputs/web/contract.ts'
 import { onlyVerifiedCallers } from './outputs/web/evictions/eviction-callers.ts'
@@ -29,7 +29,7 @@ import { evictionWebhook, fleetEvictionWebhook, type WebhookDeps } from './outpu
 import { fleetRoutes } from './outputs/web/fleet-routes.ts'
 import { canJudge } from './outputs/web/evictions/pod-judges.ts'
 import { routes } from './outputs/web/routes.ts'
-import { createWebServer, type ServerTls, type WebServer } from './outputs/web/http/server.ts'
+import { createWebServer, type WebServer } from './outputs/web/http/server.ts'
 import { WebhookService } from './outputs/web/evictions/webhook-service.ts'
 
 /** How long in-flight responses may continue during shutdown. */
@@ -215,10 +215,7 @@ function listeners(config: Config, logger: Logger, { isFleet = false, service, .
   const onError = errorLog(logger)
   const gated = (listener: RequestListener): RequestListener => service?.gate(listener) ?? listener
   const comparer = web.users && startComparer()
-  const authOf = ({ web: { users } }: Config): Authenticate | undefined => {
-    if (users === undefined || comparer === undefined) return undefined
-    return basicAuth(Object.fromEntries(Object.entries(users).map(([user, hash]) => [user, hash.reveal()])), comparer)
-  }
+  const authOf = ({ web: { users } }: Config): Authenticate | undefined => passwordCheckOf(users, comparer)
   let auth = authOf(config)
   let inUse = config
   const access = () => accessOf(config, inUse)
@@ -233,7 +230,7 @@ function listeners(config: Config, logger: Logger, { isFleet = false, service, .
   const handler = gated(handlers.pages(common))
   const server = createWebServer({
     listen: web.listen,
-    tls: web.tls && certificates(web.tls),
+    tls: web.tls && serverTlsOf(web.tls),
     handler,
     onError,
     isFleet,
@@ -243,7 +240,7 @@ function listeners(config: Config, logger: Logger, { isFleet = false, service, .
     createWebServer({
       listen: evictions.listen,
       option: 'evictions.listen-address',
-      tls: certificates(evictions.tls),
+      tls: serverTlsOf(evictions.tls),
       handler: gated(evictions.tls.ca ? onlyVerifiedCallers(handlers.evictions(common)) : handlers.evictions(common)),
       onError,
     })
@@ -264,9 +261,9 @@ function listeners(config: Config, logger: Logger, { isFleet = false, service, .
       if (!isSame(inUse.web.users, newest.web.users)) auth = authOf(newest) ?? auth
       // The policy for client certificates is fixed at the start, and needs the CA certificates that it began with.
       const { tls } = newest.web
-      if (tls && tls.clientAuth === web.tls?.clientAuth) server.renew(certificates(tls))
+      if (tls && tls.clientAuth === web.tls?.clientAuth) server.renew(serverTlsOf(tls))
       if (newest.evictions && newest.evictions.tls.clientAuth === evictions?.tls.clientAuth)
-        webhook?.renew(certificates(newest.evictions.tls))
+        webhook?.renew(serverTlsOf(newest.evictions.tls))
       if (!isSame(inUse.web.roles, newest.web.roles))
         logger.info({ detail: rolesText(newest.web.roles) }, 'the roles have changed')
       inUse = newest
@@ -281,10 +278,6 @@ function accessOf({ web, evictions }: Config, newest: Config): Access {
     verifiesCertificates: verifiesClients(web),
     webhook: evictions && (evictions.tls.ca ? 'verified' : 'open'),
   }
-}
-
-function certificates({ pair, ca, clientAuth, minVersion }: WebTls): ServerTls {
-  return { cert: pair.cert.pem, key: pair.key.reveal(), ca: ca?.pem, clientAuth, minVersion }
 }
 
 /** Returns undefined if the installation does not include docs/. */

@@ -55,6 +55,13 @@ const commands: Readonly<Record<string, () => Promise<number>>> = {
     const { runRules } = await import('./commands/cli/rules.ts')
     return runRules(rest, { write: (text) => process.stdout.write(text), warn: (text) => process.stderr.write(text) })
   },
+  async sidecar() {
+    surviveHangups()
+    const { startWithSmallHeap } = await import('./commands/cli/heap.ts')
+    startWithSmallHeap()
+    const { runSidecar } = await import('./commands/sidecar/sidecar.ts')
+    process.exit(await runSidecar(rest, env))
+  },
   async analyze() {
     const { runAnalyze } = await import('./commands/analyze/analyze.ts')
     const { versionText } = await import('./config/help.ts')

@@ -163,7 +163,7 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No controller is able to act. Nothing fails over. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
       <<: *texts
 
-  # The exporter fires this when a migration to KRaft has the dangerous fault in the label problem.
+  # The exporter fires this when a migration to KRaft has a dangerous fault, which the label "problem" names.
   # Default wait: 30 s.
   - alert: KafkaMigrationUnsafe
     expr: |-
@@ -219,7 +219,7 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
       <<: *texts
 
-  # The exporter fires this when brokers respond, but the source in the label source returns no data.
+  # The exporter fires this when brokers respond, but the exporter cannot read their state.
   # Default wait: 75 s.
   # The second part is for an exporter whose probes have stalled, so that it decides nothing. Its value 0 has no text.
   - alert: KafkaHaBlind
@@ -309,7 +309,7 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Replicas stay out of sync although their broker is up. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
       <<: *texts
 
-  # The exporter fires this when replicas are missing, and one more broker failure would stop reads or writes.
+  # The exporter fires this when redundancy has been lost, and one more broker failure would stop reads or writes.
   # Default wait: 5 min.
   - alert: KafkaNoBrokerFailureMargin
     expr: |-
@@ -337,7 +337,7 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart another voter until the missing one is back.{{ end }}
       <<: *texts
 
-  # The exporter fires this when a migration to KRaft is held up by the fault in the label problem.
+  # The exporter fires this when a migration to KRaft is held up by a fault, which the label "problem" names.
   # Default wait: 1 min.
   - alert: KafkaMigrationStuck
     expr: |-
@@ -393,7 +393,7 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}ZooKeeper and the brokers disagree on the controller. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
       <<: *texts
 
-  # The exporter fires this when a configured or advertised address has the fault in the label problem.
+  # The exporter fires this when a configured or advertised address leads to the wrong place.
   # Default wait: 5 min.
   - alert: KafkaAddressWrong
     expr: |-
@@ -477,7 +477,7 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker is running, but no exporter can connect to it. (broker={{ $labels.broker }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
       <<: *texts
 
-  # The exporter fires this when the canary's set-up has the fault in the label problem.
+  # The exporter fires this when the canary cannot write because of its set-up.
   # Default wait: 5 min.
   - alert: KafkaHaCanaryNotWorking
     expr: |-
@@ -489,6 +489,20 @@ groups:
       summary: The canary is not set up correctly, so writes are not verified.
       description: |-
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The canary is not set up correctly, so writes are not verified. (problem={{ $labels.problem }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
+      <<: *texts
+
+  # The exporter fires this when a server responds, and its logs on another host have been unreadable for a minute.
+  # Default wait: 4 min.
+  - alert: KafkaHaRemoteLogsNotRead
+    expr: |-
+      max by (job, namespace, cluster, kafka_cluster, address) (
+        kafka_ha_alert_firing_text_id{alertname="KafkaHaRemoteLogsNotRead"} or last_over_time(kafka_ha_alert_firing{alertname="KafkaHaRemoteLogsNotRead"}[5m])
+      ) > 0
+    labels: *warning-exporter
+    annotations:
+      summary: The logs of a running server do not reach the exporter.
+      description: |-
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The logs of a running server do not reach the exporter. (address={{ $labels.address }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
       <<: *texts
 
 - name: kafka-ha-consumers
@@ -520,7 +534,7 @@ groups:
         runbook_url: |-
           {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id='%.0f',annotation='runbook_url'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
 
-  # The exporter fires this when Kafka has deleted records that a group has not read, or the group has skipped records.
+  # The exporter fires this when Kafka has deleted records that a group has not read, or its consumers have jumped past unread records.
   # Default wait: 75 s.
   - alert: KafkaRecordsLost
     expr: |-
@@ -534,7 +548,7 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group may have lost unread records. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic's retention, then find the cause of the lag.{{ end }}
       <<: *texts-of-group
 
-  # The exporter fires this when a group is over 2 hours behind, and near the end of the retention.
+  # The exporter fires this when a group is over 2 hours behind, and has yet to read over 80 % of a partition.
   # Default wait: 5 min.
   - alert: KafkaRecordsAboutToBeLost
     expr: |-
@@ -562,7 +576,7 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}
       <<: *texts-of-group
 
-  # The exporter fires this when records have waited for at least an hour in a partition without a commit.
+  # The exporter fires this when records have waited for at least an hour in a partition without a commit, while the group commits in others.
   # Default wait: 5 min.
   - alert: KafkaPartitionNeverCommitted
     expr: |-
@@ -586,19 +600,23 @@ groups:
     annotations:
       summary: Prometheus cannot scrape an exporter.
       description: |-
-        The exporter at {{ $labels.instance }} ({{ $labels.job }}) does not respond.{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,instance=%q,kafka_cluster!=''}[6h])))" $labels.job $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }} Check its process, host and network.
+        The exporter at {{ $labels.instance }} ({{ $labels.job }}) does not respond.{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,namespace=%q,instance=%q,kafka_cluster!=''}[6h])))" $labels.job (or $labels.namespace "") $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }} Check its process, host and network.
 
   # Fires before the other alerts lose their last sample, also if a remote write sends no staleness markers.
-  # The lines with "or" leave out a cluster that was removed from a running fleet, and one that has been given
-  # a kafka_cluster: on the same target, or on a new one with the same cluster id.
+  # The first two "unless" leave out a cluster that has been given a kafka_cluster: on the same target, or on a new one with
+  # the same cluster id. The last line leaves out a cluster that was removed from a running fleet.
   - alert: KafkaHaNoExporter
     expr: |-
-      group by (job, namespace, cluster, kafka_cluster) (present_over_time(kafka_ha_cluster_reachable[6h]))
+      group by (job, namespace, cluster, kafka_cluster) (
+        present_over_time(kafka_ha_cluster_reachable[6h])
+        unless (present_over_time(kafka_ha_cluster_reachable{kafka_cluster=""}[6h]) and ignoring (kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
+        unless on (job, namespace, cluster, kafka_cluster, instance) (
+          present_over_time(kafka_ha_cluster_info{kafka_cluster="",cluster_id!=""}[6h]) and on (job, namespace, cluster_id)
+          (present_over_time(kafka_ha_cluster_info{kafka_cluster!=""}[6h]) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
+        )
+      )
       unless on (job, namespace, cluster, kafka_cluster) (present_over_time(kafka_ha_cluster_reachable[2m])
-      or (present_over_time(kafka_ha_cluster_reachable[6h]) and on (job, namespace, instance) kafka_ha_clusters unless on (job, namespace, kafka_cluster) kafka_ha_cluster_configured)
-      or (present_over_time(kafka_ha_cluster_reachable{kafka_cluster=""}[6h]) and ignoring (kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
-      or (present_over_time(kafka_ha_cluster_info{kafka_cluster="",cluster_id!=""}[6h]) and on (job, namespace, cluster_id)
-        (present_over_time(kafka_ha_cluster_info{kafka_cluster!=""}[6h]) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))))
+      or (present_over_time(kafka_ha_cluster_reachable[6h]) and on (job, namespace, instance) kafka_ha_clusters unless on (job, namespace, kafka_cluster) kafka_ha_cluster_configured))
     for: 1m
     labels: *critical-exporter
     annotations:
@@ -622,6 +640,15 @@ groups:
     annotations:
       summary: Prometheus has these alert rules, but scrapes no kafka-ha-exporter.
       description: No Kafka alert can fire. Add the exporter to the scrape configuration.
+
+  # Fires when an exporter cannot read a log file on its own disk.
+  - alert: KafkaHaLogNotRead
+    expr: min by (job, namespace, cluster, kafka_cluster, instance) (last_over_time(kafka_ha_log_file_up{log_origin=""}[2m])) == 0
+    for: 5m
+    labels: *warning-exporter
+    annotations:
+      summary: An exporter cannot read log files.
+      description: '{{ or $labels.kafka_cluster $labels.cluster $labels.job }}: The exporter at {{ $labels.instance }} cannot read a log file that it follows. Its status page has the path and the error.'
 
   # Fires when an exporter cannot use its --state.file.
   - alert: KafkaHaStateFileUnusable

@@ -66,3 +66,15 @@ tests:
     alert_rule_test:
       - { eval_time: 4m, alertname: KafkaHaLogsBehind }
       - { eval_time: 8m, alertname: KafkaHaLogsBehind }
+
+  - name: "a sidecar's unreadable file raises only the alert that the exporter decides"
+    interval: 1m
+    input_series:
+      - { series: 'kafka_ha_log_file_up{job="k",instance="a",file="h:1:/a.log",log_origin="h:1"}', values: '0x10' }
+      - series: kafka_ha_alert_state{job="k",instance="a",address="h:1",alertname="KafkaHaRemoteLogsNotRead",agreement="any"}
+        values: '2x7 0x3'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertname=~"KafkaHaLogNotRead|KafkaHaRemoteLogsNotRead",alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{ labels: '{alertname="KafkaHaRemoteLogsNotRead"}', value: 1 }]
+      - { expr: 'ALERTS{alertname="KafkaHaRemoteLogsNotRead",alertstate="firing"}', eval_time: 10m, exp_samples: [] }

@@ -242,6 +242,12 @@ tests:
       - { series: 'kafka_ha_alert_firing_series{job="gone",instance="b"}', values: '0 stale' }
       - { series: 'up{job="gone",instance="b"}', values: '1 0x14' }
       - { series: 'kafka_ha_cluster_reachable{job="old",instance="c"}', values: '1x14' }
+      - { series: 'kafka_ha_log_file_up{job="local",instance="f",file="/a.log"}', values: '0x14' }
+      - { series: 'kafka_ha_log_file_up{job="remote",instance="g",file="h:/a.log",log_origin="h"}', values: '0x14' }
+      - {
+          series: 'kafka_ha_alert_firing{job="remote",alertname="KafkaHaRemoteLogsNotRead",address="h"}',
+          values: '1x14',
+        }
       - { series: 'kafka_ha_state_file_up{job="disk",instance="d"}', values: '0x14' }
       - { series: 'kafka_ha_config_last_reload_successful{job="reload",instance="e"}', values: '0x14' }
     promql_expr_test:
@@ -251,6 +257,8 @@ tests:
           - { labels: '{alertname="KafkaHaExporterDown",job="gone"}', value: 1 }
           - { labels: '{alertname="KafkaHaNoExporter",job="gone"}', value: 1 }
           - { labels: '{alertname="KafkaHaNoDecisions",job="old"}', value: 1 }
+          - { labels: '{alertname="KafkaHaLogNotRead",job="local"}', value: 1 }
+          - { labels: '{alertname="KafkaHaRemoteLogsNotRead",job="remote"}', value: 1 }
           - { labels: '{alertname="KafkaHaStateFileUnusable",job="disk"}', value: 1 }
           - { labels: '{alertname="KafkaHaConfigReloadFailed",job="reload"}', value: 1 }
 
@@ -262,6 +270,28 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 31m
         exp_samples: [{ labels: '{alertname="KafkaHaNeverScraped"}', value: 1 }]
+
+  - name: 'a text is found after its series has ended, as with a query_offset'
+    interval: 1m
+    input_series:
+      - {
+          series: 'kafka_ha_alert_firing_text_id{job="k",alertname="KafkaRecordsLost",consumergroup="g"}',
+          values: '7x5',
+        }
+      - { series: 'kafka_ha_alert_description{job="k",text_id="7",piece="000",text="Lost."}', values: '60 stale' }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: KafkaRecordsLost
+        exp_alerts:
+          - exp_labels: { job: k, consumergroup: g, severity: warning, component: kafka }
+            exp_annotations:
+              summary: A consumer group may have lost unread records.
+              description: 'k: Lost. (As of 1970-01-01 00:01:00 UTC.)'
+              problem: ''
+              ended: ''
+              steps_at: ''
+              group_url: ''
+              runbook_url: ''
 
   - name: 'naming a cluster pages nobody, on the same target or on a new pod'
     interval: 30s
@@ -281,6 +311,7 @@ tests:
   - name: 'a lost exporter pages: beside another cluster, beside a copy of its cluster, and after it was named'
     interval: 30s
     input_series:
+      - { series: 'kafka_ha_cluster_reachable{job="other",instance="b"}', values: '1x4 stale' }
       - { series: 'kafka_ha_cluster_reachable{job="other",instance="a"}', values: '1x4 stale' }
       - { series: 'kafka_ha_cluster_info{job="other",instance="a",cluster_id="x"}', values: '1x4 stale' }
       - { series: 'kafka_ha_cluster_reachable{job="other",instance="b",kafka_cluster="shop"}', values: '_x6 1x30' }

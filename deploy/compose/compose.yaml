@@ -20,7 +20,19 @@ x-kafka-settings: &kafka-settings
   KAFKA_TRANSACTION_STATE_LOG_REPLICATION_FACTOR: 3
   KAFKA_TRANSACTION_STATE_LOG_MIN_ISR: 2
   KAFKA_LOG_DIRS: /var/lib/kafka/data
+  # Kafka's own logs. Docker gives a new volume the owner of its directory in the image, and this one belongs to Kafka's user.
+  LOG_DIR: /usr/logs
   KAFKA_HEAP_OPTS: -Xmx512m
+x-sidecar: &sidecar # The service exporter builds this image.
+  image: kafka-ha-exporter
+  pull_policy: never
+  depends_on: [exporter, kafka1, kafka2, kafka3]
+  restart: unless-stopped
+  command: [sidecar, --logs.kafka=/logs/server.log, --logs.kafka=/logs/controller.log, --logs.from-start]
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ['no-new-privileges:true']
+  mem_limit: 128m
 
 services:
   kafka1:
@@ -29,21 +41,31 @@ services:
       <<: *kafka-settings
       KAFKA_NODE_ID: 1
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://kafka1:9092
-    volumes: [kafka1:/var/lib/kafka/data]
+    volumes: [kafka1:/var/lib/kafka/data, kafka1-logs:/usr/logs]
   kafka2:
     <<: *kafka
     environment:
       <<: *kafka-settings
       KAFKA_NODE_ID: 2
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://kafka2:9092
-    volumes: [kafka2:/var/lib/kafka/data]
+    volumes: [kafka2:/var/lib/kafka/data, kafka2-logs:/usr/logs]
   kafka3:
     <<: *kafka
     environment:
       <<: *kafka-settings
       KAFKA_NODE_ID: 3
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://kafka3:9092
-    volumes: [kafka3:/var/lib/kafka/data]
+    volumes: [kafka3:/var/lib/kafka/data, kafka3-logs:/usr/logs]
+
+  kafka1-sidecar:
+    <<: *sidecar
+    volumes: ['kafka1-logs:/logs:ro']
+  kafka2-sidecar:
+    <<: *sidecar
+    volumes: ['kafka2-logs:/logs:ro']
+  kafka3-sidecar:
+    <<: *sidecar
+    volumes: ['kafka3-logs:/logs:ro']
 
   exporter:
     build: ../..
@@ -54,6 +76,8 @@ services:
       # The KRaft controllers, or the servers of a ZooKeeper ensemble. Either may be empty.
       KAFKA_HA_KAFKA_CONTROLLER: ${KAFKA_CONTROLLER-kafka1:9093,kafka2:9093,kafka3:9093}
       KAFKA_HA_ZOOKEEPER_SERVER: ${ZOOKEEPER_SERVER-}
+      # Empty for a cluster without sidecars.
+      KAFKA_HA_LOGS_SIDECAR: ${LOGS_SIDECAR-http://kafka1-sidecar:10310,http://kafka2-sidecar:10310,http://kafka3-sidecar:10310}
       # Where the links in alerts lead.
       KAFKA_HA_WEB_EXTERNAL_URL: ${EXTERNAL_URL:-http://localhost:10308}
       KAFKA_HA_STATE_FILE: /var/lib/kafka-ha-exporter/state.json
@@ -96,4 +120,16 @@ services:
       - ../../dashboards:/etc/dashboards:ro
       - grafana:/var/lib/grafana
 
-volumes: { kafka1: {}, kafka2: {}, kafka3: {}, exporter: {}, prometheus: {}, alertmanager: {}, grafana: {} }
+volumes:
+  {
+    kafka1: {},
+    kafka2: {},
+    kafka3: {},
+    kafka1-logs: {},
+    kafka2-logs: {},
+    kafka3-logs: {},
+    exporter: {},
+    prometheus: {},
+    alertmanager: {},
+    grafana: {},
+  }

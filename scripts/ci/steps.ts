@@ -77,6 +77,7 @@ const table: readonly (readonly [name: string, Step['in'], Step['lane'], about: 
   ['integration-alerts',    'all',  'foreground', 'alerts and consumer lag',                   integration('alerts groups lag-alert')],
   ['integration-features',  'all',  'foreground', "the canary, and Kafka's newer features",    integration('canary failover-test kafka4 other-servers settings tiered')],
   ['integration-checks',    'all',  'foreground', 'check, logs and the testbed',               integration('check check-fixes log-faults log-rotation logs testbed')],
+  ['sidecars',              'all',  'foreground', 'exit causes through sidecars',              root(shell('npm run trial -- sidecars'))],
   ['integration-packages',  'all',  'foreground', 'packages, upgrades and a fleet',            manual(integration('archive fleet installed package upgrades'))],
   ['chart',                 'all',  'foreground', 'the rendered Helm chart',                   manual(root(suite('chart')))],
   ['workflows',             'all',  'foreground', 'the GitHub workflows, with actionlint',     root(shell('eval "$(scripts/chart-tools.sh)" && actionlint'))],

@@ -1,11 +1,11 @@
 /** Turns individually valid settings into `Config`, and validates the options that depend on each other. */
 import { exportedKeysOf } from './values/topic-config.ts'
-import { dirname, join } from 'node:path'
 import { factNames, sources, type FactName } from '../model/sources.ts'
 import { clusterLabels } from '../model/settings/alerts.ts'
 import { alertNames, alertRules, isAboutGroup, type AlertName } from '../engine/tracking/faults/alerts.ts'
 import { maxCanaryIntervalMs, minCanaryIntervalMs } from '../model/facts/canary.ts'
-import { chooseTimeZone } from '../model/time/time-zone.ts'
+import { logsConfig } from './logs.ts'
+import { stateFile } from './state-files.ts'
 import type {
   AlertmanagerAccess,
   AlertsConfig,
@@ -14,17 +14,17 @@ import type {
   EvictionsConfig,
   ClientTls,
   KeyPair,
-  LogsConfig,
+  RemoteLogsConfig,
   PemFile,
   ZooKeeperConfig,
 } from './config.ts'
 import type { Validator } from './validator.ts'
-import { optionsWithPrefix, type OptionName } from './options.ts'
+import { optionsWithPrefix } from './options.ts'
 import { groupLimitsConfig } from './values/group-limits.ts'
 import { rolesConfig } from './security/roles.ts'
 import { saslConfig } from './security/sasl.ts'
 import { readCaCertificates, readPair } from './security/certificates.ts'
-import { directoryInsteadOfLog, directoryInsteadOfFile, reservedLabels } from './values/values.ts'
+import { reservedLabels } from './values/values.ts'
 import { Secret } from './values/secret.ts'
 import { show } from './values/invalid.ts'
 import { webAccess } from './security/web-server.ts'
@@ -40,11 +40,13 @@ export function assemble(
 ): Config {
   const { settings } = validator
   const logs = logsConfig(validator, name)
+  const remoteLogs = remoteLogsConfig(validator)
   const canary = canaryConfig(validator)
+  checkAlertNames(validator)
   const isConfigured = {
     Kafka: true,
     ZooKeeper: settings['zookeeper.server'].servers.length > 0,
-    Logs: logs.kafka.length + logs.zookeeper.length > 0,
+    Logs: logs.kafka.length + logs.zookeeper.length > 0 || remoteLogs !== undefined,
     Canary: canary.topic !== '',
   }
   const usesTls = settings['tls.enabled'] || settings['zookeeper.tls.enabled']
@@ -65,6 +67,7 @@ export function assemble(
     },
     zookeeper: zookeeperConfig(validator),
     logs,
+    ...(remoteLogs && { remoteLogs }),
     canary,
     stateFile: stateFile(validator, name),
     ...constantLabels(validator),
@@ -186,7 +189,10 @@ function kafkaKeyPair(validator: Validator): KeyPair | undefined {
   return undefined
 }
 
-function keyPairOf(validator: Validator, prefix: TlsPrefix | 'evictions.' | 'alertmanager.tls.'): KeyPair | undefined {
+function keyPairOf(
+  validator: Validator,
+  prefix: TlsPrefix | 'evictions.' | 'alertmanager.tls.' | 'logs.tls.',
+): KeyPair | undefined {
   const [certFile, keyFile] = [`${prefix}cert-file`, `${prefix}key-file`] as const
   const [certPath, keyPath] = [validator.settings[certFile], validator.settings[keyFile]]
   const pair = readPair(validator, [certFile, keyFile], certPath, keyPath)
@@ -314,74 +320,26 @@ function canaryConfig(validator: Validator): CanaryConfig {
   return { topic, createsTopic: settings['canary.create-topic'], intervalMs }
 }
 
-const logOptions = ['logs.kafka', 'logs.zookeeper'] as const
-export const standardInput = '-'
-
-function stateFile(validator: Validator, cluster: string | undefined): string | undefined {
-  const path = outputFile(validator, 'state.file', 'state.json')
-  if (path !== '' && path === validator.settings['logs.positions'])
-    validator.problem(['state.file', 'logs.positions'], 'must not be the same file as --logs.positions')
-  if (path === '') warnIfNoDirectory(validator, 'state.directory', validator.settings['state.directory'])
-  else warnIfNoDirectory(validator, 'state.file', dirname(path))
-  return path || inStateDirectory(validator, `${cluster ?? 'state'}.json`)
-}
-
-/** Only for `--config.check`. A running exporter reports a failed write, and must not wait for a disk that hangs. */
-function warnIfNoDirectory({ settings, isDirectory, warn }: Validator, name: OptionName, directory: string): void {
-  if (settings['config.check'] && directory !== '' && !isDirectory(directory))
-    warn(name, `there is no directory ${show(directory)}: create it, or the state cannot be saved`)
-}
-
-function inStateDirectory({ settings }: Validator, file: string): string | undefined {
-  return settings['state.directory'] === '' ? undefined : join(settings['state.directory'], file)
-}
-
-/** The path of a file that the exporter writes; empty if the option is not set. */
-function outputFile(validator: Validator, name: 'logs.positions' | 'state.file', example: string): string {
-  const path = validator.settings[name]
-  if (path !== '' && validator.isDirectory(path)) validator.problem([name], directoryInsteadOfFile(path, example))
-  return path
-}
-
-function logsConfig(validator: Validator, cluster: string | undefined): LogsConfig {
-  const { settings } = validator
-  const [kafka, zookeeper] = [settings['logs.kafka'], settings['logs.zookeeper']]
-  const all = [...kafka, ...zookeeper]
-  const rest = optionsWithPrefix('logs.').filter((name) => !logOptions.some((list) => list === name))
-  const files = all.filter((path) => path !== standardInput)
-  for (const name of logOptions) if (settings[name].length === 0) validator.warnIfBlank(name, 'it names no log')
-  if (all.length === 0) validator.warnIfNotDefault(rest, 'neither --logs.kafka nor --logs.zookeeper is set')
-  else if (files.length === 0) {
-    validator.warnIfNotDefault(['logs.positions', 'logs.from-start'], 'standard input has no read position')
-  }
-  for (const name of logOptions) {
-    for (const path of settings[name]) {
-      if (validator.isDirectory(path)) validator.problem([name], directoryInsteadOfLog(path))
-      else if (validator.isMounted(path)) {
-        const why = 'new lines are missed after log rotation; mount its directory instead'
-        validator.warn(name, `${JSON.stringify(path)} is mounted as a single file: ${why}`)
-      }
-    }
-  }
-  for (const path of kafka.filter((path) => zookeeper.includes(path))) {
-    const what = path === standardInput ? 'standard input (-)' : JSON.stringify(path)
-    validator.problem(['logs.zookeeper', 'logs.kafka'], `${what} is also listed in --logs.kafka: remove one of the two`)
-  }
-  const positions =
-    outputFile(validator, 'logs.positions', 'positions.json') ||
-    inStateDirectory(validator, cluster === undefined ? 'positions.json' : `${cluster}.positions.json`)
-  if (positions !== undefined && all.includes(positions))
-    validator.problem(['logs.positions'], 'is one of the followed logs: use a separate file')
-  const timeZone = settings['logs.time-zone'] || undefined
-  if (all.length > 0 && timeZone !== undefined) {
-    const choice = validator.once(`zone ${timeZone}`, () => chooseTimeZone(timeZone))
-    if (choice.ok && choice.warning !== undefined) validator.warn('logs.time-zone', choice.warning)
-  }
+function remoteLogsConfig(validator: Validator): RemoteLogsConfig | undefined {
+  const { 'logs.sidecar': sidecars, 'logs.tls.ca-file': caFile } = validator.settings
+  if (!sidecars.some((url) => /^https:/i.test(url.reveal())))
+    validator.warnIfNotDefault(optionsWithPrefix('logs.tls.'), 'no --logs.sidecar begins with https://')
+  if (sidecars.some((url) => /[{}]/.test(new URL(url.reveal()).host.replaceAll('{host}', ''))))
+    validator.problem(['logs.sidecar'], 'the only placeholder is {host}')
+  if (sidecars.length === 0) return undefined
   return {
-    kafka,
-    zookeeper,
-    positions: files.length > 0 ? positions : undefined,
-    fromStart: settings['logs.from-start'],
-    timeZone,
+    sidecars,
+    ca: readCaCertificates(validator, 'logs.tls.ca-file', caFile),
+    client: keyPairOf(validator, 'logs.tls.'),
   }
+}
+
+/** The option's type cannot check this, because the sidecar loads the options without the engine. */
+function checkAlertNames({ settings, problem }: Validator): void {
+  for (const name of settings['alert.wait'].keys())
+    if (!alertNames.some((known) => known === name))
+      problem(
+        ['alert.wait'],
+        `${show(name)} is not an alert that the exporter sends; use one of ${alertNames.join(', ')}`,
+      )
 }

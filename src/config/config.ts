@@ -18,6 +18,8 @@ export interface Config {
   readonly kafka: KafkaConfig
   readonly zookeeper: ZooKeeperConfig
   readonly logs: LogsConfig
+  /** Absent if only local files are followed. */
+  readonly remoteLogs?: RemoteLogsConfig | undefined
   readonly canary: CanaryConfig
   /** Path of the state file; undefined if no state is kept across restarts. */
   readonly stateFile: string | undefined
@@ -105,6 +107,14 @@ export interface LogsConfig {
   readonly fromStart: boolean
   /** An IANA name or an offset (`+02:00`); undefined for the local time zone. */
   readonly timeZone: string | undefined
+  readonly ignoredErrors: readonly string[]
+}
+
+export interface RemoteLogsConfig {
+  /** URLs, which may contain `{host}`. */
+  readonly sidecars: readonly Secret[]
+  readonly ca: PemFile | undefined
+  readonly client: KeyPair | undefined
 }
 
 export interface CanaryConfig {

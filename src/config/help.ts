@@ -8,15 +8,15 @@ const indent = ' '.repeat(6)
 
 const usage = `usage: ${program.name} [COMMAND] [<flags>]
 Without a command, runs the Prometheus exporter for Kafka and its status page.
-
 Commands, each with its own --help:
   check                 Check a cluster once, and review its risks.
   status                Print the verdict of a running exporter.
   may-stop BROKER       Is it safe to stop this broker now?
   failover-test BROKER  Measure a failover that you cause.
   analyze FILE...       Reconstruct an outage from log files.
-  rules                 Print the Prometheus alert rules for your settings.
-  test-alert, reload    Send a test alert; reload the exporter on this machine.
+  sidecar               Serve this host's logs to the exporter.
+  rules, test-alert     Print the Prometheus alert rules; send a test alert.
+  reload                Reload the exporter on this machine.
 `
 
 /** With the usage and the shell's next prompt, these fill a screen of 24 lines and 80 columns. */

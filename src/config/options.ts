@@ -131,6 +131,15 @@ export const OPTIONS = {
     text('ZONE', checkTimeZone),
     'Time zone of log timestamps that have none, such as Europe/Berlin or +02:00. Default: local time.',
   ),
+  'logs.ignore-error': logs(words('TEXT'), 'Do not quote the errors that contain this text, unless they are fatal.'),
+  'logs.sidecar': logs(
+    urls(),
+    "Sidecar that serves a host's logs. In 'http://{host}:10310', {host} stands for the host of each server. USER:PASSWORD@ may precede it.",
+  ),
+  'logs.sidecar-file': logs(text('FILE'), 'File with these URLs, one per line.'),
+  'logs.tls.ca-file': logs(text('FILE'), "CA certificates (PEM) for the sidecars, replacing Node's defaults."),
+  'logs.tls.cert-file': logs(text('FILE'), 'Client certificate for the sidecars (PEM).'),
+  'logs.tls.key-file': logs(text('FILE'), 'Private key (PEM, unencrypted).'),
 
   'canary.topic': canary(
     text('NAME', checkCanaryTopic),

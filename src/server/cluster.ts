@@ -504,7 +504,13 @@ export function viewOf(
 }
 
 /** Describes the followed logs as fields for the exporter's start-up log line. */
-export function followedLogs({ kafka, zookeeper, positions, fromStart, timeZone }: Config['logs']) {
+export function followedLogs({
+  kafka,
+  zookeeper,
+  positions,
+  fromStart,
+  timeZone,
+}: Omit<Config['logs'], 'ignoredErrors'>) {
   const isFile = [...kafka, ...zookeeper].some((pattern) => pattern !== '-')
   const defaultStart = fromStart ? 'beginning' : 'end'
   return {

@@ -13,14 +13,8 @@ import type { FrameBudget } from '../collect/net/framer.ts'
 import { issueJwt } from '../collect/kafka/jwt.ts'
 import { tokenProvider } from '../collect/kafka/oauth-token.ts'
 import { saslAuthenticator } from '../collect/kafka/sasl.ts'
-import { createFollower } from '../collect/logs/follow/create-follower.ts'
-import type { LogPattern } from '../collect/logs/follow/follower.ts'
-import { createParser } from '../collect/logs/parse/line-parser.ts'
-import { countedEvents } from '../collect/logs/rules/all.ts'
-import type { Countable } from '../collect/logs/parse/tallies.ts'
 import type { Clock } from '../model/time/instant.ts'
 import type { KerberosUser } from '../model/settings/kerberos-user.ts'
-import type { LogComponent } from '../model/facts/log-event.ts'
 import { selectorOf } from '../model/settings/name-filter.ts'
 import { sources, type FactName, type Facts, type Pace } from '../model/sources.ts'
 import { CanarySource } from '../collect/sources/canary/canary.ts'
@@ -33,7 +27,8 @@ import { EpochsSource } from '../collect/sources/epochs.ts'
 import { GroupsSource } from '../collect/sources/groups/groups.ts'
 import { LivenessSource } from '../collect/sources/liveness.ts'
 import { DisksSource } from '../collect/sources/disks.ts'
-import { LogsSource } from '../collect/sources/logs.ts'
+import { AllLogsSource, type RemoteLogsSettings } from '../collect/sources/all-logs.ts'
+import { followLogFiles } from './log-files.ts'
 import { OffsetsSource } from '../collect/sources/offsets.ts'
 import { KraftSource } from '../collect/sources/kraft.ts'
 import { ReassignmentsSource } from '../collect/sources/reassignments.ts'
@@ -76,7 +71,8 @@ const ownSettings: Readonly<Partial<Record<FactName, (config: Config) => unknown
   configs: ({ exportedTopicKeys }) => exportedTopicKeys,
   znodes: ({ kafka, zookeeper }) => zookeeper.kerberosService && kafka.sasl,
   canary: ({ canary }) => canary,
-  logs: ({ logs }) => logs,
+  // `Access` passes on any other change of the remote logs, so that a reload forgets nothing that was read.
+  logs: ({ logs, remoteLogs }) => [logs, remoteLogs !== undefined],
 }
 
 /** The settings from which `creators` builds a source. A reload restarts the source if they have changed. */
@@ -115,6 +111,7 @@ export class Access {
   kafka: ConnectionOptions
   zookeeperTls: ConnectionOptions['tls']
   tickets: KerberosAuthenticator | undefined
+  remoteLogs: RemoteLogsSettings
   /** Only in a fleet. They outlive a restart of a source, so that a reload neither shrinks nor multiplies them. */
   readonly allowance: Allowance | undefined
   readonly frameBudget: FrameBudget | undefined
@@ -125,6 +122,7 @@ export class Access {
   constructor(config: Config, warn: SourceDeps['warn']) {
     this.#config = config
     this.#warn = warn
+    this.remoteLogs = remoteLogsOf(config)
     this.kafka = this.#connectionOptions(config)
     this.zookeeperTls = zookeeperTls(config.zookeeper)
     const capacity = config.name === undefined ? undefined : fleetCapacity
@@ -136,6 +134,7 @@ export class Access {
   update(config: Config): void {
     const before = this.#config
     this.#config = config
+    this.remoteLogs = remoteLogsOf(config)
     const { tls, sasl } = config.kafka
     if (isSameExceptCredentials(accessSettings(before), accessSettings(config))) {
       Object.assign(this.kafka.tls ?? {}, tls && tlsOptions(tls))
@@ -249,18 +248,23 @@ export function creators(config: Config, access: Access, deps: SourceDeps): Crea
         topologyIsStale: () => trigger('topology'),
         counters,
       }),
-    logs: (counters) =>
-      new LogsSource({
-        createFollower: (events) => createFollower({ ...logs, patterns: patternsOf(logs), clock, events }),
-        createParser,
-        countable: countableIn(logs),
-        ...logs,
-        ...scheduling('logs'),
-        clock,
-        alert,
-        warn,
-        counters,
-      }),
+    logs: (counters) => {
+      const setup = { ...scheduling('logs'), clock, alert, warn, counters }
+      if (config.remoteLogs === undefined) return followLogFiles(logs, setup)
+      const local = logs.kafka.length + logs.zookeeper.length > 0 ? followLogFiles(logs, setup) : undefined
+      return new AllLogsSource({ ...setup, local, settings: () => access.remoteLogs })
+    },
+  }
+}
+
+function remoteLogsOf({ remoteLogs, logs, kafka, zookeeper }: Config): RemoteLogsSettings {
+  const { sidecars = [], ca, client } = remoteLogs ?? {}
+  return {
+    sidecars: sidecars.map((url) => url.reveal()),
+    tls: { ...(ca && { ca: ca.pem }), ...(client && { cert: client.cert.pem, key: client.key.reveal() }) },
+    ignoredErrors: logs.ignoredErrors,
+    bootstrapServers: kafka.servers,
+    quorumServers: [...kafka.controllers, ...zookeeper.servers],
   }
 }
 
@@ -268,20 +272,6 @@ export function creators(config: Config, access: Access, deps: SourceDeps): Crea
 function zookeeperTimeouts({ deadlineMs }: Pace): Timeouts {
   const factor = deadlineMs / sources.zookeeper.pace.deadlineMs
   return { ...usualTimeouts, pollMs: usualTimeouts.pollMs * factor, connectMs: usualTimeouts.connectMs * factor }
-}
-
-function patternsOf({ kafka, zookeeper }: Config['logs']): readonly LogPattern[] {
-  const tagged = (patterns: readonly string[], component: LogComponent): readonly LogPattern[] =>
-    patterns.map((pattern) => ({ pattern, component }))
-  return [...tagged(kafka, 'kafka'), ...tagged(zookeeper, 'zookeeper')]
-}
-
-/** The events that can occur in the followed logs. Their counters start at 0. */
-function countableIn({ kafka, zookeeper }: Config['logs']): readonly Countable[] {
-  const written = new Set<LogComponent>()
-  if (kafka.length > 0) written.add('kafka').add('controller')
-  if (zookeeper.length > 0) written.add('zookeeper')
-  return countedEvents.filter(({ component }) => written.has(component))
 }
 
 /**

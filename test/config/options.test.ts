@@ -40,6 +40,8 @@ const VALUES: Partial<Record<OptionName, string>> = {
   'web.admin': 'user:alice',
   'config.reload-socket': '/run/reload.sock',
   'alertmanager.url': 'http://a:9093,http://b:9093',
+  'logs.sidecar': 'http://{host}:10310,http://b:10310',
+  'logs.ignore-error': 'Broken pipe,SnappyError',
   'alert.peer': 'http://exporter-2:10308',
   'alert.webhook': 'https://hooks.slack.com/services/x',
   'alert.severity': 'critical',

@@ -188,12 +188,13 @@ export const contract: readonly string[] = `
   kafka_ha_log_events_total counter component event
   kafka_ha_log_last_event_timestamp_seconds gauge component event
   kafka_ha_log_lines_total counter component level
-  kafka_ha_log_file_up gauge file
-  kafka_ha_log_file_lag_bytes gauge file
-  kafka_ha_log_bytes_total counter file
-  kafka_ha_log_rotations_total counter file
-  kafka_ha_log_truncations_total counter file
-  kafka_ha_log_cut_lines_total counter file
+  kafka_ha_log_origin_up gauge log_origin
+  kafka_ha_log_file_up gauge file log_origin
+  kafka_ha_log_file_lag_bytes gauge file log_origin
+  kafka_ha_log_bytes_total counter file log_origin
+  kafka_ha_log_rotations_total counter file log_origin
+  kafka_ha_log_truncations_total counter file log_origin
+  kafka_ha_log_cut_lines_total counter file log_origin
 
   kafka_ha_source_up gauge source
   kafka_ha_state_file_up gauge

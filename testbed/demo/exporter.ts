@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { flagsOf } from '../exporter/exporter-flags.ts'
 import { commandOf, Exporter } from '../exporter/exporter.ts'
 import { isFree } from '../helpers/ports.ts'
+import { startSidecar } from '../sidecars/sidecar.ts'
 import type { Cluster } from '../types.ts'
 import { withDeadline } from '../helpers/wait.ts'
 import { scrape } from './watch.ts'
@@ -13,14 +14,17 @@ const SCRAPE_DEADLINE_MS = 10_000
 
 export const exporterLogOf = (cluster: Cluster): string => join(cluster.directory, 'exporter.txt')
 
-/** The exporter gets the cluster's addresses and logs, and the `further` flags. Resolves after its first scrape. */
+/** The exporter gets the cluster's addresses, a sidecar for each node, and the `further` flags. Resolves after its first scrape. */
 export async function startExporter(
   cluster: Cluster,
   program: string,
   further: readonly string[] = [],
   webhook?: string,
 ): Promise<Exporter> {
-  const exporter = await Exporter.launch([...flagsOf(cluster), ...further], {
+  // All nodes share one host, so only the ids in the logs' first lines tell their servers apart.
+  const sidecars = await Promise.all(cluster.brokers.map(({ id }) => startSidecar(cluster, id, ['--logs.from-start'])))
+  const logs = sidecars.map(({ url }) => `--logs.sidecar=${url}`)
+  const exporter = await Exporter.launch([...flagsOf(cluster, { withoutLogs: true }), ...logs, ...further], {
     command: commandOf(program),
     port: (await isFree(DEFAULT_PORT)) ? DEFAULT_PORT : undefined,
     output: exporterLogOf(cluster),

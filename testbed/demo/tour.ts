@@ -3,6 +3,7 @@
  * its own acts, because the user's topics and groups may have faults of their own, and it undoes them if it fails.
  */
 import { PermanentFailure, waitUntil } from '../helpers/wait.ts'
+import { startWithWrongSetting } from '../servers/failed-start.ts'
 import { NODES } from './commands.ts'
 import { GROUPS } from './groups.ts'
 import type { Session } from './session.ts'
@@ -40,7 +41,7 @@ async function showOutage(session: Session): Promise<void> {
   const { cluster, watch } = session
   const is = (series: string, value: number): boolean => watch.sample?.get(series) === value
 
-  announce(session, '1/5 kill kafka1: the exporter sees the crash at once, Kafka only when the session expires.')
+  announce(session, '1/6 kill kafka1: the exporter sees the crash at once, Kafka only when the session expires.')
   await cluster.act('kill', 'kafka1')
   await until(
     session,
@@ -48,11 +49,17 @@ async function showOutage(session: Session): Promise<void> {
     () => is('kafka_brokers', NODES - 1) && is('kafka_ha_unreachable_leader_partitions', 0),
   )
 
-  announce(session, '2/5 kill kafka2: one partition of test-topic loses its last replica.')
+  announce(session, "2/6 start kafka1 with a wrong setting: the node's sidecar reads the error in its log.")
+  await startWithWrongSetting(cluster, 1)
+  await until(session, 'the logged error', async () =>
+    (await session.exporter.text('/api/v1/status')).includes('cannot start'),
+  )
+
+  announce(session, '3/6 kill kafka2: one partition of test-topic loses its last replica.')
   await cluster.act('kill', 'kafka2')
   await until(session, 'the outage', () => is(brokerUp(2), 0) && watch.level === 'critical')
 
-  announce(session, '3/5 start kafka2 kafka1: the cluster recovers.')
+  announce(session, '4/6 start kafka2 kafka1: the cluster recovers.')
   await Promise.all(KILLED.map((unit) => cluster.act('start', unit)))
   const faults = ['kafka_ha_unavailable_partitions', 'kafka_ha_under_replicated_partitions']
   await until(session, 'the recovery', () => is('kafka_brokers', NODES) && faults.every((count) => is(count, 0)))
@@ -72,13 +79,13 @@ async function showStuckGroup(session: Session): Promise<void> {
 
   announce(
     session,
-    `4/5 break ${GROUP}: a bad record blocks one partition. The team ${team} allows a lag of ${maxLag}.`,
+    `5/6 break ${GROUP}: a bad record blocks one partition. The team ${team} allows a lag of ${maxLag}.`,
   )
   say(`The group's page is ${new URL(`/groups?group=${GROUP}`, exporter.url).href}`)
   applications.act('break', GROUP)
   await until(session, 'the stuck partition', () => is('stuck') && watch.groups.get(GROUP)?.isOverLimit === true)
 
-  announce(session, `5/5 repair ${GROUP}: the consumer handles the record and catches up.`)
+  announce(session, `6/6 repair ${GROUP}: the consumer handles the record and catches up.`)
   await repair()
 }
 
@@ -98,8 +105,8 @@ function announce({ watch, say }: Session, text: string): void {
   watch.restartClock()
 }
 
-async function until({ watch, signal }: Session, what: string, holds: () => boolean): Promise<void> {
-  const isReached = (): boolean => {
+async function until({ watch, signal }: Session, what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  const isReached = (): boolean | Promise<boolean> => {
     if (signal.aborted) throw new PermanentFailure('the demo has quit')
     return holds()
   }

@@ -309,7 +309,6 @@ interface Run {
   /** Act -> its time. */
   readonly times: ReadonlyMap<string, number>
   readonly startedAt: number
-  /** undefined: nothing was repaired. */
   readonly repairedAt: number
 }
 

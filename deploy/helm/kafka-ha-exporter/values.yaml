@@ -20,6 +20,9 @@ config:
     # Required: several bootstrap servers, such as [broker1:9092, broker2:9092].
     server: []
   # zookeeper: { server: [zk1:2181, zk2:2181, zk3:2181] }
+  # Read the logs through a small sidecar in each Kafka pod. Helm prints its container.
+  # logs: { sidecar: ['http://{host}:10310'] }
+  # With mode: sidecar, name the files instead.
   # logs: { kafka: ['/var/log/kafka/{server,controller,state-change,log-cleaner}.log'] }
   # Verify writes through every broker (docs/topics/canary.md). This needs the Write and Read ACLs on the topic.
   # canary: { topic: kafka-ha-canary, create-topic: true }

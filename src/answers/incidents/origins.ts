@@ -317,6 +317,7 @@ const asCause = {
   group_never_committed: noCause,
   blind: noCause,
   canary_not_working: noCause,
+  logs_unread: noCause,
   canary_waiting: noCause,
   canary_uncovered: noCause,
   no_access: noCause,

@@ -45,6 +45,7 @@ export const managedAdvice: Readonly<Record<KindWith<{ readonly shows: 'text' }>
   quorum_address_wrong: own,
   certificate_expiring: own,
   canary_not_working: own,
+  logs_unread: own,
   canary_uncovered: own,
   never_writable: own,
   probably_under_min_isr: own,

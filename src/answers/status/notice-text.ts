@@ -1,4 +1,5 @@
 /** The wording of each kind of fault that has no steps. The longer sentences are in the files beside this one. */
+import { unreadLogsTexts } from './unread-logs.ts'
 import { reportedProblems } from '../advice/setup-text.ts'
 import { certificateProblemText, renewalSentences } from '../advice/certificate-text.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
@@ -112,6 +113,7 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   canary_records_lost: each(canaryLossText),
   canary_not_working: (faults, state) =>
     detailsOf(faults).map((setup) => canarySetupText(setup, toolsDuringFault(state), state.judgement.service)),
+  logs_unread: (faults) => unreadLogsTexts(detailsOf(faults)),
   canary_waiting: each(canaryWaitingText),
   canary_uncovered: (faults, state) => uncoveredTexts(detailsOf(faults), toolsDuringFault(state)),
   never_writable: (_, state) => {

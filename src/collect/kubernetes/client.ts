@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import * as z from 'zod'
 import { systemClock, type Clock, type Instant } from '../../model/time/instant.ts'
 import { truncate, withoutControlCharacters } from '../../model/text/text.ts'
+import { hasMoreValues } from '../../model/helpers/json-size.ts'
 import { deadline } from '../net/deadline.ts'
 import { httpsRequest } from '../net/trust.ts'
 
@@ -193,20 +194,12 @@ async function jsonOf(response: IncomingMessage): Promise<ApiResult<unknown>> {
 
 /** The parser's own message quotes the text, and a pod's specification can contain secrets. */
 function parseJson(text: string): ApiResult<unknown> {
-  if (hasTooManyValues(text)) return tooLarge
+  if (hasMoreValues(text, maxValues)) return tooLarge
   try {
     return { ok: true, value: JSON.parse(text) }
   } catch {
     return apiFailure('the response is not JSON')
   }
-}
-
-/** Each nested value follows a bracket or a comma. Those inside strings are counted too. */
-function hasTooManyValues(text: string): boolean {
-  const separator = /[[{,]/g
-  let count = 0
-  while (count <= maxValues && separator.test(text)) count++
-  return count > maxValues
 }
 
 function messageOf(error: unknown): string {

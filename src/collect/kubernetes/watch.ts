@@ -3,7 +3,7 @@
  * After 429 Too Many Requests it waits and continues where it was, because a list would add to the server's load.
  */
 import * as z from 'zod'
-import { deadline } from '../net/deadline.ts'
+import { pause } from '../net/deadline.ts'
 import { apiFailure, retryAfter, type ApiFailure, type ApiResult, type KubernetesClient } from './client.ts'
 
 /** The callbacks must not throw. */
@@ -56,7 +56,6 @@ export async function watch<Item>(
   signal: AbortSignal,
 ): Promise<void> {
   const urlOf = (more: Query): string => `${path}?${new URLSearchParams({ ...query, ...more }).toString()}`
-  const pause = (ms: number) => deadline(new Promise<never>(() => undefined), ms, signal)
   let failures = 0
   let size = 0
 
@@ -64,7 +63,7 @@ export async function watch<Item>(
     watcher.onFailure(failure)
     const isLasting = failure.status === 403 || failure.isTooLarge === true || failure === tooLong
     const ownMs = Math.min(minPauseMs * 2 ** failures++, isLasting ? maxLastingPauseMs : maxPauseMs)
-    await pause(Math.max(ownMs, failure.retryAfterMs ?? 0) * (1 + Math.random() / 4))
+    await pause(Math.max(ownMs, failure.retryAfterMs ?? 0) * (1 + Math.random() / 4), signal)
   }
 
   /** Returns the version of the list. */
@@ -119,7 +118,7 @@ export async function watch<Item>(
       if (isInterrupted) watcher.onResumed?.()
     }
     for (;;) {
-      const earliestNext = pause(minPauseMs)
+      const earliestNext = pause(minPauseMs, signal)
       const timeoutSeconds = String(watchSeconds)
       const url = urlOf({ watch: 'true', allowWatchBookmarks: 'true', resourceVersion, timeoutSeconds })
       const result = await client.stream(url, { timeoutMs: watchTimeoutMs, signal, onAccepted }, onItem)

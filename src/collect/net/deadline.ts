@@ -76,3 +76,8 @@ export function deadline<T>(work: Promise<T>, ms: number, signal?: AbortSignal):
     )
   })
 }
+
+/** Resolves after `ms`, or as soon as `signal` is aborted. */
+export function pause(ms: number, signal: AbortSignal): Promise<unknown> {
+  return deadline(new Promise<never>(() => undefined), ms, signal)
+}

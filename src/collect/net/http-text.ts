@@ -37,7 +37,7 @@ export async function httpText(
 ): Promise<Response> {
   const target = new URL(url)
   // Only Node's global agents use a proxy. `agent: false` creates a new agent, which connects directly.
-  const routed = bypassesProxy(target, process.env) ? { ...options, agent: false } : options
+  const routed = bypassesProxy(target, process.env) ? { agent: false, ...options } : options
   const request =
     target.protocol === 'https:'
       ? httpsRequest({ ...urlToHttpOptions(target), ...tls, ...routed })

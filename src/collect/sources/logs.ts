@@ -4,7 +4,8 @@
  */
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import type { EventClass, LogEvent } from '../../model/facts/log-event.ts'
+import type { LogEvent } from '../../model/facts/log-event.ts'
+import { isIgnored } from '../../model/facts/log-errors.ts'
 import type { Clock } from '../../model/time/instant.ts'
 import type { Logs } from '../../model/facts/logs.ts'
 import type { FactName } from '../../model/view.ts'
@@ -13,7 +14,7 @@ import type { Follower, FollowerEvents, LinesSink, LogStream } from '../logs/fol
 import { LogTriggers } from '../logs/parse/triggers.ts'
 import { RecentErrors } from '../logs/parse/recent-errors.ts'
 import type { ErrorLine, LogParser, ParserOptions, ParserSink } from '../logs/parse/parser.ts'
-import { fittingZone, ZoneMismatchDetector } from '../logs/parse/zone-mismatch.ts'
+import { fittingZone, zoneOffsetOf, ZoneMismatchDetector } from '../logs/parse/zone-mismatch.ts'
 import { Repeats } from '../logs/parse/repeats.ts'
 import { Tallies, type Countable } from '../logs/parse/tallies.ts'
 
@@ -23,6 +24,9 @@ export interface LogsOptions {
   /** The events that the rules can find in the followed logs. */
   readonly countable: readonly Countable[]
   readonly timeZone: string | undefined
+  /** Whether a new line that is off by a time zone's offset is dated by this machine's clock. */
+  readonly correctsZone?: boolean
+  readonly ignoredErrors?: readonly string[]
   readonly clock: Clock
   /** The configured path of the positions file. */
   readonly positions: string | undefined
@@ -47,11 +51,6 @@ const filesPerSlice = 8
 const maxSlices = 16
 /** Limits the maps that are keyed by file name. */
 const maxTrackedKeys = 1_000
-/**
- * For these event classes, the newest event of each type is kept for every file. So the cause of a broker's exit stays
- * known, even if other brokers log many events afterwards.
- */
-const retainedClasses: ReadonlySet<EventClass> = new Set(['lifecycle', 'disk', 'fatal'])
 
 /** A poll ends after this long even if there is more to read, so that what it has read becomes visible. */
 const maxReadMs = 250
@@ -76,8 +75,6 @@ export class LogsSource implements Source<Logs> {
   readonly #tallies: Tallies
   readonly #errors = new RecentErrors()
   readonly #triggers = new LogTriggers()
-  readonly #retained = new Map<string, LogEvent>()
-  #newest: { readonly from: readonly LogEvent[]; readonly all: readonly LogEvent[] } = { from: [], all: [] }
   /** Kafka and ZooKeeper are tracked separately, because their lines interleave and may be in different time zones. */
   readonly #zoneDoubts = { kafka: new ZoneMismatchDetector(), zookeeper: new ZoneMismatchDetector() }
   readonly #parsers = new Map<number, FileParser>()
@@ -152,7 +149,7 @@ export class LogsSource implements Source<Logs> {
     const isSame = last?.events === counts.events && last.errors === errors && isDeepStrictEqual(last.files, files)
     this.#last = isSame
       ? last
-      : { files, ...counts, newest: this.#withRetained(), totalEvents, ...(errors && { errors }) }
+      : { files, ...counts, newest: this.#tallies.newest, totalEvents, ...(errors && { errors }) }
     return this.#last
   }
 
@@ -201,8 +198,8 @@ export class LogsSource implements Source<Logs> {
       line: (line) => {
         if (line.level !== undefined) this.#tallies.line(line.component, line.level)
       },
-      event: (event) => this.#event(event),
-      error: (error) => this.#error(file, error, created.isBacklog),
+      event: (event) => this.#event(this.#dated(event)),
+      error: (error) => this.#error(file, this.#dated(error), created.isBacklog),
     }
     const created: FileParser = { parser, path: file, sink, isBacklog: this.#isStarting }
     this.#parsers.set(stream.id, created)
@@ -239,10 +236,15 @@ export class LogsSource implements Source<Logs> {
     return known
   }
 
+  #dated<Line extends Pick<LogEvent, 'at'>>(line: Line): Line {
+    if (this.#options.correctsZone !== true || this.#isStarting || line.at === undefined) return line
+    const offsetMs = zoneOffsetOf(line.at, this.#options.clock().wall)
+    return offsetMs === 0 ? line : { ...line, at: line.at - offsetMs }
+  }
+
   #event(event: LogEvent): void {
     const now = this.#options.clock()
     this.#tallies.event(event, now.wall)
-    if (event.severity !== 'noise') this.#retain(event)
     this.#checkZone(event, now.wall)
     for (const name of this.#triggers.triggeredBy(event, now)) this.#options.alert(name)
   }
@@ -252,6 +254,7 @@ export class LogsSource implements Source<Logs> {
    * output has no time, and the line before it may be hours old. So it is dated now, unless it is part of a backlog.
    */
   #error(file: string, error: ErrorLine, isBacklog: boolean): void {
+    if (isIgnored(error, this.#options.ignoredErrors)) return
     const now = this.#options.clock().wall
     if (!error.isTimeless) this.#checkZone({ ...error, file }, now)
     const at = error.isTimeless && !isBacklog ? now : error.at
@@ -264,31 +267,6 @@ export class LogsSource implements Source<Logs> {
     if (minutesOff === undefined) return
     const fields = { file, minutes: minutesOff, ...fittingZone(this.#options.timeZone, minutesOff, nowMs) }
     this.#options.warn('the times of the logs are those of another time zone: set --logs.time-zone', fields)
-  }
-
-  #retain(event: LogEvent): void {
-    const { file, class: kind, fields } = event
-    // Keep the first event that shows which broker writes this file.
-    const identityKey = `${file} ${fields.self}`
-    if (fields.self !== undefined && !this.#retained.has(identityKey)) this.#retained.set(identityKey, event)
-    if (retainedClasses.has(kind)) {
-      const key = `${file} ${event.event}`
-      this.#retained.delete(key)
-      this.#retained.set(key, event)
-    }
-    const [oldest] = this.#retained.keys()
-    if (this.#retained.size > maxTrackedKeys && oldest !== undefined) this.#retained.delete(oldest)
-  }
-
-  #withRetained(): readonly LogEvent[] {
-    const { newest: from, totalEvents } = this.#tallies
-    if (totalEvents === from.length) return from
-    if (from !== this.#newest.from) {
-      const known = new Set(from)
-      const older = [...new Set(this.#retained.values())].filter((event) => !known.has(event))
-      this.#newest = { from, all: [...older, ...from] }
-    }
-    return this.#newest.all
   }
 
   #parse(work: () => void): void {

@@ -34,6 +34,14 @@ const unshared: readonly Unshared[] = [
     valuesOf: ({ logs }) => logs.kafka.map((path) => resolve(path)),
     text: (path, other) => `${show(path)} is also a log of the cluster ${other}: its events count for both`,
   },
+  {
+    kind: 'warnings',
+    valuesOf: ({ remoteLogs }) =>
+      (remoteLogs?.sidecars ?? []).flatMap((url) =>
+        url.reveal().includes('{host}') ? [] : new URL(url.reveal()).host,
+      ),
+    text: (sidecar, other) => `${sidecar} is also a sidecar of the cluster ${other}: its events count for both`,
+  },
 ]
 
 function addressKey(address: Address): string {

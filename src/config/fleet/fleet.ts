@@ -1,6 +1,7 @@
 /** Builds the configuration of each cluster under `clusters:` from its entry and the defaults at the top level. */
 import { clusterPath } from '../../model/settings/fleet.ts'
-import { assemble, standardInput } from '../assemble.ts'
+import { assemble } from '../assemble.ts'
+import { standardInput } from '../logs.ts'
 import { oneAwsIdentity } from '../input/config-file.ts'
 import type { Config } from '../config.ts'
 import { checkBetweenClusters } from './fleet-conflicts.ts'

@@ -59,7 +59,13 @@ export interface Context {
 }
 
 /** Each of these options has a second form, NAME-file. */
-export const secretOptions = ['sasl.password', 'alertmanager.url', 'alert.webhook', 'alert.peer'] as const
+export const secretOptions = [
+  'sasl.password',
+  'alertmanager.url',
+  'alert.webhook',
+  'alert.peer',
+  'logs.sidecar',
+] as const
 type SecretOption = (typeof secretOptions)[number]
 
 /** An option that has a value also replaces its rival from a lower layer, which would otherwise win or conflict. */

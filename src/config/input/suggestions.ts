@@ -87,6 +87,7 @@ const subcommandUsages = [
   'may-stop',
   'failover-test',
   'test-alert',
+  'sidecar',
   'reload',
   'rules',
   'analyze FILE...',

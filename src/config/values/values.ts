@@ -1,6 +1,5 @@
 /** The value types of options: how to parse and validate addresses, durations, labels, paths and so on. */
 import { parseDuration } from '../../model/time/instant.ts'
-import { alertNames } from '../../engine/tracking/faults/alerts.ts'
 import { addressText, type Address } from '../../model/helpers/address.ts'
 import type { Identity } from '../../model/settings/roles.ts'
 import { parseGoRegex, type Pattern } from './go-regex.ts'
@@ -276,8 +275,6 @@ export function alertWaits(): ValueType<ReadonlyMap<string, number>> {
     (word): readonly [string, number] | Invalid => {
       const [name = '', wait = ''] = word.split('=', 2).map((part) => part.trim())
       const ms = wait === 'never' ? Infinity : parseDuration(wait)
-      if (!alertNames.some((known) => known === name))
-        return { problem: `${show(name)} is not an alert that the exporter sends; use one of ${alertNames.join(', ')}` }
       return ms === undefined ? { problem: `${show(word)}: write a duration as in ${name}=5m, or never` } : [name, ms]
     },
     (list) => new Map(list),

@@ -16,11 +16,20 @@ export interface FollowedLogs {
 /** undefined if no logs are followed, or the last poll is too old. */
 export function followedLogs({ view }: Situation): FollowedLogs | undefined {
   if (view.logs === undefined) return undefined
-  const { files, newest } = view.logs.value
+  const { newest } = view.logs.value
+  const files = withUnreadOrigins(view.logs.value)
   return {
     files: files.length,
     unread: files.filter(({ up }) => !up),
     behind: files.filter(({ up, lagBytes }) => up && lagBytes > minLagBytes),
     events: newest,
   }
+}
+
+/** An origin without any file stands in for its files, so that it is reported like one that cannot be read. */
+export function withUnreadOrigins({ files, origins = [] }: Logs): readonly LogFile[] {
+  const withFiles = new Set(files.map(({ origin }) => origin))
+  const nothing = { up: false, lagBytes: 0, bytes: 0, rotations: 0, truncations: 0, cutLines: 0 }
+  const unread = origins.filter(({ name, failure }) => failure !== undefined && !withFiles.has(name))
+  return [...files, ...unread.map(({ name, failure }) => ({ ...nothing, path: name, failure: failure?.text }))]
 }

@@ -6,6 +6,7 @@ import type { LogFile } from '../../model/facts/logs.ts'
 import type { Failure } from '../../model/helpers/result.ts'
 import { isNonBrokerSession, type SessionHistory } from '../subjects/brokers/sessions.ts'
 import { isRebuilt, isReplaced } from '../subjects/data-loss/rebuilt-cluster.ts'
+import { withUnreadOrigins } from '../questions/log-files.ts'
 import type { Situation } from '../situation.ts'
 
 /** The first response of a broker after none had responded. undefined if nothing has changed in that respect. */
@@ -117,7 +118,7 @@ export function logNews(before: Situation, after: Situation): LogNews | undefine
   const truncationsBefore = new Map(known?.files.map(({ path, truncations }) => [path, truncations]))
   const fresh = newest.slice(Math.max(0, newest.length - (totalEvents - (known?.totalEvents ?? 0))))
   return {
-    files,
+    files: withUnreadOrigins(logs),
     truncated: files.filter(({ path, truncations }) => truncations > (truncationsBefore.get(path) ?? 0)),
     events: fresh.filter((event) => !isNonBrokerSession(event, after.history.sessions)),
   }

@@ -51,3 +51,15 @@ export function quoteText({ message, exception, rootCause }: ErrorQuote): string
   // A wrapping exception often repeats its cause.
   return rootCause === undefined || head.includes(rootCause) ? head : `${head}; caused by ${rootCause}`
 }
+
+/** `ignored` is --logs.ignore-error. A fatal line is never ignored. */
+export function isIgnored(error: ErrorQuote & Pick<LoggedError, 'level'>, ignored: readonly string[] = []): boolean {
+  return error.level === 'error' && ignored.some((words) => quoteText(error).includes(words))
+}
+
+/** The fatal errors, and then the newest ones, in their original order. */
+export function mostTelling(errors: readonly LoggedError[], limit: number): readonly LoggedError[] {
+  const rankOf = ({ level }: LoggedError): number => Number(level === 'fatal')
+  const kept = new Set(errors.toSorted((a, b) => rankOf(b) - rankOf(a) || b.lastAt - a.lastAt).slice(0, limit))
+  return errors.filter((error) => kept.has(error))
+}

@@ -6,8 +6,10 @@ import type { LogComponent, LogEvent, LogLevel } from './log-event.ts'
 
 /** A followed log file, which may not exist. */
 export interface LogFile {
-  /** The file's path, or `-` for standard input. */
+  /** The file's path, or `-` for standard input. That of a remote file begins with its origin. */
   readonly path: string
+  /** The name of its `LogOrigin`. Absent for a local file. */
+  readonly origin?: string | undefined
   /** The file is open, and the last read succeeded. */
   readonly up: boolean
   /** Why the file is not `up`. */
@@ -22,6 +24,20 @@ export interface LogFile {
   readonly truncations: number
   /** The number of lines that were cut because they exceeded 64 KiB. */
   readonly cutLines: number
+}
+
+/** Where logs come from, if not from the exporter's own disk. */
+export interface LogOrigin {
+  /** A sidecar's `host:port`. */
+  readonly name: string
+  /** In lower case. */
+  readonly host: string
+  /** The configuration names this host, so it has logs even if no server is known there. */
+  readonly isListed: boolean
+  /** Whether the last request succeeded. undefined until the first has ended. */
+  readonly up: boolean | undefined
+  /** Why the origin, or one of its files, cannot be read. `since` is in `mono` ms. */
+  readonly failure?: { readonly text: string; readonly since: number } | undefined
 }
 
 export interface EventTally {
@@ -42,10 +58,11 @@ export interface LineTally {
 /** The followed logs since this process started. */
 export interface Logs {
   readonly files: readonly LogFile[]
+  readonly origins?: readonly LogOrigin[]
   readonly lines: readonly LineTally[]
   /** A counter for every event that can occur, including events that have not occurred. */
   readonly events: readonly EventTally[]
-  /** The most recent few thousand events, in the order in which they were read. */
+  /** The most recent few thousand events. Those of one origin are in the order in which they were read. */
   readonly newest: readonly LogEvent[]
   /**
    * The number of events that were ever added to `newest`. A caller subtracts an earlier value to learn how many events

@@ -117,6 +117,7 @@ const rows: Readonly<Record<AlertName, Row>> = {
   ),
   KafkaHaBlind: alone(() => 'unreadable cluster state', "Check the exporter's log and its ACLs."),
   KafkaHaCanaryNotWorking: alone(() => 'faulty canary setup', onStatusPage),
+  KafkaHaRemoteLogsNotRead: alone((address) => `missing logs of ${address}`, onStatusPage),
 }
 
 /** Such as `lost KRaft quorum`. */

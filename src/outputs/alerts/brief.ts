@@ -5,12 +5,12 @@ import { downBrokerIds } from '../../answers/advice/recovery.ts'
 import { textOf, withoutReason, type Caution } from '../../answers/advice/sentences.ts'
 import type { Alert } from '../../engine/tracking/alert-lifecycle/alerts.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
-import { truncate } from '../../model/text/text.ts'
+import { capitalize, truncate } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import { alertRules } from '../../engine/tracking/faults/alerts.ts'
 import { findingsOf } from '../../answers/status/findings.ts'
 import { affectedText } from './affected.ts'
-import { isFixedByNextSteps, type AlertText } from './alert-text.ts'
+import { isFixedByNextSteps, titleOf, type AlertText } from './alert-text.ts'
 import { chatSafe } from './chat-safe.ts'
 
 /** By annotation. An empty one is absent. */
@@ -30,7 +30,8 @@ const maxStepsLength = 220
 
 /** PagerDuty shows 1,024 characters, and must not cut the cautions that follow the problem. */
 const maxProblemLength = 300
-const maxAffectedLength = 220
+/** Beyond this, the description leaves out the affected clients. The rest of the room is for summaries and the time. */
+const maxDescriptionLength = 700
 
 export const affectedOf = memoize((state: State): string => chatSafe(affectedText(state, findingsOf(state))))
 
@@ -55,14 +56,21 @@ const joined = (...texts: readonly string[]): string => texts.filter((text) => t
 
 const toDo = (steps: string): string => steps && `To do: ${steps}`
 
-export function briefOf({ name, holds }: Alert, { text, advice }: AlertText, state: State): Brief {
+/** Receivers print the description after the summary, so it must not begin with the same sentence. */
+function afterSummary(alert: Alert, text: string): string {
+  const summary = alertRules[alert.name].summary.replace(/\..*/, '')
+  return text.startsWith(`${summary} (`) ? `${capitalize(titleOf(alert))}${text.slice(summary.length)}` : text
+}
+
+export function briefOf(alert: Alert, { text, advice }: AlertText, state: State): Brief {
+  const { name, holds } = alert
   const isOfCluster = holds === true && isFixedByNextSteps(name)
   const steps = isOfCluster ? firstStepsOf(state) : ''
-  const clients = isOfCluster ? truncate(affectedOf(state), maxAffectedLength) : ''
+  const clients = isOfCluster ? affectedOf(state) : ''
   const affected = clients && `Affected: ${clients}`
   if (steps === '')
     return {
-      description: chatSafe(joined(text, affected, toDo(advice))),
+      description: chatSafe(joined(afterSummary(alert, text), affected, toDo(advice))),
       problem: chatSafe(joined(text, advice)),
       first_steps: '',
       ended: holds === false ? 'true' : '',
@@ -71,8 +79,10 @@ export function briefOf({ name, holds }: Alert, { text, advice }: AlertText, sta
   const problem = truncate(text, maxProblemLength)
   const cautions = textOf(cautionsOfAlert(state, name).filter(isAboutConsumers).map(withoutReason))
   const cause = alertRules[name].severity === 'critical' ? downBrokersText(state) : ''
+  const [what, how] = [joined(afterSummary(alert, problem), cause), toDo(joined(advice, steps, cautions))]
+  const whole = joined(what, affected, how)
   return {
-    description: chatSafe(joined(problem, cause, affected, toDo(joined(advice, steps, cautions)))),
+    description: chatSafe(whole.length <= maxDescriptionLength ? whole : joined(what, how)),
     problem: chatSafe(joined(problem, advice, cautions)),
     first_steps: chatSafe(joined(cause, toDo(steps))),
     ended: '',

@@ -1,7 +1,17 @@
 /** Families for the followed log files, and the events found in them. */
 import type { LogFile, Logs } from '../../model/facts/logs.ts'
 import type { State } from '../../engine/store.ts'
-import { aggregation, counter, gauge, series, maxSeries, type Family, type Omitting, type Row } from './family.ts'
+import {
+  aggregation,
+  counter,
+  fitsLabel,
+  gauge,
+  series,
+  maxSeries,
+  type Family,
+  type Omitting,
+  type Row,
+} from './family.ts'
 
 /**
  * Event counts are summed across exporters, because each exporter usually follows the logs of its own host. If a disk
@@ -32,15 +42,24 @@ export const logFamilies: readonly Family[] = [
       (judgement.counters.logs?.lines ?? []).map(({ component, level, count }) => series({ component, level }, count)),
   ),
   gauge(
+    'kafka_ha_log_origin_up',
+    `1 if the last request for the logs of another host succeeded. While it is 0, their files have no series. ${aggregation.none}`,
+    ['log_origin'],
+    ({ view }) =>
+      (view.logs?.value.origins ?? []).flatMap(({ name, up }) =>
+        up === undefined ? [] : [series({ log_origin: name }, Number(up))],
+      ),
+  ),
+  gauge(
     'kafka_ha_log_file_up',
     `1 if the last poll could read the file; 0 if it is unreadable or missing. ${aggregation.none}`,
-    ['file'],
+    ['file', 'log_origin'],
     ({ view }) => perFile(view.logs?.value, ({ up }) => Number(up)),
   ),
   gauge(
     'kafka_ha_log_file_lag_bytes',
     `Bytes not yet read, including the rest of rotated files. ${aggregation.none}`,
-    ['file'],
+    ['file', 'log_origin'],
     ({ view }) => perFile(view.logs?.value, ({ lagBytes }) => lagBytes),
   ),
   ofFile('kafka_ha_log_bytes_total', 'Bytes read from the file.', ({ bytes }) => bytes),
@@ -60,20 +79,25 @@ export const omittedFiles: Omitting = {
 }
 
 function ofFile(name: string, help: string, count: (file: LogFile) => number): Family {
-  return counter(name, `${help} ${aggregation.none}`, ['file'], ({ judgement }: State) =>
+  return counter(name, `${help} ${aggregation.none}`, ['file', 'log_origin'], ({ judgement }: State) =>
     perFile(judgement.counters.logs, count),
   )
 }
 
 function perFile(logs: Logs | undefined, value: (file: LogFile) => number): readonly Row[] {
-  return logs === undefined ? [] : shownFiles(logs).map((file) => series({ file: file.path }, value(file)))
+  return logs === undefined
+    ? []
+    : shownFiles(logs).map((file) =>
+        series({ file: file.path, ...(file.origin !== undefined && { log_origin: file.origin }) }, value(file)),
+      )
 }
 
 /**
  * Applies the series limit to the log files, because a glob may match any number of files. Unreadable files are kept
  * first, then files with a backlog, then the rest by name.
  */
-function shownFiles({ files }: Logs): readonly LogFile[] {
+function shownFiles(logs: Logs): readonly LogFile[] {
+  const files = logs.files.filter(({ origin, path }) => origin === undefined || fitsLabel(path))
   if (files.length <= maxSeries) return files
   return [...files]
     .sort((a, b) => Number(a.up) - Number(b.up) || b.lagBytes - a.lagBytes || (a.path < b.path ? -1 : 1))

@@ -19,8 +19,10 @@ const aboutServers: readonly AlertName[] = [
 ]
 
 const escaped = 'reReplaceAll "[[:cntrl:]]" " " | reReplaceAll "<" "&lt;"'
-const oneLine =
-  '{{ range .Alerts.Firing }} {{ .Annotations.summary }} {{ .Annotations.description | reReplaceAll "<" "&lt;" }}{{ end }}'
+const subject = `{{ or .Labels.consumergroup .Labels.topic .Labels.broker .Labels.address .Labels.instance | ${escaped} }}`
+const summary = '{{ or .Annotations.summary .Labels.alertname }}'
+/** PagerDuty cuts the text, so all summaries come before the descriptions. */
+const oneLine = `{{ range .Alerts.Firing }} ${summary}{{ end }}{{ range .Alerts.Firing }} {{ .Annotations.description | reReplaceAll "<" "&lt;" }}{{ end }}`
 const firstAlert = '(index (or .Alerts.Firing .Alerts) 0).Annotations'
 
 /** Prometheus resends an alert at the first evaluation after a minute. The rest is a margin for a late evaluation. */
@@ -78,10 +80,10 @@ receivers:
         fallback: '[${cluster}]${oneLine}{{ range .Alerts.Resolved }} Resolved: {{ .Labels.alertname }}.{{ end }}'
         text: |-
           {{ range .Alerts.Firing -}}
-          {{ .Annotations.summary }} {{ .Annotations.description | ${escaped} }}
-          {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.incident_url }} {{ .Annotations.runbook_url }}
+          ${summary} {{ .Annotations.description | ${escaped} }}
+          {{ .Labels.alertname }} ${subject} {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.incident_url }} {{ .Annotations.runbook_url }}
           {{ end }}{{ range .Alerts.Resolved -}}
-          Resolved: {{ .Labels.alertname }} {{ or .Labels.consumergroup .Labels.topic .Labels.broker .Labels.address .Labels.instance | ${escaped} }} {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.incident_url }}
+          Resolved: {{ .Labels.alertname }} ${subject} {{ or .Annotations.group_url .Annotations.status_url }} {{ .Annotations.incident_url }}
           {{ end }}
   - name: page
     pagerduty_configs:

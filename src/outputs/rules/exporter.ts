@@ -41,8 +41,9 @@ export const exporterRules: readonly Rule[] = [
   },
   {
     alert: 'KafkaHaLogNotRead',
+    comment: 'Fires when an exporter cannot read a log file on its own disk.',
     expr: `
-      count by (${cluster}, instance) (last_over_time(kafka_ha_log_file_up[2m]) == 0) > 0
+      count by (${cluster}, instance) (last_over_time(kafka_ha_log_file_up{log_origin=""}[2m]) == 0) > 0
       or -1 * group by (${cluster}, instance) (ALERTS{alertname="KafkaHaLogNotRead",alertstate="firing"})
       and on (${exporter}, instance) up == 0
       unless on (${target}, instance) up == 1
@@ -80,6 +81,7 @@ export const exporterRules: readonly Rule[] = [
   },
   {
     alert: 'KafkaHaStateFileUnusable',
+    comment: 'Fires when an exporter cannot use its --state.file.',
     expr: `
       min by (${cluster}, instance) (last_over_time(kafka_ha_state_file_up[2m])) == 0
       or -1 * group by (${cluster}, instance) (ALERTS{alertname="KafkaHaStateFileUnusable",alertstate="firing"})
@@ -96,6 +98,7 @@ export const exporterRules: readonly Rule[] = [
   },
   {
     alert: 'KafkaHaConfigReloadFailed',
+    comment: 'Fires when the last reload of an exporter has failed.',
     expr: `
       min by (${cluster}, instance) (last_over_time(kafka_ha_config_last_reload_successful[2m])) == 0
       or -1 * group by (${cluster}, instance) (ALERTS{alertname="KafkaHaConfigReloadFailed",alertstate="firing"})

@@ -61,15 +61,19 @@ const aboutExporters: Readonly<Record<string, Pick<Alerting, 'comment' | 'expr' 
   KafkaHaNoExporter: {
     comment: `
       Fires before the other alerts lose their last sample, also if a remote write sends no staleness markers.
-      The lines with "or" leave out a cluster that was removed from a running fleet, and one that has been given
-      a kafka_cluster: on the same target, or on a new one with the same cluster id.`,
+      The first two "unless" leave out a cluster that has been given a kafka_cluster: on the same target, or on a new one with
+      the same cluster id. The last line leaves out a cluster that was removed from a running fleet.`,
     expr: `
-      group by (${cluster}) (${seen('6h')})
+      group by (${cluster}) (
+        ${seen('6h')}
+        unless (${unnamed('kafka_ha_cluster_reachable')} and ignoring (kafka_cluster) ${seen('2m')})
+        unless on (${cluster}, instance) (
+          ${unnamed('kafka_ha_cluster_info', ',cluster_id!=""')} and on (${exporter}, cluster_id)
+          (present_over_time(kafka_ha_cluster_info{kafka_cluster!=""}[6h]) and on (${cluster}) ${seen('2m')})
+        )
+      )
       unless on (${cluster}) (${seen('2m')}
-      or (${seen('6h')} and on (${exporter}, instance) kafka_ha_clusters unless on (${target}) kafka_ha_cluster_configured)
-      or (${unnamed('kafka_ha_cluster_reachable')} and ignoring (kafka_cluster) ${seen('2m')})
-      or (${unnamed('kafka_ha_cluster_info', ',cluster_id!=""')} and on (${exporter}, cluster_id)
-        (present_over_time(kafka_ha_cluster_info{kafka_cluster!=""}[6h]) and on (${cluster}) ${seen('2m')})))`,
+      or (${seen('6h')} and on (${exporter}, instance) kafka_ha_clusters unless on (${target}) kafka_ha_cluster_configured))`,
     for: '1m',
     description: `Prometheus cannot scrape any exporter of ${clusterName}. The cluster's other alerts will resolve even if their faults last. Check the exporter and its scrape.`,
   },
@@ -87,6 +91,11 @@ const aboutExporters: Readonly<Record<string, Pick<Alerting, 'comment' | 'expr' 
     comment: 'Fires when a target is down that had the series of an exporter, or has kafka-ha in its job name.',
     expr: `up == 0 and on (${exporter}, instance) (${seen('6h')} or up{job=~".*kafka-ha.*"})`,
     description: `The exporter at {{ $labels.instance }} ({{ $labels.job }}) does not respond.${watchedClusters} Check its process, host and network.`,
+  },
+  KafkaHaLogNotRead: {
+    comment: 'Fires when an exporter cannot read a log file on its own disk.',
+    expr: isZero('kafka_ha_log_file_up{log_origin=""}'),
+    description: `${theExporter} cannot read a log file that it follows. Its status page has the path and the error.`,
   },
   KafkaHaStateFileUnusable: {
     comment: 'Fires when an exporter cannot use its --state.file.',

@@ -130,6 +130,7 @@ export const targetRules: readonly Rule[] = [
   },
   {
     alert: 'KafkaHaExporterDown',
+    comment: 'Fires when the rule above has recorded a target as down.',
     expr: 'kafka_ha:exporter:down',
     for: '75s',
     severity: 'warning',
@@ -209,6 +210,7 @@ export const coverageRules: readonly Rule[] = [
   },
   {
     alert: 'KafkaHaClustersMixed',
+    comment: 'Fires when exporters with the same labels report different cluster ids.',
     expr: `
       count by (${cluster}) (
         group by (${cluster}, cluster_id) (last_over_time(kafka_ha_cluster_info{cluster_id!=""}[2m]))
@@ -243,6 +245,7 @@ export const coverageRules: readonly Rule[] = [
   },
   {
     alert: 'KafkaHaNeverScraped',
+    comment: 'Fires when no exporter has been scraped for 6 hours.',
     expr: `absent_over_time(kafka_ha_cluster_reachable[6h])`,
     for: '30m',
     severity: 'warning',

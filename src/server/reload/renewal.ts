@@ -41,7 +41,7 @@ function fileGroups(
     const key = JSON.stringify([what, paths])
     groups.set(key, { what, paths, clusters: [...(groups.get(key)?.clusters ?? []), ...(cluster ? [cluster] : [])] })
   }
-  for (const { name, kafka, zookeeper, alerts } of clusters?.values() ?? [config]) {
+  for (const { name, kafka, zookeeper, alerts, remoteLogs } of clusters?.values() ?? [config]) {
     const stores = filesOf(kafka.tls?.ca, kafka.tls?.client)
     const { commandConfig } = kafka
     // A store and its password in client.properties change together.
@@ -54,6 +54,7 @@ function fileGroups(
     )
     add('TLS to ZooKeeper', filesOf(zookeeper.tls?.ca, zookeeper.tls?.client), name)
     add('TLS to Alertmanager', filesOf(alerts?.access.ca, alerts?.access.client), name)
+    add('TLS to the sidecars', filesOf(remoteLogs?.ca, remoteLogs?.client), name)
     add('token for Alertmanager', alerts?.access.token ? [alerts.access.token.file] : [], name)
   }
   add(webServerGroup, filesOf(config.web.tls?.ca, config.web.tls?.pair))

@@ -47,7 +47,11 @@ export function applicable(wanted: Valid, started: Config, running: ReadonlyMap<
     // Standard input cannot be opened a second time.
     const keepsLogs = readsStandardInput(before) && !isSame(logSettings(before), logSettings(config))
     if (keepsLogs) needsRestart.push('logs.* (while standard input is followed)')
-    const logs = keepsLogs && { logs: before.logs, sources: { ...config.sources, logs: true } }
+    const logs = keepsLogs && {
+      logs: before.logs,
+      remoteLogs: before.remoteLogs,
+      sources: { ...config.sources, logs: true },
+    }
     // The links in alerts must keep leading to the address on which the process listens.
     clusters.set(name, {
       ...config,
@@ -60,8 +64,8 @@ export function applicable(wanted: Valid, started: Config, running: ReadonlyMap<
   return { clusters, needsRestart }
 }
 
-function logSettings({ logs, sources }: Config): unknown {
-  return [logs, sources.logs]
+function logSettings({ logs, remoteLogs, sources }: Config): unknown {
+  return [logs, remoteLogs !== undefined, sources.logs]
 }
 
 function readsStandardInput({ logs, sources }: Config): boolean {

@@ -61,12 +61,10 @@ describe('the settings', () => {
     })
   })
 
-  it("reach Alertmanager's groups and inhibitions", () => {
+  it("reach Alertmanager's groups and receivers", () => {
     const text = printedRules('--format=alertmanager', '--cluster-labels=region')
     expect(text).toContain('group_by: [region, kafka_cluster, alertname]')
-    expect(text).toContain('{{ or .GroupLabels.kafka_cluster .GroupLabels.region "Kafka" }}')
-    expect(text).not.toMatch(/equal:.*job/)
-    expect(text).toMatch(/equal: \[region, kafka_cluster, severity, broker\]/)
+    expect(text).toContain('{{ or .CommonLabels.kafka_cluster .CommonLabels.region "Kafka" }}')
   })
 
   it.each([

@@ -131,7 +131,7 @@ describe.each<[AlertName, OffsetSpec, minutes: number, string]>([
         exp_labels: { ...labels, job: 'k', severity: 'warning', component: 'kafka' },
         exp_annotations: {
           summary: alertRules[name].summary,
-          description: `k: ${text} To do: ${advice}`,
+          description: `k: ${text} To do: ${advice} (As of ${timeText(store.now.wall)}.)`,
           group_url: '',
           problem: `${text} ${advice}`,
           ended: '',

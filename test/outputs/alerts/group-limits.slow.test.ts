@@ -292,7 +292,7 @@ describeWithPromtool('promtool', () => {
       problem: sent()[0]?.annotations.problem,
       ended: '',
       steps_at: sent()[0]?.annotations.steps_at,
-      description: `pay: ${sent()[0]?.annotations.description}`,
+      description: sent()[0]?.annotations.description,
       runbook_url: `${defaultSettings.runbookUrl}#kafkaconsumergroupbehind`,
     }
     const test = {

@@ -28,7 +28,11 @@ it('an Alertmanager keeps no step that is done', async () => {
   const [down, back] = alerts.map(({ annotations }) => annotations)
   expect(down?.['steps']).toMatch(/^Start broker 3\./)
   expect(down?.['steps_at']).toMatch(/^[\d-]{10} [\d:]{8} UTC$/)
-  expect(back).toMatchObject({ description: 'About to resolve: broker 2 down.', ended: 'true' })
+  expect(back).toMatchObject({
+    description:
+      'pay: No longer seen: broker 2 down. The alert resolves soon, unless the fault returns. (As of 2026-11-22 12:00:56 UTC.)',
+    ended: 'true',
+  })
 })
 
 it('steps that alternate each minute stop causing messages', () => {

@@ -79,7 +79,7 @@ it('a new step comes first, with its time and its caution, and an alert that is 
   expect(text).toMatch(/^pay: WARNING: New next step \(as of [\d:]{8} UTC\): Start broker 3\. .*restart.*\n/)
   expect(text).toContain('\nStill firing: broker 3 down.\n')
   expect(received.at(-1)?.body).toMatchObject({ alerts: [{ status: 'firing' }, { status: 'firing' }] })
-  expect(JSON.stringify(received)).not.toContain('No longer seen')
+  expect(text).not.toContain('No longer seen')
   expect(await pass(100, oneDown)).toEqual([
     expect.stringMatching(/^pay: WARNING: Resolved: broker 2 down\. Still firing: broker 3 down\.\n.* still apply\.\n/),
   ])

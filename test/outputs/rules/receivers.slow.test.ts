@@ -44,7 +44,7 @@ describe.skipIf(maySkip && optionalTools.amtool.isMissing)('a message', () => {
     })
     expect(chatOf(alerts, cluster).text.split('\n')).toEqual([
       'A broker is down. Start broker 2.',
-      'https://s/ https://i https://r',
+      'KafkaBrokerDown 2 https://s/ https://i https://r',
       'Resolved: KafkaBrokerDown 1 https://s/ https://i',
     ])
   })

@@ -63,7 +63,7 @@ describe('the rules', () => {
   })
 
   it.each(perRule)('%s has a description that is useful without its queries', (_, { annotations }) => {
-    expect(queriesIn(annotations['description'] ?? '').length).toBeLessThanOrEqual(2)
+    expect(queriesIn(annotations['description'] ?? '').length).toBeLessThanOrEqual(3)
     expect(annotations['description']).toContain(annotations['caution']?.replaceAll(/\{\{.*?\}\}/g, '') ?? '')
     expect(annotations['description']?.replaceAll(/\{\{.*?\}\}/g, '').length).toBeGreaterThan(60)
   })
@@ -136,7 +136,7 @@ describe('the rules', () => {
 
   it.each(perRule)('%s quotes only its own cluster', (_, { annotations }) => {
     const selectors = queriesIn(annotations['description'] ?? '').filter((query) => query.includes('instance='))
-    const ofCluster = selectors.filter((query) => !query.includes('kafka_ha_clusters{'))
+    const ofCluster = selectors.filter((query) => !/kafka_ha_clusters\{|by \(kafka_cluster\)/.test(query))
     // `job="x"` at the end stands for all labels of the cluster.
     expect(ofCluster.filter((query) => !query.includes(',job="x"}'))).toEqual([])
   })

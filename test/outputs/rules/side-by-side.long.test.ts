@@ -47,7 +47,8 @@ const firingText = (firing: Firing | undefined): string =>
 
 /** Why the plain rules may differ from the full ones. With one exporter that keeps running, no alert about Kafka may. */
 function reasonFor(job: string, name: string, full: Firing | undefined, plain: Firing | undefined): string {
-  if (name.startsWith('KafkaHaLogNotRead ')) return 'the plain rules have no warnings about log files'
+  if (name.startsWith('KafkaHaLogNotRead ') && job === 'restart')
+    return 'only the full rule holds while its exporter is down'
   const covers = plain !== undefined && (full === undefined || (plain.from <= full.from && plain.until >= full.until))
   if (job === 'two' && covers) return 'one exporter is enough'
   if (job === 'restart' && covers && plain.from === full?.from) return 'no state file, so the last sample has to expire'

@@ -194,6 +194,11 @@ describe('the notes', () => {
     expect(JSON.stringify(render(plain).filter(({ kind }) => kind === 'PrometheusRule'))).not.toContain('"record"')
   })
 
+  it('have the container of the sidecar if the exporter reads one', () => {
+    expect(notesOf({ config: { kafka, logs: { sidecar: ['http://{host}:10310'] } } })).toContain('args: [sidecar,')
+    expect(notesOf(valueSets['a sidecar'])).not.toContain('args: [sidecar,')
+  })
+
   it("say how to keep kube-prometheus-stack from muting a team's alert", () => {
     const [rules, group] = [{ enabled: true }, { limits: [{ group: 'pay', severity: 'critical' }] }]
     expect(notesOf({ rules, config: { kafka, group } })).toContain(

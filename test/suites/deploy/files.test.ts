@@ -40,7 +40,7 @@ describe('compose.yaml', () => {
 
   it('has a version for every image that is not built here', () => {
     const loose = Object.values(services).filter(({ image }) => !/:v?\d+\.\d+\.\d+$/.test(image))
-    expect(loose.map(({ image }) => image)).toEqual(['kafka-ha-exporter'])
+    expect([...new Set(loose.map(({ image }) => image))]).toEqual(['kafka-ha-exporter'])
   })
 
   it('mounts only files that exist', () => {

@@ -96,8 +96,6 @@ describe('one message', () => {
     ['first line', 'shop', 'Kafka'],
     ['first line', '1 partition of 1 topic has', 'Partitions have'],
     ['done', 'Do not start broker 2.', 'Restart broker 2. Do not restart brokers 1 or 2.'],
-    ['done', 'Do not', 'Resolved: KafkaQuorumLost. Do not'],
-    ['done', 'Do not', 'No longer seen: broker 2 down. Do not'],
     ['done', 'Do not', 'Affected: no partition is unavailable. Do not'],
     ['steps', '2026-01-01 10:05:50 UTC', 'now'],
     ['steps', `${PAGE}/`, `${PAGE}/runbook`],

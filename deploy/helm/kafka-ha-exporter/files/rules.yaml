@@ -80,6 +80,7 @@ alerts:
   - KafkaCertificateExpiresSoon
   - KafkaHaCannotConnect
   - KafkaHaCanaryNotWorking
+  - KafkaHaRemoteLogsNotRead
   - KafkaMigrationUnsafe
   - KafkaNextStepsChanged
   - KafkaOutageWorsened
@@ -706,6 +707,19 @@ groups:
             steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
             status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahacanarynotworking'
+        - alert: KafkaHaRemoteLogsNotRead
+          expr: max by (@cluster@, address) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaHaRemoteLogsNotRead"})
+          labels:
+            severity: warning
+            component: exporter
+          annotations:
+            summary: The logs of a running server do not reach the exporter.
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The logs of a running server do not reach the exporter. (address={{ $labels.address }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            runbook_url: '@runbookUrl@#kafkaharemotelogsnotread'
         - alert: KafkaMigrationUnsafe
           expr: max by (@cluster@, problem) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaMigrationUnsafe"})
           labels:
@@ -998,7 +1012,7 @@ groups:
             component: exporter
           annotations:
             summary: Prometheus cannot scrape an exporter.
-            description: 'The exporter at {{ $labels.instance }} ({{ $labels.job }}) cannot be scraped{{ with $labels.kafka_cluster }} for {{ . }}{{ end }}. {{- if printf "kafka_ha_clusters{job=%q,namespace=%q,instance=%q}" $labels.job (or $labels.namespace "") $labels.instance | query }} The process responds, so check its log for errors about this cluster. {{- else }} It responds even when Kafka is down, so check its process, host and network.{{ end }} {{- with printf "last_over_time(kafka_ha_clusters{job=%q,namespace=%q,instance=%q}[6h]) unless kafka_ha_clusters" $labels.job (or $labels.namespace "") $labels.instance | query }} Clusters that it watched: {{ (first .).Value }}.{{ else }}{{ if not $labels.kafka_cluster }}{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,instance=%q,kafka_cluster!=''''}[6h])))" $labels.job $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }}{{ end }}{{ end }}'
+            description: 'The exporter at {{ $labels.instance }} ({{ $labels.job }}) cannot be scraped{{ with $labels.kafka_cluster }} for {{ . }}{{ end }}. {{- if printf "kafka_ha_clusters{job=%q,namespace=%q,instance=%q}" $labels.job (or $labels.namespace "") $labels.instance | query }} The process responds, so check its log for errors about this cluster. {{- else }} It responds even when Kafka is down, so check its process, host and network.{{ end }} {{- with printf "last_over_time(kafka_ha_clusters{job=%q,namespace=%q,instance=%q}[6h]) unless kafka_ha_clusters" $labels.job (or $labels.namespace "") $labels.instance | query }} Clusters that it watched: {{ (first .).Value }}.{{ else }}{{ if not $labels.kafka_cluster }}{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,namespace=%q,instance=%q,kafka_cluster!=''''}[6h])))" $labels.job (or $labels.namespace "") $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }}{{ end }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahaexporterdown'
     - name: kafka-ha-exporter
       rules:
@@ -1119,7 +1133,7 @@ groups:
             runbook_url: '@runbookUrl@#kafkahasourcestale'
         - alert: KafkaHaLogNotRead
           expr: |-
-            count by (@cluster@, instance) (last_over_time(kafka_ha_log_file_up@{selector}@[2m]) == 0) > 0
+            count by (@cluster@, instance) (last_over_time(kafka_ha_log_file_up{@selector,@log_origin=""}[2m]) == 0) > 0
             or -1 * group by (@cluster@, instance) (ALERTS{@clusterSelector,@alertname="KafkaHaLogNotRead",alertstate="firing"})
             and on (@exporter@, instance) up@{selector}@ == 0
             unless on (@target@, instance) up@{selector}@ == 1
@@ -1981,6 +1995,25 @@ groups:
             incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahacanarynotworking'
           defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+        - alert: KafkaHaRemoteLogsNotRead
+          expr: |-
+            max by (@cluster@, address) (
+              kafka_ha_alert_firing_text_id{@selector,@alertname="KafkaHaRemoteLogsNotRead"} or last_over_time(kafka_ha_alert_firing{@selector,@alertname="KafkaHaRemoteLogsNotRead"}[5m])
+            ) > 0
+          labels:
+            severity: warning
+            component: exporter
+          annotations:
+            summary: The logs of a running server do not reach the exporter.
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The logs of a running server do not reach the exporter. (address={{ $labels.address }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            first_steps: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''first_steps''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            incident_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_text{text_id=''%.0f'',annotation=''incident_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            runbook_url: '@runbookUrl@#kafkaharemotelogsnotread'
+          defaultRunbookUrl: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''runbook_url''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
     - name: kafka-ha-consumers
       interval: '@interval@'
       rules:
@@ -2079,17 +2112,21 @@ groups:
             component: exporter
           annotations:
             summary: Prometheus cannot scrape an exporter.
-            description: The exporter at {{ $labels.instance }} ({{ $labels.job }}) does not respond.{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,instance=%q,kafka_cluster!=''}[6h])))" $labels.job $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }} Check its process, host and network.
+            description: The exporter at {{ $labels.instance }} ({{ $labels.job }}) does not respond.{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,namespace=%q,instance=%q,kafka_cluster!=''}[6h])))" $labels.job (or $labels.namespace "") $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }} Check its process, host and network.
             runbook_url: '@runbookUrl@#kafkahaexporterdown'
           defaultRunbookUrl: ''
         - alert: KafkaHaNoExporter
           expr: |-
-            group by (@cluster@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]))
+            group by (@cluster@) (
+              present_over_time(kafka_ha_cluster_reachable@{selector}@[6h])
+              unless (present_over_time(kafka_ha_cluster_reachable{@selector,@kafka_cluster=""}[6h]) and ignoring (kafka_cluster) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
+              unless on (@cluster@, instance) (
+                present_over_time(kafka_ha_cluster_info{@selector,@kafka_cluster="",cluster_id!=""}[6h]) and on (@exporter@, cluster_id)
+                (present_over_time(kafka_ha_cluster_info{@selector,@kafka_cluster!=""}[6h]) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
+              )
+            )
             unless on (@cluster@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[2m])
-            or (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) and on (@exporter@, instance) kafka_ha_clusters@{selector}@ unless on (@target@) kafka_ha_cluster_configured@{selector}@)
-            or (present_over_time(kafka_ha_cluster_reachable{@selector,@kafka_cluster=""}[6h]) and ignoring (kafka_cluster) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
-            or (present_over_time(kafka_ha_cluster_info{@selector,@kafka_cluster="",cluster_id!=""}[6h]) and on (@exporter@, cluster_id)
-              (present_over_time(kafka_ha_cluster_info{@selector,@kafka_cluster!=""}[6h]) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))))
+            or (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) and on (@exporter@, instance) kafka_ha_clusters@{selector}@ unless on (@target@) kafka_ha_cluster_configured@{selector}@))
           for: 1m
           labels:
             severity: critical
@@ -2120,6 +2157,17 @@ groups:
             summary: Prometheus has these alert rules, but scrapes no kafka-ha-exporter.
             description: No Kafka alert can fire. Add the exporter to the scrape configuration.
             runbook_url: '@runbookUrl@#kafkahaneverscraped'
+          defaultRunbookUrl: ''
+        - alert: KafkaHaLogNotRead
+          expr: min by (@cluster@, instance) (last_over_time(kafka_ha_log_file_up{@selector,@log_origin=""}[2m])) == 0
+          for: 5m
+          labels:
+            severity: warning
+            component: exporter
+          annotations:
+            summary: An exporter cannot read log files.
+            description: '{{ or @names@ }}: The exporter at {{ $labels.instance }} cannot read a log file that it follows. Its status page has the path and the error.'
+            runbook_url: '@runbookUrl@#kafkahalognotread'
           defaultRunbookUrl: ''
         - alert: KafkaHaStateFileUnusable
           expr: min by (@cluster@, instance) (last_over_time(kafka_ha_state_file_up@{selector}@[2m])) == 0

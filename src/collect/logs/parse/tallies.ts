@@ -2,9 +2,11 @@
 import { logLevels, type LogComponent, type LogEvent, type LogLevel } from '../../../model/facts/log-event.ts'
 import type { EventTally, Logs } from '../../../model/facts/logs.ts'
 import type { Writable } from '../rules/line-pattern.ts'
+import { retained } from './retained-events.ts'
 
 /** Enough events for one node's logs during the outage of a large cluster. */
 const maxKept = 3_000
+const maxOlder = 1_000
 /**
  * A timestamp this far in the future is not recorded as an event's latest time, because real timestamps could not
  * replace it. No time zone error is this large.
@@ -58,7 +60,7 @@ export class Tallies {
     this.totalEvents++
     this.#newest = undefined
     this.#kept.push(event)
-    if (this.#kept.length === 2 * maxKept) this.#kept = this.#kept.slice(maxKept)
+    if (this.#kept.length === 2 * maxKept) this.#kept = [...retained(this.#kept, maxKept, maxOlder)]
   }
 
   get counts(): Counts {
@@ -72,7 +74,7 @@ export class Tallies {
   }
 
   get newest(): readonly LogEvent[] {
-    this.#newest ??= this.#kept.slice(-maxKept)
+    this.#newest ??= retained([...this.#kept], maxKept, maxOlder)
     return this.#newest
   }
 

@@ -5,7 +5,7 @@
 import { machineZone, parseTimeZone } from '../../../model/time/time-zone.ts'
 import { offsetText } from './zone-names.ts'
 
-const quarterMs = 15 * 60_000
+export const quarterMs = 15 * 60_000
 /** Allows for the delay until a line is read, and for clock skew between machines. */
 const toleranceMs = 30_000
 /**
@@ -14,6 +14,12 @@ const toleranceMs = 30_000
  */
 const enoughLines = 5
 const enoughMs = 30_000
+
+/** By how much a wrong time zone has shifted a line that was written now. 0 if no zone explains its timestamp. */
+export function zoneOffsetOf(at: number, nowMs: number): number {
+  const offsetMs = Math.round((at - nowMs) / quarterMs) * quarterMs
+  return Math.abs(at - nowMs - offsetMs) <= toleranceMs ? offsetMs : 0
+}
 
 export class ZoneMismatchDetector {
   #offsetMs = 0
@@ -26,10 +32,10 @@ export class ZoneMismatchDetector {
    * it was read.
    */
   take(at: number, nowMs: number): number | undefined {
-    const offsetMs = Math.round((at - nowMs) / quarterMs) * quarterMs
-    const fits = offsetMs !== 0 && Math.abs(at - nowMs - offsetMs) <= toleranceMs
+    const offsetMs = zoneOffsetOf(at, nowMs)
+    const fits = offsetMs !== 0
     if (!fits || offsetMs !== this.#offsetMs) {
-      this.#offsetMs = fits ? offsetMs : 0
+      this.#offsetMs = offsetMs
       this.#lines = 0
       this.#sinceMs = nowMs
     }

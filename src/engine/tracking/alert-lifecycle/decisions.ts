@@ -1,6 +1,6 @@
 /**
  * The exporter's decision on each alert, for Prometheus' rules. It is that of a direct alert (alerts.ts), without what
- * belongs to delivery: Alertmanager inhibits, and a timed fault resolves as soon as its condition is false.
+ * belongs to delivery: no alert inhibits another, and a timed fault resolves as soon as its condition is false.
  */
 import type { Instant } from '../../../model/time/instant.ts'
 import { reportedLogDirs } from '../../questions/brokers/log-dirs.ts'

@@ -94,7 +94,7 @@ export interface Firing<Name extends string = string> {
   readonly by?: readonly string[]
   /** The limit on alerts of this name with the same routing, if clients decide how many subjects there are. */
   readonly maxCount?: number
-  /** The direct alert does not begin while one of these alerts is firing. Never list another server's independent fault. */
+  /** The direct alert does not begin while one of these alerts is firing. List only what can cause its fault. */
   readonly inhibitedBy?: readonly string[]
   /** This alert is not sent while one of these alerts is firing for the same broker. */
   readonly inhibitedOnBrokerBy?: readonly string[]

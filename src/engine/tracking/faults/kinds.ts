@@ -25,6 +25,7 @@ import * as outages from './outages.ts'
 import * as readings from './readings.ts'
 import * as redundancy from './redundancy.ts'
 import * as replicas from './replicas.ts'
+import { areLogsRead, logsUnread } from './unread-logs.ts'
 import * as setup from './setup.ts'
 import * as unknowns from './unknowns.ts'
 import * as migration from './migration.ts'
@@ -831,6 +832,20 @@ export const faultKinds = {
       forMs: 300_000,
       isOver: setup.hasCanaryResult,
       ifUnknown: checkedBy('canary'),
+    }),
+  },
+  logs_unread: {
+    detect: logsUnread,
+    severity: 'warning',
+    shows: 'text',
+    forStop: { harmless: "logs only explain what Kafka's responses show" },
+    alert: warning('KafkaHaRemoteLogsNotRead', 'The logs of a running server do not reach the exporter.', {
+      agreement: 'any',
+      component: 'exporter',
+      by: ['address'],
+      forMs: 240_000,
+      isOver: areLogsRead,
+      ifUnknown: checkedBy('logs'),
     }),
   },
   canary_waiting: { ...note, detect: setup.canaryWaiting, forStop: canaryOnly },

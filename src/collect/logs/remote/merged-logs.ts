@@ -1,0 +1,103 @@
+/** Merges the logs of all origins into one fact. Its counters never fall, whichever origin restarts or is removed. */
+import { isDeepStrictEqual } from 'node:util'
+import { logLevels, type LogEvent } from '../../../model/facts/log-event.ts'
+import type { EventTally, LineTally, LogOrigin, Logs } from '../../../model/facts/logs.ts'
+import { countedEvents } from '../rules/all.ts'
+import { OriginLogs } from './origin-logs.ts'
+import type { LogsUpdate } from './origin.ts'
+
+/** The origins have equal shares, so that one host's flood pushes out nothing of another. */
+const maxEvents = 3_000
+const minShare = 20
+
+export class MergedLogs {
+  readonly #origins = new Set<OriginLogs>()
+  readonly #events = new Map<string, EventTally>()
+  readonly #lines = new Map<string, LineTally>()
+  /** The news since the last snapshot. */
+  #fresh = new WeakSet<LogEvent>()
+  #totalEvents = 0
+  #newest: readonly LogEvent[] | undefined
+  #logs: Logs | undefined
+
+  /** Every counter starts at 0, because Prometheus sees no increase in a series that appears with its first event. */
+  constructor() {
+    for (const { component, event } of countedEvents) {
+      this.#events.set(event, { component, event, count: 0, lastAt: undefined })
+      for (const level of logLevels) this.#lines.set(`${component} ${level}`, { component, level, count: 0 })
+    }
+  }
+
+  /** Without `origin`, it adds the local files. */
+  add(origin?: LogOrigin): OriginLogs {
+    const added = new OriginLogs(origin)
+    this.#origins.add(added)
+    this.#logs = undefined
+    return added
+  }
+
+  remove(origin: OriginLogs): void {
+    this.#origins.delete(origin)
+    this.#logs = this.#newest = undefined
+  }
+
+  /** `now` is in `mono` ms. */
+  take(from: OriginLogs, update: LogsUpdate, now: number): void {
+    const before = [from.origin, from.files, from.errors]
+    const { newest, lines, events, isPast } = from.take(
+      update,
+      Math.max(minShare, Math.floor(maxEvents / this.#origins.size)),
+      now,
+    )
+    for (const tally of lines) {
+      const key = `${tally.component} ${tally.level}`
+      this.#lines.set(key, { ...tally, count: (this.#lines.get(key)?.count ?? 0) + tally.count })
+    }
+    for (const tally of events) {
+      const { count = 0, lastAt = 0 } = this.#events.get(tally.event) ?? {}
+      this.#events.set(tally.event, {
+        ...tally,
+        count: count + tally.count,
+        lastAt: Math.max(lastAt, tally.lastAt ?? 0) || undefined,
+      })
+    }
+    // The news come last in the fact, so nothing that precedes this past may stay among them.
+    if (isPast) for (const event of from.events) this.#fresh.delete(event)
+    else for (const event of newest) this.#fresh.add(event)
+    if (newest.length > 0) this.#newest = undefined
+    const hasNews = newest.length > 0 || [...lines, ...events].some(({ count }) => count > 0)
+    if (hasNews || !isDeepStrictEqual(before, [from.origin, from.files, from.errors])) this.#logs = undefined
+  }
+
+  fail(from: OriginLogs, reason: string, now: number): void {
+    if (from.origin?.failure?.text !== reason) this.#logs = undefined
+    from.setState(false, reason, now)
+  }
+
+  /** The same object until something changes. The files of an origin that is down are unknown, and so left out. */
+  get logs(): Logs {
+    if (this.#logs !== undefined) return this.#logs
+    const all = [...this.#origins]
+    const errors = all.flatMap((each) => each.errors).sort((a, b) => a.firstAt - b.firstAt)
+    this.#newest ??= this.#withNewsLast(all.flatMap(({ events }) => events))
+    return (this.#logs = {
+      files: all.flatMap(({ origin, files }) => (origin?.up === false ? [] : files)),
+      origins: all.flatMap(({ origin }) => origin ?? []),
+      lines: [...this.#lines.values()],
+      events: [...this.#events.values()],
+      newest: this.#newest,
+      totalEvents: this.#totalEvents,
+      ...(errors.length > 0 && { errors }),
+    })
+  }
+
+  #withNewsLast(events: readonly LogEvent[]): readonly LogEvent[] {
+    const [known, news] = [
+      events.filter((each) => !this.#fresh.has(each)),
+      events.filter((each) => this.#fresh.has(each)),
+    ]
+    this.#fresh = new WeakSet()
+    this.#totalEvents += news.length
+    return [...known, ...news]
+  }
+}

@@ -1,0 +1,85 @@
+/** What the exporter keeps of one origin's logs. It outlasts a restart of that origin. */
+import { mostTelling, type LoggedError } from '../../../model/facts/log-errors.ts'
+import type { LogEvent } from '../../../model/facts/log-event.ts'
+import type { LogFile, LogOrigin } from '../../../model/facts/logs.ts'
+import { pageLimits } from '../../../model/facts/sidecar-page.ts'
+import { retained } from '../parse/retained-events.ts'
+import type { LogsUpdate } from './origin.ts'
+
+const fileCounters = ['bytes', 'rotations', 'truncations', 'cutLines'] as const
+/** One process may follow the files of many servers. */
+const maxOlderOfLocal = 1_000
+
+export class OriginLogs {
+  /** undefined for the local files. */
+  origin: LogOrigin | undefined
+  run: string | undefined
+  files: readonly LogFile[] = []
+  events: readonly LogEvent[] = []
+  errors: readonly LoggedError[] = []
+  /** The counters of the last update. */
+  #counts = new Map<string, number>()
+
+  constructor(origin?: LogOrigin) {
+    this.origin = origin
+  }
+
+  /** Returns the update with its origin, and with the increase of each counter in place of its value. */
+  take(update: LogsUpdate, maxEvents: number, now: number): LogsUpdate {
+    const before = update.run === this.run ? this.#counts : undefined
+    this.run = update.run
+    this.#counts = new Map()
+    const increase = (key: string, count: number): number => {
+      this.#counts.set(key, count)
+      return update.isPast ? 0 : Math.max(0, count - (before?.get(key) ?? 0))
+    }
+    const newest = update.newest.map((event) => this.#placed(event))
+    const maxOlder = this.origin === undefined ? maxOlderOfLocal : pageLimits.older
+    if (newest.length > 0) this.events = retained([...this.events, ...newest], maxEvents, maxOlder)
+    this.#takeErrors(update.errors ?? [])
+    this.#takeFiles(update.files, increase)
+    const unread = update.files.find(({ up }) => !up)
+    const failure = unread === undefined ? undefined : (unread.failure ?? `${unread.path} cannot be read`)
+    this.setState(true, update.files.length === 0 ? 'no file matches its paths' : failure, now)
+    return {
+      ...update,
+      newest,
+      lines: update.lines.map((each) => ({ ...each, count: increase(`${each.component} ${each.level}`, each.count) })),
+      events: update.events.map((each) => ({ ...each, count: increase(each.event, each.count) })),
+    }
+  }
+
+  setState(up: boolean, text: string | undefined, now: number): void {
+    const since = this.origin?.failure?.since ?? now
+    this.origin &&= { ...this.origin, up, failure: text === undefined ? undefined : { text, since } }
+  }
+
+  #takeErrors(errors: readonly LoggedError[]): void {
+    if (this.origin === undefined) this.errors = errors
+    else {
+      const all = [...this.errors, ...errors.map((error) => this.#placed(error))]
+      const newestOfKind = new Map(all.map((error) => [`${error.file} ${error.kind}`, error]))
+      this.errors = mostTelling([...newestOfKind.values()], pageLimits.errors)
+    }
+  }
+
+  #takeFiles(files: readonly LogFile[], increase: (key: string, count: number) => number): void {
+    const earlier = new Map(this.files.map((file) => [file.path, file]))
+    // A path that is listed twice would repeat its series, which fails the whole scrape.
+    const byPath = new Map(files.map((file) => [this.#pathOf(file.path), file]))
+    this.files = [...byPath].map(([path, file]) => {
+      const total = { ...file, path, origin: this.origin?.name }
+      for (const name of fileCounters)
+        total[name] = (earlier.get(path)?.[name] ?? 0) + increase(`${name} ${path}`, file[name])
+      return total
+    })
+  }
+
+  #pathOf(path: string): string {
+    return this.origin === undefined ? path : `${this.origin.name}:${path}`
+  }
+
+  #placed<Line extends LogEvent | LoggedError>(line: Line): Line {
+    return this.origin === undefined ? line : { ...line, file: this.#pathOf(line.file), host: this.origin.host }
+  }
+}

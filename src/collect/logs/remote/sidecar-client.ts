@@ -1,0 +1,69 @@
+/** Polls one sidecar. Each has a loop of its own, so one that hangs delays no other. */
+import http from 'node:http'
+import https from 'node:https'
+import { maxHoldMs, pageLimits, sidecarPath } from '../../../model/facts/sidecar-page.ts'
+import { failed, success, type Result } from '../../../model/helpers/result.ts'
+import type { Clock } from '../../../model/time/instant.ts'
+import { deadline, pause } from '../../net/deadline.ts'
+import { httpText } from '../../net/http-text.ts'
+import { lookupOptions } from '../../net/lookup.ts'
+import { networkFailure } from '../../net/network-failure.ts'
+import { printable } from '../parse/owned.ts'
+import type { OriginSink } from './origin.ts'
+import { parsePage } from './page-schema.ts'
+import { SidecarPages } from './sidecar-pages.ts'
+
+export interface SidecarAccess {
+  /** May contain a user and a password. */
+  readonly url: string
+  readonly tls: https.RequestOptions
+}
+
+const timeoutMs = maxHoldMs + 3_000
+/** Between two requests. With `pageLimits`, this bounds what a flood of lines costs the exporter. */
+const pauseMs = 400
+const retryMs = 2_000
+
+const statusTexts: Readonly<Record<number, string>> = {
+  401: 'it needs another user or password in --logs.sidecar',
+  404: 'this is not a sidecar',
+  503: 'it has not read its logs yet, or their disk hangs',
+}
+
+/** Resolves when `signal` is aborted. `access` is read for each request, because credentials are renewed. */
+export async function pollSidecar(
+  access: () => SidecarAccess,
+  sink: OriginSink,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<void> {
+  const pages = new SidecarPages(clock().mono)
+  // Like the servers on its host, a sidecar is never reached through a proxy.
+  const agents = { plain: new http.Agent({ keepAlive: true }), tls: new https.Agent({ keepAlive: true }) }
+
+  async function request(): Promise<Result<string>> {
+    const { url: base, tls } = access()
+    const url = new URL(base)
+    url.pathname = `${url.pathname.replace(/\/$/, '')}${sidecarPath}`
+    url.search = `run=${pages.position.run}&after=${pages.position.after}`
+    const agent = url.protocol === 'https:' ? agents.tls : agents.plain
+    const options = { ...lookupOptions(timeoutMs), tls, agent, maxBytes: pageLimits.bytes }
+    const result = await deadline(httpText(url, options).then(bodyOf, networkFailure), timeoutMs, signal)
+    if (result === undefined) agent.destroy()
+    return result ?? failed('hung', `no response within ${timeoutMs / 1_000} s`)
+  }
+
+  while (!signal.aborted) {
+    const body = await request()
+    const page = body.ok ? parsePage(body.value) : body
+    if (page.ok) sink.take(pages.updateOf(page.value, clock()))
+    else sink.fail(`its sidecar cannot be read (${printable(page.failure.detail)})`)
+    await pause(page.ok ? pauseMs : retryMs, signal)
+  }
+  for (const agent of Object.values(agents)) agent.destroy()
+}
+
+function bodyOf({ status, text }: Awaited<ReturnType<typeof httpText>>): Result<string> {
+  if (status !== 200) return failed('protocol', [`HTTP status ${status}`, statusTexts[status] ?? []].flat().join(': '))
+  return text === undefined ? failed('protocol', 'its response is too large') : success(text)
+}

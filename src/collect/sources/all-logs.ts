@@ -1,0 +1,148 @@
+/** The source `logs` with remote origins. They are read in the background, so a poll only collects what has arrived. */
+import { isIgnored } from '../../model/facts/log-errors.ts'
+import { exitClasses, type LogEvent } from '../../model/facts/log-event.ts'
+import type { LogOrigin, Logs } from '../../model/facts/logs.ts'
+import { parseAddressText, type Address } from '../../model/helpers/address.ts'
+import type { View } from '../../model/view.ts'
+import { LogTriggers } from '../logs/parse/triggers.ts'
+import { MergedLogs } from '../logs/remote/merged-logs.ts'
+import type { OriginLogs } from '../logs/remote/origin-logs.ts'
+import type { LogsUpdate, OriginSink } from '../logs/remote/origin.ts'
+import { pollSidecar, type SidecarAccess } from '../logs/remote/sidecar-client.ts'
+import { sidecarTargets, type SidecarTarget } from '../logs/remote/sidecar-targets.ts'
+import type { LogsOptions, LogsSource } from './logs.ts'
+import type { Pace, Poll, Source } from './source.ts'
+
+export interface RemoteLogsSettings extends Pick<SidecarAccess, 'tls'> {
+  /** URLs, which may contain `{host}`. */
+  readonly sidecars: readonly string[]
+  readonly ignoredErrors: readonly string[]
+  readonly bootstrapServers: readonly Address[]
+  readonly quorumServers: readonly Address[]
+}
+
+interface Options extends Pick<LogsOptions, 'clock' | 'pace' | 'trigger' | 'alert' | 'warn'> {
+  readonly local: LogsSource | undefined
+  /** Returns another object after a reload. */
+  readonly settings: () => RemoteLogsSettings
+}
+
+interface Reader {
+  readonly logs: OriginLogs
+  readonly stop: AbortController
+  /** The name under which the same sidecar is read already. */
+  sameAs?: string
+}
+
+const maxOrigins = 500
+
+export class AllLogsSource implements Source<Logs> {
+  readonly apis: readonly string[] = []
+  readonly pace: Pace
+  readonly #options: Options
+  readonly #merged = new MergedLogs()
+  readonly #triggers = new LogTriggers()
+  readonly #readers = new Map<string, Reader>()
+  readonly #localLogs: OriginLogs | undefined
+  #lastLocal: Logs | undefined
+  #targets: ReadonlyMap<string, SidecarTarget> = new Map()
+  /** What the targets were made of. */
+  #basis: { readonly settings: RemoteLogsSettings; readonly hosts: string } | undefined
+  /** Kept while the source `quorum` has no fact. */
+  #controllers: readonly Address[] = []
+
+  constructor(options: Options) {
+    this.#options = options
+    this.pace = options.pace
+    this.#localLogs = options.local && this.#merged.add()
+  }
+
+  async observe(poll: Poll): Promise<Logs> {
+    this.#updateTargets(poll.view)
+    this.#updateReaders()
+    const local = await this.#options.local?.observe(poll)
+    if (local !== undefined && local !== this.#lastLocal && this.#localLogs !== undefined) {
+      const known = new Set<LogEvent>(this.#lastLocal?.newest)
+      const newest = local.newest.filter((event) => !known.has(event))
+      this.#merged.take(this.#localLogs, { ...local, newest, run: '', isPast: false }, this.#options.clock().mono)
+      this.#lastLocal = local
+    }
+    return this.#merged.logs
+  }
+
+  async committed(): Promise<void> {
+    await this.#options.local?.committed()
+  }
+
+  async close(): Promise<void> {
+    for (const { stop } of this.#readers.values()) stop.abort()
+    await this.#options.local?.close()
+  }
+
+  #serversIn({ knownBrokers, quorum }: View): readonly Address[] {
+    const { bootstrapServers, quorumServers } = this.#options.settings()
+    if (quorum !== undefined) this.#controllers = [...quorum.value.controllers.keys()].map(parseAddressText)
+    const brokers = [...knownBrokers.values()].flatMap(({ address }) => address ?? [])
+    // After a start in an outage, only the configuration may have the address of a broker that is down.
+    const lacksAddress = brokers.length === 0 || brokers.length < knownBrokers.size
+    return [...brokers, ...quorumServers, ...this.#controllers, ...(lacksAddress ? bootstrapServers : [])]
+  }
+
+  #updateTargets(view: View): void {
+    const settings = this.#options.settings()
+    const hosts = [...new Set(this.#serversIn(view).map(({ host }) => host.toLowerCase()))]
+    if (this.#basis?.settings === settings && this.#basis.hosts === hosts.join()) return
+    this.#basis = { settings, hosts: hosts.join() }
+    const targets = sidecarTargets(settings.sidecars, hosts)
+    if (targets.length > maxOrigins) this.#options.warn('too many sidecars; the rest is not read', { read: maxOrigins })
+    this.#targets = new Map(targets.slice(0, maxOrigins).map((target) => [target.name, target]))
+  }
+
+  #updateReaders(): void {
+    for (const [name, reader] of this.#readers) {
+      if (this.#targets.has(name) && this.#targets.has(reader.sameAs ?? name)) continue
+      this.#stop(reader)
+      this.#readers.delete(name)
+    }
+    const { settings, clock } = this.#options
+    for (const [name, target] of this.#targets) {
+      if (this.#readers.has(name)) continue
+      const access = (): SidecarAccess => ({ url: (this.#targets.get(name) ?? target).url, tls: settings().tls })
+      this.#start(target, (sink, signal) => pollSidecar(access, sink, clock, signal))
+    }
+  }
+
+  #start(
+    { name, host, isListed }: Omit<LogOrigin, 'up'>,
+    read: (sink: OriginSink, signal: AbortSignal) => Promise<void>,
+  ): void {
+    const reader = { logs: this.#merged.add({ name, host, isListed, up: undefined }), stop: new AbortController() }
+    this.#readers.set(name, reader)
+    const sink: OriginSink = {
+      take: (update) => this.#take(reader, update),
+      fail: (reason) => this.#merged.fail(reader.logs, reason, this.#options.clock().mono),
+    }
+    read(sink, reader.stop.signal).catch((error: unknown) => sink.fail(`an internal error occurred (${String(error)})`))
+  }
+
+  #stop({ stop, logs }: Reader): void {
+    stop.abort()
+    this.#merged.remove(logs)
+  }
+
+  #take(reader: Reader, update: LogsUpdate): void {
+    const { clock, settings, trigger, alert } = this.#options
+    // A host may be known by its name for ZooKeeper, and by its IP address for Kafka.
+    const same = reader.logs.run === undefined && [...this.#readers].find(([, { logs }]) => logs.run === update.run)
+    if (same) {
+      reader.sameAs = same[0]
+      this.#stop(reader)
+    }
+    if (reader.stop.signal.aborted) return
+    const now = clock()
+    const errors = (update.errors ?? []).filter((error) => !isIgnored(error, settings().ignoredErrors))
+    this.#merged.take(reader.logs, { ...update, errors }, now.mono)
+    if (update.newest.some((event) => exitClasses.has(event.class) && event.severity === 'critical')) trigger()
+    for (const event of update.newest) for (const name of this.#triggers.triggeredBy(event, now)) alert(name)
+  }
+}

@@ -1,0 +1,91 @@
+/** Turns the followed logs into pages. It keeps nothing about its readers, so any number of exporters may ask. */
+import { randomUUID } from 'node:crypto'
+import { quotable, withEachText } from '../../collect/logs/parse/owned.ts'
+import { retained } from '../../collect/logs/parse/retained-events.ts'
+import { mostTelling } from '../../model/facts/log-errors.ts'
+import type { LogEvent } from '../../model/facts/log-event.ts'
+import type { Logs } from '../../model/facts/logs.ts'
+import { maxHoldMs, pageLimits, sidecarVersion, type SidecarPage } from '../../model/facts/sidecar-page.ts'
+import { sources } from '../../model/sources.ts'
+import type { Clock } from '../../model/time/instant.ts'
+
+/** A backlog takes at most this long to keep the first page back. */
+const maxBacklogMs = 30_000
+
+export class Feed {
+  readonly #run = randomUUID()
+  readonly #clock: Clock
+  readonly #rereads: boolean
+  readonly #startedAt: number
+  /** The cursor at which each event was first seen. */
+  readonly #cursors = new WeakMap<LogEvent, number>()
+  readonly #waiting = new Set<() => void>()
+  #cursor = 0
+  #logs: Logs | undefined
+  #readAt = -Infinity
+
+  constructor(clock: Clock, rereads: boolean) {
+    this.#clock = clock
+    this.#rereads = rereads
+    this.#startedAt = clock().mono
+  }
+
+  take(logs: Logs): void {
+    const [before, now] = [this.#logs, this.#clock().mono]
+    // The middle of a backlog would show an exit that a later start has made obsolete.
+    const isInBacklog = before === undefined && logs.files.some(({ up, lagBytes }) => up && lagBytes > 0)
+    if (isInBacklog && now - this.#startedAt < maxBacklogMs) return
+    this.#logs = logs
+    this.#readAt = now
+    if (logs.totalEvents === before?.totalEvents && logs.errors === before.errors) return
+    this.#cursor++
+    for (const event of logs.newest) if (!this.#cursors.has(event)) this.#cursors.set(event, this.#cursor)
+    for (const wake of this.#waiting) wake()
+  }
+
+  /** Calls `respond` once there is news for this reader, or after `maxHoldMs`. Returns a function that cancels the wait. */
+  whenNew(run: string, after: number, respond: () => void): () => void {
+    const isCurrent = this.#logs === undefined || (run === this.#run && after === this.#cursor)
+    const cancel = (): void => {
+      clearTimeout(timer)
+      this.#waiting.delete(wake)
+    }
+    const wake = (): void => {
+      cancel()
+      respond()
+    }
+    const timer = setTimeout(wake, isCurrent ? maxHoldMs : 0)
+    this.#waiting.add(wake)
+    return cancel
+  }
+
+  /** undefined unless the files have been read recently. */
+  page(run: string, after: number): SidecarPage | undefined {
+    const { wall, mono } = this.#clock()
+    if (this.#logs === undefined || mono - this.#readAt > sources.logs.pace.maxAgeMs) return undefined
+    const { files, lines, events, newest, errors = [] } = this.#logs
+    const unsent = newest.filter((event) => run !== this.#run || (this.#cursors.get(event) ?? 0) > after)
+    return {
+      version: sidecarVersion,
+      run: this.#run,
+      cursor: this.#cursor,
+      now: wall,
+      uptimeMs: Math.round(mono - this.#startedAt),
+      rereads: this.#rereads,
+      files: files
+        .toSorted((a, b) => Number(a.up) - Number(b.up))
+        .slice(0, pageLimits.files)
+        .map((file) => ({ ...file, failure: file.failure && quotable(file.failure) })),
+      lines,
+      events: events.filter(({ count }) => count > 0),
+      newest: retained(unsent, pageLimits.newest, pageLimits.older).map(redacted),
+      errors: mostTelling(errors, pageLimits.errors),
+    }
+  }
+}
+
+/** The parser redacts only the lines that the exporter quotes. They are short already. */
+function redacted(event: LogEvent): LogEvent {
+  const safe = (text: string): string => quotable(text, Infinity)
+  return { ...event, text: safe(event.text), fields: withEachText(event.fields, safe) }
+}

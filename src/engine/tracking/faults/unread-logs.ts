@@ -1,0 +1,34 @@
+/** The fault of remote logs that cannot be read although their server runs. */
+import type { LogOrigin } from '../../../model/facts/logs.ts'
+import { lossesOf, processesOf, processesOn } from '../../questions/servers/processes.ts'
+import type { Situation } from '../../situation.ts'
+import type { Detection, Subject } from './fault.ts'
+
+/** A sidecar may stop before its server, and start after it. */
+const graceMs = 60_000
+
+export function logsUnread(situation: Situation): readonly Detection<LogOrigin>[] {
+  return (situation.view.logs?.value.origins ?? [])
+    .filter(({ failure }) => failure !== undefined && situation.at.mono - failure.since >= graceMs)
+    .filter((origin) => hasRunningServer(situation, origin))
+    .map((detail) => ({ subject: { address: detail.name }, holds: true, isShown: true, detail }))
+}
+
+/** A host that is down has its own alert. If a sidecar's host has another name than its server, any server may be there. */
+function hasRunningServer(situation: Situation, { host, isListed }: LogOrigin): boolean {
+  const onHost = processesOn(situation, host)
+  const servers =
+    onHost.length === 0 && isListed ? [...processesOf(situation, false), ...processesOf(situation, true)] : onHost
+  const justBack = lossesOf(situation).filter(({ backAt = -Infinity }) => situation.at.wall - backAt < graceMs)
+  return (
+    servers.length > 0 &&
+    servers.every(
+      ({ kind, id, state }) => state === 'up' && !justBack.some((loss) => loss.kind === kind && loss.id === id),
+    )
+  )
+}
+
+export function areLogsRead({ view }: Situation, { address }: Subject): boolean {
+  const origins = (view.logs?.value.origins ?? []).filter(({ name }) => name === (address ?? name))
+  return view.logs !== undefined && origins.every(({ up, failure }) => up === true && failure === undefined)
+}

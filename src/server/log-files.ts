@@ -1,0 +1,35 @@
+/** Creates the source that follows local log files, for the exporter and the sidecar. */
+import { createFollower } from '../collect/logs/follow/create-follower.ts'
+import type { LogPattern } from '../collect/logs/follow/follower.ts'
+import { createParser } from '../collect/logs/parse/line-parser.ts'
+import { countedEvents } from '../collect/logs/rules/all.ts'
+import type { Countable } from '../collect/logs/parse/tallies.ts'
+import { LogsSource, type LogsOptions } from '../collect/sources/logs.ts'
+import type { LogsConfig } from '../config/config.ts'
+import type { LogComponent } from '../model/facts/log-event.ts'
+
+type Deps = Pick<LogsOptions, 'clock' | 'pace' | 'correctsZone' | 'trigger' | 'alert' | 'warn' | 'counters'>
+
+export function followLogFiles(logs: LogsConfig, deps: Deps): LogsSource {
+  return new LogsSource({
+    ...logs,
+    ...deps,
+    createFollower: (events) => createFollower({ ...logs, patterns: patternsOf(logs), clock: deps.clock, events }),
+    createParser,
+    countable: countableIn(logs),
+  })
+}
+
+function patternsOf({ kafka, zookeeper }: LogsConfig): readonly LogPattern[] {
+  const tagged = (patterns: readonly string[], component: LogComponent): readonly LogPattern[] =>
+    patterns.map((pattern) => ({ pattern, component }))
+  return [...tagged(kafka, 'kafka'), ...tagged(zookeeper, 'zookeeper')]
+}
+
+/** The events that can occur in the followed logs. Their counters start at 0. */
+function countableIn({ kafka, zookeeper }: LogsConfig): readonly Countable[] {
+  const written = new Set<LogComponent>()
+  if (kafka.length > 0) written.add('kafka').add('controller')
+  if (zookeeper.length > 0) written.add('zookeeper')
+  return countedEvents.filter(({ component }) => written.has(component))
+}
