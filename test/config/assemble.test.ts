@@ -59,6 +59,7 @@ describe('log paths', () => {
       positions: undefined,
       fromStart: false,
       timeZone: undefined,
+      ignoredErrors: [],
     })
     expect(config.sources.logs).toBe(true)
   })

@@ -71,7 +71,12 @@ async function restartHosts(): Promise<void> {
   await Promise.all(watchers.map((each) => each.restart()))
   const urls = watchers.slice(1).map(({ exporter }) => `--url=${new URL(exporter.url).origin}`)
   for (const node of NODES) {
-    const turn = await first.exporter.command(['may-stop', cluster.brokers[node - 1]?.host ?? '', '--wait=2m', ...urls])
+    const turn = await first.exporter.command([
+      'may-stop',
+      `host=${cluster.brokers[node - 1]?.host}`,
+      '--wait=2m',
+      ...urls,
+    ])
     assert.equal(turn.code, 0, turn.stdout + turn.stderr)
     await sidecars[node - 1]?.process.stop()
     await cluster.act('stop', `kafka${node}`)

@@ -484,8 +484,12 @@ function startServers(situation: Situation, quorum: QuorumKind): readonly Step[]
 
 function repairServers(situation: Situation, quorum: QuorumKind): readonly Step[] {
   const kind = serverKinds[quorum]
-  return loggedExits(situation).flatMap(({ exit, servers, isOfAll }) => {
-    if (!servers.every((server) => server.kind === kind)) return []
+  const own = loggedExits(situation).filter(({ servers }) => servers.every((server) => server.kind === kind))
+  const alike = groupBy(own, (each) => (each.isOfAll ? `${each.exit.detail} ${each.exit.error}` : each))
+  return [...alike.values()].flatMap((group) => {
+    const [{ exit, isOfAll } = {}] = group
+    if (exit === undefined) return []
+    const servers = group.flatMap((each) => each.servers)
     // The starts themselves restore the quorum that this server waited for.
     if (exit.cause === 'quorum_timeout' && lostQuorum(situation) !== undefined) return []
     const suspects = quorumServers(situation, quorum).filter(({ id }) => servers.some((server) => server.id === id))
@@ -495,7 +499,7 @@ function repairServers(situation: Situation, quorum: QuorumKind): readonly Step[
         action: repairOf(exit.cause),
         kind,
         targets,
-        needed: isOfAll ? targets.length : 1,
+        needed: isOfAll === true ? targets.length : 1,
         reason: exit.cause,
         ...factsOf(exit),
       },

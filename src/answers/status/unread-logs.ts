@@ -9,7 +9,7 @@ export function unreadLogsTexts([first, ...others]: readonly LogOrigin[]): reado
   // Backticks mark the exporter's own commands.
   const reason = first.failure?.text.replaceAll('`', "'") ?? ''
   const more = others.length === 0 ? '' : ` Those of ${count(others.length, 'other host')} are missing too.`
-  const clause = `the logs of ${first.name} are missing: ${reason}.${more}`
+  const clause = `${first.up === true ? 'some' : 'the'} logs of ${first.name} are missing: ${reason}.${more}`
   const advice = 'Check that sidecar and its paths. Without the logs, the cause of a crash may stay unknown.'
   return [{ text: capitalize(clause), whileServing: `Serving, but ${clause}`, advice }]
 }

@@ -130,18 +130,29 @@ export class AllLogsSource implements Source<Logs> {
     this.#merged.remove(logs)
   }
 
+  /** Keeps one of the names under which a sidecar responds. A server's own name precedes one that may be load-balanced. */
+  #joinSameSidecar(added: Reader, run: string): boolean {
+    const [kept, other] = [...this.#targets.keys()]
+      .flatMap((name) => this.#readers.get(name) ?? [])
+      .filter((reader) => reader === added || (reader.logs.run === run && reader.sameAs === undefined))
+    if (kept?.logs.origin === undefined || other?.logs.origin === undefined) return false
+    const otherHosts = [kept.logs.origin, other.logs.origin].flatMap(({ host, otherHosts: more = [] }) => [
+      host,
+      ...more,
+    ])
+    this.#merged.describe(kept.logs, { otherHosts: [...new Set(otherHosts)].slice(1) })
+    other.sameAs = kept.logs.origin.name
+    this.#stop(other)
+    return true
+  }
+
   #take(reader: Reader, update: LogsUpdate): void {
     const { clock, settings, trigger, alert } = this.#options
-    // A host may be known by its name for ZooKeeper, and by its IP address for Kafka.
-    const same = reader.logs.run === undefined && [...this.#readers].find(([, { logs }]) => logs.run === update.run)
-    if (same) {
-      reader.sameAs = same[0]
-      this.#stop(reader)
-    }
+    const isKnown = reader.logs.run === undefined && this.#joinSameSidecar(reader, update.run)
     if (reader.stop.signal.aborted) return
     const now = clock()
     const errors = (update.errors ?? []).filter((error) => !isIgnored(error, settings().ignoredErrors))
-    this.#merged.take(reader.logs, { ...update, errors }, now.mono)
+    this.#merged.take(reader.logs, { ...update, errors, isPast: update.isPast || isKnown }, now.mono)
     if (update.newest.some((event) => exitClasses.has(event.class) && event.severity === 'critical')) trigger()
     for (const event of update.newest) for (const name of this.#triggers.triggeredBy(event, now)) alert(name)
   }

@@ -14,7 +14,7 @@ import type { Follower, FollowerEvents, LinesSink, LogStream } from '../logs/fol
 import { LogTriggers } from '../logs/parse/triggers.ts'
 import { RecentErrors } from '../logs/parse/recent-errors.ts'
 import type { ErrorLine, LogParser, ParserOptions, ParserSink } from '../logs/parse/parser.ts'
-import { fittingZone, zoneOffsetOf, ZoneMismatchDetector } from '../logs/parse/zone-mismatch.ts'
+import { fittingZone, maxZoneOffsetMs, zoneOffsetOf, ZoneMismatchDetector } from '../logs/parse/zone-mismatch.ts'
 import { Repeats } from '../logs/parse/repeats.ts'
 import { Tallies, type Countable } from '../logs/parse/tallies.ts'
 
@@ -88,6 +88,8 @@ export class LogsSource implements Source<Logs> {
   #last: Logs | undefined
   /** True until the files have been read to their ends once. */
   #isStarting = true
+  /** The files whose next lines are new, because they have been read to their end since they were opened. */
+  #caughtUp: ReadonlySet<string> = new Set()
 
   constructor(options: LogsOptions) {
     this.#options = options
@@ -144,6 +146,8 @@ export class LogsSource implements Source<Logs> {
       const failure = file.up ? this.#unreadable.get(file.path) : undefined
       return failure === undefined ? file : { ...file, up: false, failure }
     })
+    const caughtUp = files.filter(({ path, up, lagBytes }) => up && (lagBytes === 0 || this.#caughtUp.has(path)))
+    this.#caughtUp = new Set(caughtUp.map(({ path }) => path))
     const { counts, totalEvents } = this.#tallies
     const errors = this.#errors.all.length === 0 ? undefined : this.#errors.all
     const isSame = last?.events === counts.events && last.errors === errors && isDeepStrictEqual(last.files, files)
@@ -198,8 +202,8 @@ export class LogsSource implements Source<Logs> {
       line: (line) => {
         if (line.level !== undefined) this.#tallies.line(line.component, line.level)
       },
-      event: (event) => this.#event(this.#dated(event)),
-      error: (error) => this.#error(file, this.#dated(error), created.isBacklog),
+      event: (event) => this.#event(this.#dated(file, event)),
+      error: (error) => this.#error(file, this.#dated(file, error), created.isBacklog),
     }
     const created: FileParser = { parser, path: file, sink, isBacklog: this.#isStarting }
     this.#parsers.set(stream.id, created)
@@ -236,10 +240,10 @@ export class LogsSource implements Source<Logs> {
     return known
   }
 
-  #dated<Line extends Pick<LogEvent, 'at'>>(line: Line): Line {
-    if (this.#options.correctsZone !== true || this.#isStarting || line.at === undefined) return line
+  #dated<Line extends Pick<LogEvent, 'at'>>(file: string, line: Line): Line {
+    if (this.#options.correctsZone !== true || !this.#caughtUp.has(file) || line.at === undefined) return line
     const offsetMs = zoneOffsetOf(line.at, this.#options.clock().wall)
-    return offsetMs === 0 ? line : { ...line, at: line.at - offsetMs }
+    return offsetMs === 0 || Math.abs(offsetMs) > maxZoneOffsetMs ? line : { ...line, at: line.at - offsetMs }
   }
 
   #event(event: LogEvent): void {

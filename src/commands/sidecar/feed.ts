@@ -10,7 +10,7 @@ import { sources } from '../../model/sources.ts'
 import type { Clock } from '../../model/time/instant.ts'
 
 /** A backlog takes at most this long to keep the first page back. */
-const maxBacklogMs = 30_000
+const maxBacklogMs = 600_000
 
 export class Feed {
   readonly #run = randomUUID()

@@ -147,7 +147,7 @@ function applyOnce(history: History, arrivedView: View, arrived: FactName, now: 
       silentFollowers: writeUpdate.silentFollowers,
       canary: writeUpdate.canary,
       logs: view.logs?.value ?? before.logs,
-      failedStarts: nextFailedStarts(before.failedStarts, view.logs?.value, now.mono),
+      failedStarts: nextFailedStarts(before.failedStarts, view.logs?.value, now),
       groups: groups?.value ?? before.groups,
       groupUses,
       stalledGroups,

@@ -64,13 +64,21 @@ const jvmFatalLine =
   /^(?:Terminating|Aborting) due to|^# (?:There is insufficient memory|A fatal error)|^Could not reserve enough space/
 const zookeeperFatalLine = /, exiting|^Unable to load database/
 
+/** Whether the process exits after logging this event. */
+export function isFatalEvent({ event, text }: LogEvent): boolean {
+  return event === 'zk_fatal' ? zookeeperFatalLine.test(text) : fatalEvents.has(event) || jvmFatalLine.test(text)
+}
+
 /**
- * Whether the process exits after logging this event. ZooKeeper also calls it unrecoverable if a thread loses its
- * connection to the leader, which the server survives. So that line counts only with a known cause.
+ * The error of a ZooKeeper thread ends a standalone server, and sends a member of an ensemble back to the election. It
+ * is also logged when the leader stops, so it explains an exit only if it has a known cause.
  */
-export function isFatalEvent({ event, text, fields: { reason = '' } }: LogEvent): boolean {
-  if (event !== 'zk_fatal') return fatalEvents.has(event) || jvmFatalLine.test(text)
-  return zookeeperFatalLine.test(text) || isDiskFault(reason) || causes.some(([, pattern]) => pattern.test(reason))
+export function mayBeFatalEvent(event: LogEvent): boolean {
+  const { reason = '' } = event.fields
+  return (
+    isFatalEvent(event) ||
+    (event.event === 'zk_fatal' && (isDiskFault(reason) || causes.some(([, pattern]) => pattern.test(reason))))
+  )
 }
 
 const tellingWords = [...[...causes, ...transientCauses].map(([, pattern]) => pattern), diskFault, wrongDirectory]

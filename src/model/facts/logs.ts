@@ -32,6 +32,8 @@ export interface LogOrigin {
   readonly name: string
   /** In lower case. */
   readonly host: string
+  /** The same sidecar responds under these names, such as a host's name for ZooKeeper and its IP address for Kafka. */
+  readonly otherHosts?: readonly string[]
   /** The configuration names this host, so it has logs even if no server is known there. */
   readonly isListed: boolean
   /** Whether the last request succeeded. undefined until the first has ended. */

@@ -5,7 +5,7 @@ const secretName =
 const mentionsSecret = new RegExp(secretName, 'i')
 
 /** A class, a partition or a path may contain such a name. What follows them is a message or another path. */
-const noSetting = String.raw`(?<!Exception|Error)(?!(?=: | -> )(?<=\s/\S{1,300}|partition [\w.:-]{1,280}-\d{1,10}))`
+const noSetting = String.raw`(?<!Exception|Error)(?!(?=: | -> )(?<=\s/[\w./-]{1,300}|partition [\w.:-]{1,280}-\d{1,10}))`
 /** The names in the JAAS errors that quote no part of the configuration, and the paths of files. */
 const knownName =
   /^(?:(?:\w+\.)?Kafka(?:Server|Client)|Client|Server|java\.security\.auth\.login\.config|\/\w+\/[\w./-]+\.\w+)$/

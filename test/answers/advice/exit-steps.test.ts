@@ -85,6 +85,17 @@ ERROR Error while appending records to t-0 in dir /second (kafka.server.LogDirFa
   })
 })
 
+it.each(['/data/user_events-0', '/data/password-resets-0', `/data${'/long'.repeat(60)}`])(
+  'takes the cause from the raw line, whatever the path (%#)',
+  (path) => {
+    const log = `${started}
+ERROR Error while renaming dir for t-0 in log dir /data (kafka.server.LogDirFailureChannel)
+java.nio.file.FileSystemException: ${path} -> ${path}.deleted: Input/output error
+ERROR Shutdown broker because all log dirs in /data have failed (kafka.log.LogManager)`
+    expect(stepsIn(logged(without3(), { 'server.log': log }))[0]).toBe('replace_disk 3 (disk_failed)')
+  },
+)
+
 describe('a failed start of a broker', () => {
   it.each([
     ['java.lang.IllegalStateException: never seen before', 'start_failed'],

@@ -59,6 +59,26 @@ const zookeeper = (ago: number, message: string, level = 'ERROR'): string =>
   line(ago, message, '', level, 'org.apache.zookeeper.server.quorum.QuorumPeer')
 const word = (index: number): string => String(index).replace(/\d/g, (digit) => 'abcdefghij'.charAt(Number(digit)))
 
+it('quotes the newest error of a series', () => {
+  const invalid = (ago: number, why: string) =>
+    line(ago, append, `org.apache.kafka.common.InvalidRecordException: ${why}`)
+  const log = invalid(1_210, 'No key') + every(10, 1_200, 0, (ago) => invalid(ago, 'Wrong offsets'))
+  expect(quotesOf(log)).toEqual([expect.stringContaining('Wrong offsets')])
+})
+
+it('keeps an error that has repeated for hours out of the headline, and away from an exit', () => {
+  const log = every(30, 7_200, 0, (ago) => broke(ago, 3))
+  expect(statusWith(log).summary).toBe(statusWith('').summary)
+  expect(statusWith(log, rightAfterTheKill()).logs?.errors?.map(({ reason }) => reason) ?? []).not.toContain(
+    'before_exit',
+  )
+})
+
+it('does not warn of a failed start beside a broker that runs', () => {
+  const failure = '[KafkaServer id=1] Fatal error during KafkaServer startup. Prepare to shutdown'
+  expect(statusWith(line(5, failure, 'a.KafkaException: Failed to acquire lock on file .lock')).level).toBe('ok')
+})
+
 describe('while all servers are up', () => {
   it.each([
     ['one error', broke(5)],
@@ -84,7 +104,7 @@ describe('while all servers are up', () => {
     [
       'an unknown error',
       every(1, 40, 0, broke),
-      'note: Broker 1 keeps logging an error, 41 times from 11:59:20 to 12:00:00 UTC: "[Thing id=1] It broke: java.io.IOException: why".',
+      'note: Broker 1 keeps logging an error, 41 times from 11:59:20 to 12:00:00 UTC, most recently: "[Thing id=1] It broke: java.io.IOException: why".',
     ],
     ['the error of a periodic task', every(300, 900, 0, broke), 'note: Broker 1 keeps logging an error, 4 times'],
     ['a routine error that lasts', every(1, 130, 0, tooFew), 'NotEnoughReplicasException'],
@@ -206,7 +226,7 @@ describe('while a server is down', () => {
       const { findings, logs } = statusWith(failedStart(exception), rightAfterTheKill())
       expect(findings.filter(({ text }) => text.includes(exception))).toEqual([])
       expect(findings.map(({ advice }) => advice)).toContainEqual(expect.stringContaining(exception))
-      expect(logs?.errors).toMatchObject([{ exception }, { exception }])
+      expect(logs?.errors).toMatchObject([{ exception }])
     })
 
     it.each([

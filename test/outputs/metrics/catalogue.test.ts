@@ -65,7 +65,10 @@ describe.each(Object.entries(scenes))('the exposition of %s', (name, scene) => {
       const names = Object.keys(labels).filter((label) => type !== 'histogram' || label !== 'le')
       return line({ name: family, type: type === 'counter' || type === 'histogram' ? type : 'gauge', labels: names })
     })
-    expect([...new Set(shown)].filter((each) => !contract.includes(each))).toEqual([])
+    // A local file has no origin.
+    expect(
+      [...new Set(shown)].filter((each) => !contract.includes(each) && !contract.includes(`${each} log_origin`)),
+    ).toEqual([])
   })
 
   it('has the families that are always present', () => {

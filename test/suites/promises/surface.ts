@@ -25,6 +25,7 @@ import { fleetFamilies, reloadFamilies } from '../../../src/outputs/metrics/expo
 import { processMetrics } from '../../../src/outputs/metrics/process.ts'
 import { mntrFamilies } from '../../../src/outputs/metrics/zookeeper.ts'
 import { alertNames } from '../../../src/engine/tracking/faults/alerts.ts'
+import { loadSidecarOptions, sidecarHelp } from '../../../src/commands/sidecar/options.ts'
 import { runStatus } from '../../../src/commands/cli/status.ts'
 import { nextAlerts } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
 import { evictionWebhook } from '../../../src/outputs/web/evictions/evictions.ts'
@@ -109,6 +110,12 @@ const runners: Readonly<Record<string, Runner | undefined>> = {
     runFailoverTest(argv, { write: (text) => void out.write(text), warn: () => undefined, env: {} }),
   rules: (argv, out) =>
     Promise.resolve(runRules(argv, { write: (text) => void out.write(text), warn: (text) => void out.write(text) })),
+  async sidecar(argv, out) {
+    const { problems } = await loadSidecarOptions(argv, {})
+    const isRefused = problems.some((problem) => problem.startsWith(`${argv[0]}: is not a flag`))
+    out.write(sidecarHelp)
+    return isRefused ? 2 : 0
+  },
   'test-alert': undefined,
   reload: undefined,
   '/opt/kafka-exporter/kafka_exporter_run.sh': undefined,

@@ -20,6 +20,8 @@ const routineErrors: readonly (readonly [message: string, trace: string])[] = [
   ['Listeners are not identical across brokers', ''],
   // A health check or a port scan connected to ZooKeeper's TLS port.
   ['Unsuccessful handshake with session', ''],
+  // ZooKeeper's last line, whatever the cause.
+  ['Exiting JVM with code', ''],
   // A reassignment added a replica.
   ['to exist, but it was missing. Creating', ''],
 ]

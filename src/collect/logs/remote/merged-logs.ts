@@ -69,6 +69,12 @@ export class MergedLogs {
     if (hasNews || !isDeepStrictEqual(before, [from.origin, from.files, from.errors])) this.#logs = undefined
   }
 
+  describe(from: OriginLogs, facts: Partial<LogOrigin>): void {
+    const before = from.origin
+    from.origin &&= { ...from.origin, ...facts }
+    if (!isDeepStrictEqual(before, from.origin)) this.#logs = undefined
+  }
+
   fail(from: OriginLogs, reason: string, now: number): void {
     if (from.origin?.failure?.text !== reason) this.#logs = undefined
     from.setState(false, reason, now)

@@ -4,6 +4,7 @@ import type { LogEvent } from '../../../model/facts/log-event.ts'
 import type { LogFile, LogOrigin } from '../../../model/facts/logs.ts'
 import { pageLimits } from '../../../model/facts/sidecar-page.ts'
 import { retained } from '../parse/retained-events.ts'
+import { quarterMs } from '../parse/zone-mismatch.ts'
 import type { LogsUpdate } from './origin.ts'
 
 const fileCounters = ['bytes', 'rotations', 'truncations', 'cutLines'] as const
@@ -57,8 +58,14 @@ export class OriginLogs {
   #takeErrors(errors: readonly LoggedError[]): void {
     if (this.origin === undefined) this.errors = errors
     else {
-      const all = [...this.errors, ...errors.map((error) => this.#placed(error))]
-      const newestOfKind = new Map(all.map((error) => [`${error.file} ${error.kind}`, error]))
+      const newestOfKind = new Map<string, LoggedError>()
+      for (const error of [...this.errors, ...errors.map((each) => this.#placed(each))]) {
+        const key = `${error.file} ${error.kind}`
+        const known = newestOfKind.get(key)
+        // A restarted sidecar reads the same line again, without the correction of its time zone.
+        const isSame = known?.count === error.count && (known.lastAt - error.lastAt) % quarterMs === 0
+        if (!isSame) newestOfKind.set(key, error)
+      }
       this.errors = mostTelling([...newestOfKind.values()], pageLimits.errors)
     }
   }

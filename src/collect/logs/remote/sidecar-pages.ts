@@ -34,7 +34,7 @@ export class SidecarPages {
     const skewMs = page.now - now.wall
     if (Math.abs(skewMs - this.#skewMs) > minSkewMs) this.#skewMs = Math.abs(skewMs) > minSkewMs ? skewMs : 0
     const dated = (at: number): number => Math.max(0, at - this.#skewMs)
-    const unseen = isNewRun ? this.#withoutRepeats(page.newest) : page.newest
+    const unseen = isNewRun ? this.#withoutRepeats(page) : page.newest
     if (this.#lastEvents.size > maxFiles) this.#lastEvents.clear()
     for (const event of unseen) this.#lastEvents.set(event.file, identityOf(event))
     return {
@@ -53,16 +53,16 @@ export class SidecarPages {
   }
 
   /** A sidecar that was killed resumes at its last saved position. */
-  #withoutRepeats(events: readonly LogEvent[]): readonly LogEvent[] {
+  #withoutRepeats({ newest: events, events: tallies }: SidecarPage): readonly LogEvent[] {
     const seenUpTo = new Map<string, number>()
     for (const [index, event] of events.entries())
       if (this.#lastEvents.get(event.file) === identityOf(event)) seenUpTo.set(event.file, index)
-    this.#repeats = new Map()
-    const unseen: LogEvent[] = []
-    for (const [index, each] of events.entries()) {
-      if (index > (seenUpTo.get(each.file) ?? -1)) unseen.push(each)
-      else this.#repeats.set(each.event, (this.#repeats.get(each.event) ?? 0) + 1)
-    }
+    const unseen = events.filter(({ file }, index) => index > (seenUpTo.get(file) ?? -1))
+    // The page is too short to list every repeat, so only what it shows to be new is counted.
+    const repeated = seenUpTo.size === 0 ? [] : tallies
+    this.#repeats = new Map(
+      repeated.map(({ event, count }) => [event, count - unseen.filter((each) => each.event === event).length]),
+    )
     return unseen
   }
 }

@@ -201,6 +201,8 @@ const processes: RuleTable = {
   zk_fatal: fatal.critical(
     'A fatal error ended the server or its election listener. Counted once in five seconds.',
     [
+      // A server survives the error of a thread, and may exit a moment later.
+      'Severe unrecoverable error, <state:exiting>\n…',
       'Severe unrecoverable error, \n…',
       'Unexpected exception, exiting abnormally\n…',
       'Invalid <:config|arguments>, exiting abnormally\n…',
@@ -210,7 +212,7 @@ const processes: RuleTable = {
       'Leaving listener thread for address <address>',
       'Thread <name> exits, error code <count>',
     ],
-    { by: [], withinMs: 5_000 },
+    { by: ['state'], withinMs: 5_000 },
   ),
   zk_fsync_slow: disk.minor('An fsync of the transaction log was slow, which can expire sessions and drop followers.', [
     'fsync-ing the write ahead log in <name> took <durationMs>ms',

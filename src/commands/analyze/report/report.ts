@@ -7,6 +7,7 @@ import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { internalTopicsOf, type Cite } from '../incidents/context.ts'
 import { incidentsOf, type LogIncident, type TimeRange } from '../incidents/incidents.ts'
 import { overviewOf, type Overview } from '../incidents/lanes.ts'
+import { withoutSecondProcesses } from '../timeline/second-processes.ts'
 import { between } from '../timeline/by-time.ts'
 import type { Failover, Timeline, ZookeeperLoss } from '../timeline/types.ts'
 import type { TimedEvent, LogFileFacts } from '../parsed-logs.ts'
@@ -179,7 +180,7 @@ const lossEvents: ReadonlySet<string> = new Set([
 function signOfLoss({ reading, options: { from = -Infinity, to = Infinity } }: Findings): TimedEvent | undefined {
   const { files, events } = reading.record
   const clients = new Set(files.filter(({ roles }) => roles.includes('client')).map(({ file }) => file))
-  return between(events, from, to).find(
+  return between(withoutSecondProcesses(events).events, from, to).find(
     (event) => (lossEvents.has(event.event) || isFatalEvent(event)) && !clients.has(event.file),
   )
 }

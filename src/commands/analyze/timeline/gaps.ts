@@ -2,6 +2,7 @@
  * Finds the periods in which the ZooKeeper ensemble or KRaft quorum had no leader, and those in which brokers could not
  * reach ZooKeeper.
  */
+import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent, ParsedLogs } from '../parsed-logs.ts'
 import { hostOf, isSession, type Actors } from './actors.ts'
@@ -81,7 +82,9 @@ function changesByAbsence(absences: readonly ExplainedAbsence[], states: MemberS
     if (cause.how === 'unknown' && observations.every(({ kind, isOwn }) => isOwn && kind === 'alone')) return []
     // A combined node stops its broker first. Its controller serves until that shutdown has completed.
     const stoppedAt = cause.how === 'stop' ? downtime?.exitLines.at(-1)?.at : undefined
-    return { at: stoppedAt ?? from, member: id, serves: false, proof: undefined }
+    // A member with a full disk may still win an election between its first error and its exit.
+    const exitedAt = downtime?.exitLines.find(isFatalEvent)?.at ?? []
+    return [stoppedAt ?? from, exitedAt].flat().map((at) => ({ at, member: id, serves: false, proof: undefined }))
   })
 }
 

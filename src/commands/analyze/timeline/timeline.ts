@@ -33,6 +33,7 @@ import { phasesOf, type FailoverFacts } from './phases.ts'
 import { caveatsOf, warningsOf } from './caveats.ts'
 import { causeTextOf, exitTextOf, orderOf, howOf, scopeOf, titleOf } from './titles.ts'
 import { resourceErrorsIn } from './resource-errors.ts'
+import { withoutSecondProcesses } from './second-processes.ts'
 import type { How, Failover, Loss, QuorumLoss, Timeline, ZookeeperLoss } from './types.ts'
 import { openEnd } from './timing.ts'
 
@@ -41,7 +42,9 @@ const beforeMs = 1000
 const afterMs = 180_000
 
 /** A pure function that reports only what the log lines prove. */
-export function timelineOf(record: ParsedLogs): Timeline {
+export function timelineOf(parsed: ParsedLogs): Timeline {
+  const { events, failedStarts } = withoutSecondProcesses(parsed.events)
+  const record = { ...parsed, events }
   const actors = actorsOf(record)
   const ownLogs = ownLogsOf(record, actors)
   const connectivity = connectivityOf(record.events, actors)
@@ -102,7 +105,9 @@ export function timelineOf(record: ParsedLogs): Timeline {
     until: lasts.length === 0 ? undefined : Math.max(...lasts),
     files: record.files,
     failovers,
-    resourceErrors: resourceErrorsIn(record.events, actors, failovers),
+    resourceErrors: [...resourceErrorsIn(record.events, actors, failovers), ...failedStarts].sort(
+      (a, b) => a.at - b.at,
+    ),
     otherChanges: otherChangesIn(record.events, leadership.isrs, failovers),
     quorumGaps,
     zookeeperGaps: zookeeperGaps.filter((gap) => !isKnownFromServers(gap, states, quorumGaps)),

@@ -4,6 +4,7 @@
  */
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
+import type { LostMember } from '../../records/failovers.ts'
 import type { Situation } from '../../situation.ts'
 import {
   exitEvidenceOf,
@@ -23,35 +24,44 @@ export interface LoggedExit {
   readonly isOfAll: boolean
 }
 
-export const loggedExits = memoize((situation: Situation): readonly LoggedExit[] => {
+export const loggedExits = memoize((situation: Situation) => exitsAfter(lossesOf(situation), situation))
+
+function exitsAfter(losses: readonly LostMember[], situation: Situation): readonly LoggedExit[] {
   const logs = exitEvidenceOf(situation.history.logs?.newest ?? [])
   const found = logs.flatMap((log) => {
     const exit = lastErrorIn(log.evidence)
     if (exit === undefined) return []
     const servers = possibleWriters(situation, log, logs).filter((server) => {
-      const ranOnMs = lostAtOf(situation, server) - (exit.failedStartAt ?? exit.at)
+      const ranOnMs = lostAtOf(losses, server) - (exit.failedStartAt ?? exit.at)
       return server.state === 'down' && loggedExit(log.evidence, server.reason, ranOnMs) !== undefined
     })
     return servers.length === 0 ? [] : [{ exit, servers, id: log.id }]
   })
-  const alike = groupBy(found, ({ exit, servers }) => [exit.cause, ...servers.map(({ id }) => id)].join(' '))
+  const alike = groupBy(found, ({ exit, servers }) =>
+    [exit.cause, exit.detail, ...servers.map(({ id }) => id)].join(' '),
+  )
   return [...alike.values()].flatMap((group) => {
     const writers = new Set(group.flatMap(({ id }) => id ?? [])).size
     return group
       .slice(-1)
       .map(({ exit, servers }) => ({ exit, servers, isOfAll: Math.max(1, writers) >= servers.length }))
   })
-})
-
-/** undefined unless a log is known to be this server's. */
-export function exitOfServer(situation: Situation, kind: Server['kind'], id: string): BrokerExit | undefined {
-  const isOwn = ({ servers, isOfAll }: LoggedExit): boolean =>
-    isOfAll && servers.some((each) => each.kind === kind && each.id === id)
-  return loggedExits(situation).find(isOwn)?.exit
 }
 
-export function exitOfBroker(situation: Situation, id: number): BrokerExit | undefined {
-  return situation.judgement.exitCauses.get(id) ?? exitOfServer(situation, 'broker', String(id))
+/** undefined unless a log is known to be this server's. `loss` is for the failovers, which their situation lacks. */
+export function exitOfServer(
+  situation: Situation,
+  kind: Server['kind'],
+  id: string,
+  loss?: LostMember,
+): BrokerExit | undefined {
+  const isOwn = ({ servers, isOfAll }: LoggedExit): boolean =>
+    isOfAll && servers.some((each) => each.kind === kind && each.id === id)
+  return (loss === undefined ? loggedExits(situation) : exitsAfter([loss], situation)).find(isOwn)?.exit
+}
+
+export function exitOfBroker(situation: Situation, id: number, loss?: LostMember): BrokerExit | undefined {
+  return situation.judgement.exitCauses.get(id) ?? exitOfServer(situation, 'broker', String(id), loss)
 }
 
 function possibleWriters(
@@ -70,7 +80,7 @@ function possibleWriters(
 }
 
 /** When the server last went down, in Unix ms. -Infinity if the exporter did not see that. */
-function lostAtOf(situation: Situation, { kind, id }: Process): number {
-  const own = lossesOf(situation).filter((loss) => loss.kind === kind && loss.id === id && !loss.isFoundLost)
+function lostAtOf(losses: readonly LostMember[], { kind, id }: Process): number {
+  const own = losses.filter((loss) => loss.kind === kind && loss.id === id && !loss.isFoundLost)
   return Math.max(...own.map(({ lostAt }) => lostAt))
 }

@@ -34,7 +34,9 @@ export function lossesOf({ failovers }: Situation): readonly LostMember[] {
 
 /** Empty if the host is not one by which the exporter knows a server. */
 export function processesOn(situation: Situation, host: string | undefined): readonly Process[] {
-  return host === undefined ? [] : (processesByHost(situation).get(host) ?? [])
+  if (host === undefined) return []
+  const { otherHosts = [] } = situation.history.logs?.origins?.find((origin) => origin.host === host) ?? {}
+  return [...new Set([host, ...otherHosts])].flatMap((name) => processesByHost(situation).get(name) ?? [])
 }
 
 const processesByHost = memoize((situation: Situation) =>

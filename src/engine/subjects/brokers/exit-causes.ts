@@ -4,7 +4,7 @@ import { exitClasses, type LogEvent } from '../../../model/facts/log-event.ts'
 import {
   causes,
   firstLineOfFailedStart,
-  isFatalEvent,
+  mayBeFatalEvent,
   lastLineOfFailedStart,
   quoteOfLine,
   transientCauses,
@@ -14,6 +14,7 @@ import {
 import type { Logs } from '../../../model/facts/logs.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { FailureReason } from '../../../model/helpers/result.ts'
+import type { Instant } from '../../../model/time/instant.ts'
 import { isPortClosed, type BrokerVerdicts } from './brokers.ts'
 import type { DiskProblem } from './disks.ts'
 
@@ -97,14 +98,16 @@ export function loggedExit(
  */
 export type FailedStarts = ReadonlyMap<number, { readonly loggedAt: number; readonly readAt: number }>
 
-export function nextFailedStarts(before: FailedStarts, logs: Logs | undefined, now: number): FailedStarts {
+export function nextFailedStarts(before: FailedStarts, logs: Logs | undefined, now: Instant): FailedStarts {
   if (logs === undefined) return before
   return new Map(
     [...exitEvidenceByBroker(logs.newest)].flatMap(([id, evidence]) => {
       const loggedAt = evidence.exit?.failedStartAt ?? lastErrorIn(evidence)?.at
       if (loggedAt === undefined) return []
       const known = before.get(id)
-      return [[id, known?.loggedAt === loggedAt ? known : { loggedAt, readAt: now }] as const]
+      // A remote line may arrive days late, but it is dated by the exporter's clock.
+      const lateMs = evidence.host === undefined ? 0 : Math.max(0, now.wall - loggedAt)
+      return [[id, known?.loggedAt === loggedAt ? known : { loggedAt, readAt: now.mono - lateMs }] as const]
     }),
   )
 }
@@ -182,9 +185,14 @@ export const exitEvidenceByBroker = memoize(
 function collectEvidence(events: readonly LogEvent[]): ReadonlyMap<number | string, ExitEvidence> {
   const owners = ownersOf(events)
   const evidence = new Map<number | string, ExitEvidence>()
+  const starts = new Map<number | string, LogEvent>()
   for (const event of events) {
     const owner = owners.has(event.file) ? (owners.get(event.file) ?? event.fields.self) : event.file
     if (owner === undefined || event.at === undefined) continue
+    // A backlog is read file by file, so controller.log may bring an exit that precedes the last start in server.log.
+    const start = starts.get(owner)
+    if (start?.at !== undefined && start.file !== event.file && event.at < start.at) continue
+    if (startedEvents.has(event.event)) starts.set(owner, event)
     const before = evidence.get(owner)
     if (exitClasses.has(event.class))
       evidence.set(owner, { ...addEvidence(before ?? noEvidence, event, event.at), host: event.host })
@@ -229,7 +237,7 @@ function addEvidence(before: ExitEvidence, event: LogEvent, at: number): ExitEvi
     return { ...before, shutdown: before.shutdown && { until: at, ...before.shutdown } }
   if (startEvents.has(event.event))
     return before.phase === 'starting' ? before : { ...before, clue: undefined, shutdown: undefined, phase: 'starting' }
-  if (isFatalEvent(event)) return { ...addFatalLine(before, event, at), shutdown: undefined }
+  if (mayBeFatalEvent(event)) return { ...addFatalLine(before, event, at), shutdown: undefined }
   const logged = causeIn(event, at)
   // A refused cluster id is fatal only while the broker is starting. A running broker logs the same error without
   // exiting if a controller has a disk from another cluster.

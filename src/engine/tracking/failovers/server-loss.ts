@@ -77,7 +77,7 @@ export function followMember(member: LostMember, server: Server | undefined, sit
   // For a ZooKeeper server or a controller, a clean stop and a crash look the same.
   const cause = probed.hasEnded ? 'unknown' : causeByProbe(probed)
   const isOver = isBack && (member.kind !== 'controller' || hasRejoinedQuorum(member, situation))
-  const logged = causeFields(exitOfServer(situation, member.kind, member.id), member, now)
+  const logged = causeFields(exitOfServer(situation, member.kind, member.id, member), member, now)
   return { ...probed, ...logged, cause: isBack ? cause : member.cause, overAt: isOver ? now : undefined }
 }
 
@@ -127,7 +127,7 @@ function followBroker(member: LostMember, situation: Situation): LostMember {
   const listedAt = relistedAtOf(id, situation) ?? -Infinity
   // An earlier listing belongs to the start that this loss ended.
   const relistedAt = member.relistedAt ?? (listedAt > (givenUpAt ?? Infinity) ? listedAt : undefined)
-  const logged = exitOfBroker(situation, id)
+  const logged = exitOfBroker(situation, id, member)
   const isEarly = logged !== undefined && isEarlyStart(logged, { ...member, givenUpAt }, situation)
   const exit = isEarly ? undefined : logged
   const updated = {

@@ -6,15 +6,15 @@ const nowMs = Date.UTC(2026, 10, 27, 12)
 const hourMs = 3_600_000
 
 describe('the newest events', () => {
-  it('are limited to 3,000, in reading order', () => {
+  it("are limited to 3,000 and the writer's last before them, in reading order", () => {
     const tallies = new Tallies([])
     const names = (): readonly string[] => tallies.newest.map(({ text }) => text)
     const expected = (from: number, to: number) => Array.from({ length: to - from }, (_, i) => `line ${from + i}`)
     for (let i = 0; i < 10_001; i++) {
-      if (i === 3 || i === 3_000 || i === 3_001) expect(names()).toEqual(expected(Math.max(0, i - 3_000), i))
+      if (i === 3 || i === 3_000 || i === 3_001) expect(names()).toEqual(expected(Math.max(0, i - 3_001), i))
       tallies.event(logEvent('e', { text: `line ${i}` }), nowMs)
     }
-    expect(names()).toEqual(expected(7_001, 10_001))
+    expect(names()).toEqual(expected(7_000, 10_001))
     expect(tallies.totalEvents).toBe(10_001)
   })
 

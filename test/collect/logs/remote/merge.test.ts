@@ -76,7 +76,7 @@ it("counts each event once, and keeps each host's last fatal line at the exporte
       if (act === 'poll' || act === 'fail') host[act]()
       else if (act === 'restart') {
         host.poll()
-        host.restart(amount)
+        host.restart(amount ** 4)
         host.poll()
       } else host.log(act === 'flood' ? 500 : amount, act === 'fatal')
       const { newest, totalEvents } = merged.logs

@@ -193,7 +193,11 @@ describe('a failed start', () => {
       'start_failed',
       "Value not specified for key '[hidden]' in JAAS config",
     ],
-    [failure(`java.lang.RuntimeException: \`${'x'.repeat(900)}`), 'start_failed', `'${'x'.repeat(199)}...`],
+    [
+      failure(`java.lang.RuntimeException: \`${'x'.repeat(900)}`),
+      'start_failed',
+      `'${'x'.repeat(132)}…${'x'.repeat(66)}`,
+    ],
     [
       failure('org.apache.zookeeper.KeeperException$NodeExistsException: KeeperErrorCode = NodeExists'),
       'id_in_use',

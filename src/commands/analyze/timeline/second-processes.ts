@@ -1,0 +1,54 @@
+/**
+ * A start script that is run for a running broker starts a second process, which writes to the same log and exits. Its
+ * lines would read as a crash and a restart of the first process.
+ */
+import { messageOf } from '../../../engine/subjects/brokers/exit-causes.ts'
+import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import type { TimedEvent } from '../parsed-logs.ts'
+import { firstLineEvents, shutdownEvents, startEvents } from './life-cycle-events.ts'
+import type { ResourceError } from './types.ts'
+
+/** Only a living process holds the lock of a log directory. A port may be held by any program. */
+const lockIsHeld = /Failed to acquire lock on file \.lock/
+const maxStartMs = 120_000
+/** After its first fatal line, a process logs its shutdown for up to this long. */
+const shutdownMs = 5_000
+const maxListed = 20
+
+/** The second process never gets as far as partitions, so those lines are the running broker's. */
+const isOfProcess = (event: TimedEvent): boolean =>
+  startEvents.has(event.event) ||
+  shutdownEvents.has(event.event) ||
+  /^(?:zkc_|kafka_stopped)/.test(event.event) ||
+  isFatalEvent(event)
+
+export function withoutSecondProcesses(all: readonly TimedEvent[]): {
+  readonly events: readonly TimedEvent[]
+  readonly failedStarts: readonly ResourceError[]
+} {
+  const attempts = [...groupBy(all.filter(isOfProcess), ({ file }) => file).values()].flatMap(attemptsIn)
+  const dropped = new Set<TimedEvent>()
+  const failedStarts: ResourceError[] = []
+  for (const lines of attempts) {
+    const fatal = lines.find(isFatalEvent)
+    if (fatal === undefined || !lockIsHeld.test(fatal.fields.reason ?? '')) continue
+    for (const line of lines) {
+      const isNear = line.at >= fatal.at - maxStartMs && line.at <= fatal.at + shutdownMs
+      if (isNear && line.event !== 'kafka_signal') dropped.add(line)
+    }
+    const text = `a second process failed to start (${fatal.file}: ${messageOf(fatal)})`
+    failedStarts.push({ at: fatal.at, text, proof: [fatal] })
+  }
+  return { events: all.filter((event) => !dropped.has(event)), failedStarts: failedStarts.slice(0, maxListed) }
+}
+
+/** Splits one file's events at the first line of each process. */
+function attemptsIn(events: readonly TimedEvent[]): readonly (readonly TimedEvent[])[] {
+  const attempts: TimedEvent[][] = [[]]
+  for (const event of events) {
+    if (firstLineEvents.has(event.event)) attempts.push([])
+    attempts.at(-1)?.push(event)
+  }
+  return attempts
+}
