@@ -74,7 +74,8 @@ const mayImport = {
   'collect/logs/rules/': [],
   'collect/logs/parse/': ['collect/logs/rules/'],
   'collect/logs/remote/': [net, 'collect/logs/parse/', 'collect/logs/rules/'],
-  [sources]: protocols,
+  'collect/pod-logs/': [net, 'collect/kubernetes/', 'collect/logs/parse/', 'collect/logs/remote/'],
+  [sources]: [...protocols, 'collect/pod-logs/'],
 
   'engine/': [],
   [lifecycle]: verdicts,

@@ -61,6 +61,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     idle: onBuild('bench/idle.ts', 'start-up time, CPU and memory on a small cluster'),
     isolation: onBuild('bench/isolation.ts', 'whether one misbehaving cluster affects the others'),
     kubernetes: onBuild(isolated('node --import tsx bench/kubernetes.ts'), 'the Lease and the watch on pods'),
+    'pod-logs': onBuild(isolated('node --import tsx bench/pod-logs.ts'), 'the logs of 3 and 30 pods'),
     limits: onBuild('bench/limits.ts', 'memory, scrapes and verdicts of one large cluster'),
     logs: onSource('bench/logs.ts', 'throughput of the log parser'),
     month: onSource('bench/month.ts', 'growth over a simulated month'),

@@ -84,6 +84,7 @@ const table: readonly (readonly [name: string, Step['in'], Step['lane'], about: 
   ['kubernetes-chart',      'all',  'foreground', 'the chart on a real control plane',         kubernetes('chart lease pending-replica upgrades')],
   ['kubernetes-drains',     'all',  'foreground', 'node drains',                               manual(kubernetes('drains public-reports'))],
   ['kubernetes-sequences',  'all',  'foreground', 'random drains, and drains of real brokers', kubernetes('real-kafka sequences')],
+  ['kubernetes-logs',       'all',  'foreground', 'why the pods of real brokers died',         kubernetes('pod-logs')],
   ['image',                 'all',  'foreground', 'the images, built and run with buildah',    root(shell('npm run suite -- image'))],
 ]
 

@@ -321,14 +321,19 @@ function canaryConfig(validator: Validator): CanaryConfig {
 }
 
 function remoteLogsConfig(validator: Validator): RemoteLogsConfig | undefined {
-  const { 'logs.sidecar': sidecars, 'logs.tls.ca-file': caFile } = validator.settings
+  const {
+    'logs.sidecar': sidecars,
+    'logs.pod-namespace': podNamespaces,
+    'logs.tls.ca-file': caFile,
+  } = validator.settings
   if (!sidecars.some((url) => /^https:/i.test(url.reveal())))
     validator.warnIfNotDefault(optionsWithPrefix('logs.tls.'), 'no --logs.sidecar begins with https://')
   if (sidecars.some((url) => /[{}]/.test(new URL(url.reveal()).host.replaceAll('{host}', ''))))
     validator.problem(['logs.sidecar'], 'the only placeholder is {host}')
-  if (sidecars.length === 0) return undefined
+  if (sidecars.length + podNamespaces.length === 0) return undefined
   return {
     sidecars,
+    podNamespaces,
     ca: readCaCertificates(validator, 'logs.tls.ca-file', caFile),
     client: keyPairOf(validator, 'logs.tls.'),
   }

@@ -113,6 +113,7 @@ export interface LogsConfig {
 export interface RemoteLogsConfig {
   /** URLs, which may contain `{host}`. */
   readonly sidecars: readonly Secret[]
+  readonly podNamespaces: readonly string[]
   readonly ca: PemFile | undefined
   readonly client: KeyPair | undefined
 }

@@ -140,6 +140,12 @@ export const OPTIONS = {
   'logs.tls.ca-file': logs(text('FILE'), "CA certificates (PEM) for the sidecars, replacing Node's defaults."),
   'logs.tls.cert-file': logs(text('FILE'), 'Client certificate for the sidecars (PEM).'),
   'logs.tls.key-file': logs(text('FILE'), 'Private key (PEM, unencrypted).'),
+  'logs.pod-namespace': logs(
+    words('NAME', checkNamespace),
+    "Kubernetes namespace in which to read the logs and the states of the servers' pods.",
+    '',
+    { alias: 'EXPORTER_LOGS_POD_NAMESPACE' },
+  ),
 
   'canary.topic': canary(
     text('NAME', checkCanaryTopic),

@@ -258,13 +258,15 @@ export function creators(config: Config, access: Access, deps: SourceDeps): Crea
 }
 
 function remoteLogsOf({ remoteLogs, logs, kafka, zookeeper }: Config): RemoteLogsSettings {
-  const { sidecars = [], ca, client } = remoteLogs ?? {}
+  const { sidecars = [], podNamespaces = [], ca, client } = remoteLogs ?? {}
   return {
     sidecars: sidecars.map((url) => url.reveal()),
     tls: { ...(ca && { ca: ca.pem }), ...(client && { cert: client.cert.pem, key: client.key.reveal() }) },
     ignoredErrors: logs.ignoredErrors,
     bootstrapServers: kafka.servers,
-    quorumServers: [...kafka.controllers, ...zookeeper.servers],
+    controllers: kafka.controllers,
+    zookeeperServers: zookeeper.servers,
+    podNamespaces,
   }
 }
 

@@ -37,6 +37,7 @@ const VALUES: Partial<Record<OptionName, string>> = {
   'evictions.service': 'webhook.monitoring.svc:443',
   'kubernetes.lease': 'turns',
   'kubernetes.pod-namespace': 'kafka,zookeeper',
+  'logs.pod-namespace': 'kafka,zookeeper',
   'web.admin': 'user:alice',
   'config.reload-socket': '/run/reload.sock',
   'alertmanager.url': 'http://a:9093,http://b:9093',

@@ -189,6 +189,7 @@ export const contract: readonly string[] = `
   kafka_ha_log_last_event_timestamp_seconds gauge component event
   kafka_ha_log_lines_total counter component level
   kafka_ha_log_origin_up gauge log_origin
+  kafka_ha_log_gaps_total counter log_origin
   kafka_ha_log_file_up gauge file log_origin
   kafka_ha_log_file_lag_bytes gauge file log_origin
   kafka_ha_log_bytes_total counter file log_origin

@@ -65,7 +65,10 @@ export class AuditLog {
       .split('\n')
       .slice(0, -1)
       .map((line) => JSON.parse(line) as AuditEvent)
-      .filter(({ verb, stage }) => verb !== 'watch' || stage === 'ResponseStarted')
+      .filter(
+        ({ verb, objectRef, stage }) =>
+          (verb !== 'watch' && objectRef?.subresource !== 'log') || stage === 'ResponseStarted',
+      )
     this.#parsedBytes = end
     return (this.#requests = this.#requests.concat(events.map(requestOf)))
   }

@@ -1,11 +1,16 @@
 /** Stands in for the kubelets of all nodes, for the cluster's DNS and for a provisioner of volumes. */
 import type { Socket } from 'node:dgram'
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { createServer, type Server } from 'node:https'
 import { join } from 'node:path'
 import type { Api } from './api.ts'
 import { startNameServer } from './dns.ts'
+import { GATEWAY } from './network.ts'
 import type { Claim, Pod, Service } from './objects.ts'
 import { PodWorker, type Image } from './pod-worker.ts'
+
+export const KUBELET_PORT = 10_250
 
 export class Kubelet {
   /** By name, without a tag. A pod with any other image stays Pending. */
@@ -15,6 +20,7 @@ export class Kubelet {
   readonly #pods: ReadonlyMap<string, Pod>
   readonly #workers = new Map<string, PodWorker>()
   readonly #nameServer: Socket
+  readonly #logServer: Server
 
   constructor(api: Api, directory: string) {
     this.#api = api
@@ -22,6 +28,9 @@ export class Kubelet {
     mkdirSync(this.#logs)
     this.#pods = api.watch<Pod>('/api/v1/pods', (pod, isDeleted) => this.#sync(pod, isDeleted))
     this.#nameServer = startNameServer(this.#pods, api.watch<Service>('/api/v1/services'))
+    const [cert, key] = ['tls.crt', 'tls.key'].map((name) => readFileSync(join(directory, name)))
+    this.#logServer = createServer({ cert, key }, (request, response) => this.#serveLog(request, response))
+    this.#logServer.listen(KUBELET_PORT, GATEWAY)
     api.watch<Claim>('/api/v1/persistentvolumeclaims', (claim, isDeleted) => {
       if (!isDeleted) this.#provision(claim).catch(console.error)
     })
@@ -38,6 +47,18 @@ export class Kubelet {
     this.#workers.get(pod.metadata.uid)?.process?.signal(signal)
   }
 
+  /** There are no cgroups here, so this only reports what the container runtime would. */
+  killForMemory(pod: Pod): void {
+    const worker = this.#workers.get(pod.metadata.uid)
+    if (worker !== undefined) worker.exitReason = 'OOMKilled'
+    this.signal(pod, 'SIGKILL')
+  }
+
+  /** Adds to the container's standard output. */
+  print(pod: Pod, text: string): void {
+    this.#workers.get(pod.metadata.uid)?.output?.write(text)
+  }
+
   pidOf(pod: Pod): number | undefined {
     return this.#workers.get(pod.metadata.uid)?.process?.pid
   }
@@ -51,7 +72,21 @@ export class Kubelet {
   async stop(): Promise<void> {
     this.#api.close()
     this.#nameServer.close()
+    this.#logServer.close().closeAllConnections()
     await Promise.all([...this.#workers.values()].map((worker) => worker.abandon()))
+  }
+
+  /** Only a pod's first container runs. */
+  #serveLog({ url = '' }: IncomingMessage, response: ServerResponse): void {
+    const { pathname, searchParams } = new URL(url, 'https://kubelet')
+    const [namespace = '', name, container] = pathname.split('/').slice(2)
+    const pod = this.pods(namespace).find(
+      ({ metadata, spec }) => metadata.name === name && spec.containers[0].name === container,
+    )
+    const worker = pod && this.#workers.get(pod.metadata.uid)
+    const output = searchParams.get('previous') === 'true' ? worker?.previousOutput : worker?.output
+    if (output === undefined) response.writeHead(400).end('the container has not started')
+    else output.serve(searchParams, response)
   }
 
   #sync(pod: Pod, isDeleted: boolean): void {

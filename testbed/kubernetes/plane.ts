@@ -133,6 +133,16 @@ export class Plane {
     }))
   }
 
+  /** Kills the API server, and starts it again after `meanwhile`. */
+  async restartApiServer(meanwhile: () => Promise<unknown>): Promise<void> {
+    const server = this.#programs.get('kube-apiserver')
+    server?.signal('SIGKILL')
+    await server?.exited
+    this.#failure = undefined
+    await meanwhile().finally(() => this.#launch('kube-apiserver'))
+    await this.#waitFor('the API server', async () => (await this.api.send('GET', '/readyz')).code === 200)
+  }
+
   /** Repeats work that failed during a pause, such as another world's: Helm and kubectl wait only 10 s for a handshake. */
   async despitePauses<T>(work: () => Promise<T>): Promise<T> {
     const before = this.pauses.length

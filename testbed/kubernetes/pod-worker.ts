@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { appendFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Api } from './api.ts'
+import { ContainerOutput } from './container-output.ts'
 import { GATEWAY, type PodNetwork } from './network.ts'
 import { isTerminating, podPath, type Pod } from './objects.ts'
 
@@ -17,7 +18,7 @@ export interface PodProcess {
 
 export interface Image {
   connect(): Promise<PodNetwork>
-  start(pod: Pod, ip: string, log: string): Promise<PodProcess>
+  start(pod: Pod, ip: string, log: string, output: ContainerOutput): Promise<PodProcess>
 }
 
 const READINESS_EVERY_MS = 200
@@ -31,6 +32,12 @@ export function pause(ms: number, signal: AbortSignal): Promise<void> {
 
 export class PodWorker {
   process: PodProcess | undefined
+  output: ContainerOutput | undefined
+  previousOutput: ContainerOutput | undefined
+  /** What the container runtime reports for the next exit. */
+  exitReason: string | undefined
+  #lastState: object = {}
+  #readiness = { ready: false, since: new Date() }
   readonly #api: Api
   readonly #pod: Pod
   readonly #log: string
@@ -77,7 +84,9 @@ export class PodWorker {
     this.#ip = network.ip
     while (!signal.aborted) {
       try {
-        await this.#supervise(await image.start(this.#pod, network.ip, this.#log))
+        this.previousOutput = this.output
+        this.output = new ContainerOutput()
+        await this.#supervise(await image.start(this.#pod, network.ip, this.#log, this.output))
         await pause(this.#restarts++ === 0 ? 1_000 : BACK_OFF_MS, signal)
       } catch (error) {
         this.#note(`cannot start: ${String(error)}`)
@@ -98,7 +107,26 @@ export class PodWorker {
     exit.abort()
     this.process = undefined
     this.#note(`exited with ${String(code)}`)
-    this.#report(false, code === 0 ? 0 : 1)
+    this.output?.end()
+    const exitCode = typeof code === 'number' ? code : 137
+    const reason = this.exitReason ?? (exitCode === 0 ? 'Completed' : 'Error')
+    const terminated = {
+      exitCode,
+      reason,
+      startedAt: this.#startedAt,
+      finishedAt: new Date(),
+      containerID: this.#containerId,
+    }
+    const finalPhase = exitCode === 0 ? 'Succeeded' : 'Failed'
+    const isEnding = this.#ending.signal.aborted
+    this.#report(false, { terminated }, isEnding ? finalPhase : 'Running')
+    this.#lastState = { terminated }
+    this.exitReason = undefined
+    if (this.#restarts > 0 && !isEnding) this.#report(false, { waiting: { reason: 'CrashLoopBackOff' } })
+  }
+
+  get #containerId(): string {
+    return `testbed://${this.#pod.metadata.uid}-${this.#restarts}`
   }
 
   async #followReadiness(running: PodProcess, exit: AbortSignal): Promise<void> {
@@ -125,22 +153,31 @@ export class PodWorker {
     if (this.process === running) running.signal('SIGKILL')
   }
 
-  #report(ready: boolean, exitCode?: number): void {
+  #report(ready: boolean, state: object = { running: { startedAt: this.#startedAt } }, phase = 'Running'): void {
     const [{ name, image }] = this.#pod.spec.containers
-    const [now, startedAt, started] = [new Date(), this.#startedAt, exitCode === undefined]
-    const state = started ? { running: { startedAt } } : { terminated: { exitCode, startedAt, finishedAt: now } }
-    const finalPhase = exitCode === 0 ? 'Succeeded' : 'Failed'
+    if (ready !== this.#readiness.ready) this.#readiness = { ready, since: new Date() }
     const status = {
-      phase: started || !this.#ending.signal.aborted ? 'Running' : finalPhase,
+      phase,
       hostIP: GATEWAY,
       podIP: this.#ip,
       podIPs: [{ ip: this.#ip }],
       conditions: ['ContainersReady', 'Ready'].map((type) => ({
         type,
         status: ready ? 'True' : 'False',
-        lastTransitionTime: now,
+        lastTransitionTime: this.#readiness.since,
       })),
-      containerStatuses: [{ name, image, ready, started, restartCount: this.#restarts, state }],
+      containerStatuses: [
+        {
+          name,
+          image,
+          ready,
+          started: 'running' in state,
+          restartCount: this.#restarts,
+          state,
+          lastState: this.#lastState,
+          containerID: this.#containerId,
+        },
+      ],
     }
     // With the UID, the patch cannot reach a StatefulSet's next pod of this name.
     this.#write('PATCH', '/status', { metadata: { uid: this.#pod.metadata.uid }, status })

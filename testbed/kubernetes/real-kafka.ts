@@ -8,6 +8,7 @@ import { javaCommand } from '../helpers/java.ts'
 import { formatAndCopyStorage } from '../servers/kraft.ts'
 import { brokerResponds, zookeeperServes } from '../servers/probes.ts'
 import { Tools } from '../clients/tools.ts'
+import type { Fields } from './objects.ts'
 import type { PodProcess } from './pod-worker.ts'
 import { startChild } from './processes.ts'
 import type { ServerPod, World } from './world.ts'
@@ -31,6 +32,8 @@ export class RealKafka {
   readonly bootstrap: readonly string[]
   /** The fewest voters that have been running at once. A voter counts from its first response until it is signalled. */
   fewestVoters = ORDINALS.length
+  /** By pod, further settings for its next starts. */
+  readonly settings = new Map<string, Settings>()
   readonly #world: World
   readonly #voters: Voters
   readonly #distribution: Distribution
@@ -56,7 +59,12 @@ export class RealKafka {
       spec: { selector: { app: 'kafka' }, ports: [{ port: PORTS.kafka }] },
     })
     for (const name of sets)
-      await world.startServers({ name, replicas: ORDINALS.length, start: (pod) => kafka.#run(name, pod) })
+      await world.startServers({
+        name,
+        replicas: ORDINALS.length,
+        podSpec: podSpecOf(world, name),
+        start: (pod) => kafka.#run(name, pod),
+      })
     await waitForBrokers(kafka.addressesOf('kafka'))
     return kafka
   }
@@ -65,24 +73,26 @@ export class RealKafka {
     return ORDINALS.map((ordinal) => `${this.#world.hostOf(set, ordinal)}:${PORTS[set]}`)
   }
 
-  #run(set: Voters, { ordinal, ip }: ServerPod): PodProcess {
-    const directory = this.#directoryOf(set, ordinal)
+  #run(set: Voters, { ordinal, ip, output }: ServerPod): PodProcess {
+    const directory = this.directoryOf(set, ordinal)
     const isZookeeper = set === 'zookeeper'
-    const logging = [
-      `-Dtestbed.logs=${directory}`,
-      ...loggingOf(this.#distribution, isZookeeper ? 'zookeeper' : 'kafka'),
-    ]
     const main = isZookeeper ? 'org.apache.zookeeper.server.quorum.QuorumPeerMain' : 'kafka.Kafka'
     const command = [
       javaCommand(),
       ...JVM,
-      ...logging,
+      ...loggingOf(this.#distribution, 'pod'),
       '-cp',
       join(this.#distribution.libs, '*'),
       main,
       this.#configure(set, ordinal, ip),
     ]
-    const child = startChild(command, join(directory, 'output.txt'), directory, { PATH: process.env['PATH'] ?? '' })
+    const child = startChild(
+      command,
+      join(directory, 'output.txt'),
+      directory,
+      { PATH: process.env['PATH'] ?? '' },
+      (text) => output.write(text),
+    )
     let hasResponded = false
     let isStopping = false
     const noteStop = (): void => {
@@ -106,13 +116,13 @@ export class RealKafka {
     return server
   }
 
-  #directoryOf(set: Voters, ordinal: number): string {
+  directoryOf(set: Voters, ordinal: number): string {
     return join(this.#world.plane.directory, this.#world.namespace, `${set}-${ordinal}`)
   }
 
   /** Returns the path of the configuration file. */
   #configure(set: Voters, ordinal: number, ip: string): string {
-    const directory = this.#directoryOf(set, ordinal)
+    const directory = this.directoryOf(set, ordinal)
     const [data, file] = [join(directory, 'data'), join(directory, 'server.properties')]
     mkdirSync(data, { recursive: true })
     if (set === 'zookeeper') writeFileSync(join(data, 'myid'), `${idOf(set, ordinal)}\n`)
@@ -120,7 +130,7 @@ export class RealKafka {
       set === 'zookeeper'
         ? { dataDir: data, ...this.#zookeeperSettings(ip) }
         : { 'log.dirs': data, ...this.#kafkaSettings(set, ordinal, ip) }
-    writeFileSync(file, propertiesOf(settings))
+    writeFileSync(file, propertiesOf({ ...settings, ...this.settings.get(`${set}-${ordinal}`) }))
     return file
   }
 
@@ -169,6 +179,13 @@ export class RealKafka {
       'controller.listener.names': 'CONTROLLER',
     }
   }
+}
+
+/** As under Strimzi and Bitnami, a controller's container is named `kafka` too, and it may have neighbours. */
+function podSpecOf({ namespace }: World, set: Voters): Fields {
+  const resources = { limits: { memory: '2Gi' } }
+  const server = { name: set === 'zookeeper' ? set : 'kafka', image: `${namespace}/${set}`, resources }
+  return { containers: [server, { name: 'jmx-exporter', image: 'jmx-exporter' }] }
 }
 
 function idOf(set: Voters, ordinal: number): number {

@@ -4,8 +4,10 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Finished } from '../helpers/run.ts'
 import { waitUntil } from '../helpers/wait.ts'
+import type { ContainerOutput } from './container-output.ts'
 import { exporterImage } from './exporter-image.ts'
-import { addLocalAddress } from './network.ts'
+import { KUBELET_PORT } from './kubelet.ts'
+import { addLocalAddress, GATEWAY } from './network.ts'
 import { isReady, podPath, type Deployment, type Fields, type Pod } from './objects.ts'
 import type { Plane } from './plane.ts'
 import type { PodProcess } from './pod-worker.ts'
@@ -20,6 +22,7 @@ export interface ServerPod {
   /** The address to listen on. Each pod has a new one. */
   readonly ip: string
   readonly host: string
+  readonly output: ContainerOutput
 }
 
 export interface Servers {
@@ -70,6 +73,8 @@ export class World {
       await plane.api.create('/api/v1/nodes', {
         metadata: { name: node, labels: { world: name, 'kubernetes.io/hostname': node, 'kubernetes.io/os': 'linux' } },
         status: {
+          addresses: [{ type: 'InternalIP', address: GATEWAY }],
+          daemonEndpoints: { kubeletEndpoint: { Port: KUBELET_PORT } },
           capacity: { cpu: '16', memory: '64Gi', pods: '110' },
           conditions: [{ type: 'Ready', status: 'True' }],
         },
@@ -107,9 +112,9 @@ export class World {
     const [image, serviceName, labels] = [`${this.namespace}/${name}`, `${name}-headless`, { app: name }]
     kubelet.images.set(image, {
       connect: addLocalAddress,
-      start: async ({ metadata }, ip) => {
+      start: async ({ metadata }, ip, _log, output) => {
         const ordinal = Number(metadata.name.slice(name.length + 1))
-        return await start({ name: metadata.name, ordinal, ip, host: this.hostOf(name, ordinal) })
+        return await start({ name: metadata.name, ordinal, ip, output, host: this.hostOf(name, ordinal) })
       },
     })
     await api.create(`/api/v1/namespaces/${this.namespace}/services`, {

@@ -88,7 +88,7 @@ export function hasClass(distribution: Distribution, name: string): boolean {
 /** The JVM options that select the log4j configuration. Kafka 4 uses log4j 2, which has a different option and syntax. */
 export function loggingOf(
   { version }: Distribution,
-  role: 'kafka' | 'zookeeper' | 'tools',
+  role: 'kafka' | 'zookeeper' | 'tools' | 'pod',
   logsBySize?: LogsBySize,
 ): string[] {
   const suffix = logsBySize === undefined ? '' : '-by-size'

@@ -47,6 +47,10 @@ kubernetes:
   #   release already runs that way without the API, helm upgrade leaves the API off. Argo CD and helm template cannot
   #   see the installed release, so set true or false there (docs/topics/kubernetes.md#upgrades).
   enabled: auto
+podLogs:
+  # The namespaces of the servers' pods, such as [kafka]. The exporter then reads their logs and states, and says why a
+  # server exited. The permission covers the log of every pod there (SECURITY.md). Independent of kubernetes.enabled.
+  namespaces: []
 rbac:
   # Creates the Roles that the exporter needs for the Kubernetes API (SECURITY.md). To grant the permissions yourself,
   # set this to false and kubernetes.enabled to true.

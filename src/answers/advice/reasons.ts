@@ -18,6 +18,7 @@ import { failedDirWords, loggedErrorText, outOfMemoryWords } from './exit-text.t
 import { providerWords } from './managed-steps.ts'
 import { metadataLogLostWords, metadataMissingWords, wrongIdsWords, znodesLostWords } from './metadata-steps.ts'
 import { newVoterWords } from './new-disk-text.ts'
+import { isStartedByKubernetes, podSentences } from './pod-text.ts'
 import { idsOf, type Reason } from './recovery.ts'
 import { degradedWords, isrRecoveryWords, remoteStorageText, throttleWords } from './replication-text.ts'
 import { caution } from './sentences.ts'
@@ -41,6 +42,10 @@ interface Row {
   readonly why: string
   readonly words: Words
 }
+
+const lookAtPod =
+  (happened: string): Words =>
+  (step) => ({ clause: `check why the pod of ${targetsText(step)} ${happened}`, cautions: [] })
 
 export const reasons: Readonly<Record<Reason, Row>> = {
   ...migrationReasons,
@@ -413,6 +418,16 @@ export const reasons: Readonly<Record<Reason, Row>> = {
     why: 'The server logged a fatal error before it exited.',
     words: (step) => ({ clause: `read the fatal error of ${targetsText(step)}`, cautions: [] }),
   },
+  oom_killed: {
+    why: 'The kernel killed the container for lack of memory.',
+    words: (step) => ({
+      clause: `compare the heap of ${targetsText(step)} with the memory of its container and node`,
+      cautions: [],
+    }),
+  },
+  evicted: { why: 'Kubernetes evicted the pod.', words: lookAtPod('was evicted') },
+  container_exit: { why: 'The container exited, and its log shows no cause.', words: lookAtPod('exited') },
+  pod_waiting: { why: 'Kubernetes cannot start the container.', words: lookAtPod('is waiting') },
   start_failed: {
     why: 'The last start failed, and another would probably fail too.',
     words: (step) => ({
@@ -429,7 +444,8 @@ export const reasons: Readonly<Record<Reason, Row>> = {
 }
 
 export const wordsOf: Words = (step, situation) => {
-  const words = reasons[step.reason].words(step, situation)
-  const logged = loggedErrorText(step)
-  return logged === undefined ? words : { ...words, details: [logged, ...(words.details ?? [])] }
+  const verb = isStartedByKubernetes(step, situation) ? { verb: 'make sure that Kubernetes starts' } : {}
+  const words = reasons[step.reason].words({ ...step, ...verb }, situation)
+  const evidence = [loggedErrorText(step) ?? [], podSentences(step, situation)].flat()
+  return evidence.length === 0 ? words : { ...words, ...verb, details: [...evidence, ...(words.details ?? [])] }
 }

@@ -2,6 +2,7 @@
  * Defines `Step`, one action in the next steps. Builds the steps that recover brokers or a quorum: start, resume or
  * bring back a server. If a server would only exit again, a repair step comes before its start.
  */
+import { isPodCause } from '../../model/facts/pod-state.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import type { FailureReason } from '../../model/helpers/result.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
@@ -173,7 +174,9 @@ export interface Step {
   readonly detail?: string | undefined
   /** The exception behind the reason, as the target logged it. */
   readonly error?: string | undefined
-  /** The reason is why the target's last start failed. */
+  /** Replaces the action's usual verb in a sentence. */
+  readonly verb?: string
+  /** Set for an exit cause: whether it is why the target's last start failed. */
   readonly hasStartFailed?: boolean
   /** The broker must keep its disk, because it holds records that no running broker has. */
   readonly needsDisk?: boolean
@@ -362,7 +365,7 @@ function repairOf(cause: ExitCause): Action {
   if (cause === 'disk_full') return 'make_room'
   if (cause === 'id_in_use') return 'check_settings'
   if (cause === 'quorum_timeout') return 'check_network'
-  return cause === 'disk_failed' || cause === 'fatal_error' ? 'check_broker' : 'repair'
+  return cause === 'disk_failed' || cause === 'fatal_error' || isPodCause(cause) ? 'check_broker' : 'repair'
 }
 
 /** Kafka takes a log directory offline after any IOException, so only the exception can show that the disk is broken. */

@@ -151,7 +151,7 @@ function sequenceText(sequence: Sequence): string {
       clauses.push(sessionWaitText(step, waitSeconds, clauses.length === 0))
       waitedSeconds = waitSeconds
     }
-    const clause = shortClause(mustWait ? undefined : sequence[i - 1]?.step, step) ?? words.clause
+    const clause = shortClause(mustWait ? undefined : sequence[i - 1]?.step, step, words) ?? words.clause
     const isFirst = words.isFirst === 'always' || (words.isFirst === 'if_followed' && sequence.length > 1)
     clauses.push(i === 0 && isFirst ? `${clause} first` : clause)
   }
@@ -166,8 +166,8 @@ function sessionWaitText(step: Step, seconds: number, opensSentence: boolean): s
 }
 
 /** The clause for a step that shares its verb or its targets with the previous step. */
-function shortClause(previous: Step | undefined, step: Step): string | undefined {
-  const verb = actionPhrases[step.action]
+function shortClause(previous: Step | undefined, step: Step, words: ClauseWords): string | undefined {
+  const verb = words.verb ?? actionPhrases[step.action]
   if (previous === undefined || typeof verb !== 'string') return undefined
   if (previous.action === step.action && previous.kind === step.kind) return targetsText(step)
   const hasSameTargets = list(previous.targets.map(({ id }) => id)) === list(step.targets.map(({ id }) => id))

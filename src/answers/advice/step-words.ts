@@ -13,7 +13,7 @@ interface Parts {
 }
 
 /** An action that running text joins to its neighbours: "Make room on broker 2, then start it." */
-export interface ClauseWords extends Parts {
+export interface ClauseWords extends Parts, Pick<Step, 'verb'> {
   readonly clause: string
   /** Follows a colon, if the clause ends its sentence. */
   readonly because?: string | undefined
@@ -62,7 +62,7 @@ export const actionPhrases: Readonly<Record<Action, string | ((targets: string, 
 }
 
 export function clauseOf(step: Step, targets = targetsText(step)): string {
-  const phrase = actionPhrases[step.action]
+  const phrase = step.verb ?? actionPhrases[step.action]
   return typeof phrase === 'string' ? `${phrase} ${targets}` : phrase(targets, step)
 }
 

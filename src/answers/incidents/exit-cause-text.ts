@@ -28,4 +28,8 @@ export const exitCauseText: Readonly<Record<ExitCause, (detail?: string) => stri
   quorum_timeout: withDetail('it could not register with ZooKeeper or the controllers'),
   start_failed: (message) => withoutPeriod(message) ?? 'it exited during startup',
   fatal_error: (message) => withoutPeriod(message) ?? 'a fatal error',
+  oom_killed: (report = 'OOMKilled') => report,
+  evicted: (report = 'its pod was evicted') => report,
+  container_exit: (report = 'its container exited') => report,
+  pod_waiting: (report = 'its pod is waiting') => report,
 }

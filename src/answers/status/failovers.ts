@@ -2,6 +2,7 @@
  * Failover records in their public form, for the status page and `/api/v1/failovers`: a title, a timeline and the
  * impact on clients.
  */
+import { crashLoopPodText } from '../advice/pod-text.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { count, list, records, capitalize, truncate, durationText } from '../../model/text/text.ts'
 import { lossTitle, memberEvents, type TimelineEvent } from '../incidents/loss-text.ts'
@@ -165,13 +166,19 @@ export function failoverLine({ from, until, text, costText: cost, members, dataL
   return [text, cost, over].flatMap((part) => (part ? [`${part}.`] : [])).join(' ')
 }
 
-export function crashLoopText({ broker, failures, firstAt, lastAt, failedStartAt }: FailureRun): Wording {
+export function crashLoopText(
+  { broker, failures, firstAt, lastAt, failedStartAt }: FailureRun,
+  state: Situation,
+): Wording {
   const span = durationText(Math.round((lastAt - firstAt) / 1_000))
   const clause = `broker ${broker} has failed ${failures} times in ${span}, and may fail again.`
   const hint = failedStartAt === undefined ? '' : ': its last start failed'
+  const look =
+    crashLoopPodText(state, broker, firstAt) ??
+    `Look for the cause in the logs of broker ${broker} and its host${hint}.`
   return {
     text: capitalize(clause),
     whileServing: `Serving, but ${clause}`,
-    advice: `Look for the cause in the logs of broker ${broker} and its host${hint}. Until it has been up for ${stableAfterMs / 60_000} minutes, run may-stop before you restart another broker.`,
+    advice: `${look} Until it has been up for ${stableAfterMs / 60_000} minutes, run may-stop before you restart another broker.`,
   }
 }

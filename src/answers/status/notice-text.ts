@@ -89,7 +89,8 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
   migration_left_over: (_, state) => [
     { text: migrationSentence('leftover_znode', state), advice: deleteLeftover(state) },
   ],
-  broker_crash_loop: (faults) => detailsOf(faults).flatMap((run) => (run === undefined ? [] : [crashLoopText(run)])),
+  broker_crash_loop: (faults, state) =>
+    detailsOf(faults).flatMap((run) => (run === undefined ? [] : [crashLoopText(run, state)])),
   controller_silent: each(unknowns.controllerSilentText),
   metadata_disputed: (faults) => faults.map(unknowns.metadataDisputedText),
   quorum_unstable: (faults, { judgement }) =>

@@ -2,6 +2,8 @@
  * The "Nodes" section of the status: each broker, ZooKeeper server and controller with its state in words, grouped by
  * host.
  */
+import { podOfServer } from '../../engine/questions/servers/pod-causes.ts'
+import { podClause } from '../advice/pod-text.ts'
 import { addressText } from '../../model/helpers/address.ts'
 import type { Failure, FailureReason } from '../../model/helpers/result.ts'
 import { isThrottled } from '../../model/facts/throttling.ts'
@@ -172,19 +174,21 @@ export function brokerText(state: State, id: number, { omitsState = false } = {}
   return `${planned}${[downReasonText(state, id, omitsState), ...sessionTexts(session, state)].join('. ')}`
 }
 
-function exitText(exit: BrokerExit): string {
-  return `${isFailedStart(exit.cause, exit) ? 'cannot start' : 'exited'}: ${exitCauseText[exit.cause](exit.detail)}`
+function exitText(exit: BrokerExit, state: State, id: string): string {
+  const pod = podOfServer(state, id)
+  const where = pod === undefined ? '' : ` (${podClause(pod)})`
+  return `${isFailedStart(exit.cause, exit) ? 'cannot start' : 'exited'}: ${exitCauseText[exit.cause](exit.detail)}${where}`
 }
 
 function quorumFailureText(state: State, kind: ServerStatus['kind'], address: string, failure: Failure): string {
   const exit = exitOfServer(state, kind, address)
-  return exit === undefined ? failureText(failure) : exitText(exit)
+  return exit === undefined ? failureText(failure) : exitText(exit, state, address)
 }
 
 function downReasonText(state: State, id: number, omitsState: boolean): string {
   const { brokers, mode, quorums } = state.judgement
   const exit = exitOfBroker(state, id)
-  if (exit !== undefined) return exitText(exit)
+  if (exit !== undefined) return exitText(exit, state, String(id))
   const withState = (word: string, cause: string): string => (omitsState ? cause : `${word} (${cause})`)
   const reason = downReasonOf(state.judgement, id)
   if (reason === undefined) return withState('down', 'address not known')

@@ -44,6 +44,8 @@ export interface KubernetesClient {
     options: RequestOptions,
     onItem: (item: unknown) => ApiFailure | undefined,
   ): Promise<ApiResult<unknown>>
+  /** Passes on a response as it arrives, until it ends or `onText` returns false. */
+  text(path: string, options: RequestOptions, onText: (text: string) => boolean): Promise<ApiResult<unknown>>
   /** The API server's time in Unix ms, to about a second. Replicas agree on it even if their own clocks differ. */
   now(): number
 }
@@ -124,6 +126,13 @@ class Client implements KubernetesClient {
           if (failure !== undefined) return failure
         }
       }
+      return { ok: true, value: undefined }
+    })
+  }
+
+  text(path: string, options: RequestOptions, onText: (text: string) => boolean) {
+    return this.#exchange('GET', path, options, async (response) => {
+      for await (const chunk of response as AsyncIterable<string>) if (!onText(chunk)) break
       return { ok: true, value: undefined }
     })
   }

@@ -1,22 +1,22 @@
 /** The pods of one namespace, indexed by every name and address under which a server in them can be known. */
 import type { Pod } from '../../model/facts/pods.ts'
 
-export class PodTable {
-  readonly #byKey = new Map<string, readonly Pod[]>()
+export class PodTable<Each extends Pod = Pod> {
+  readonly #byKey = new Map<string, readonly Each[]>()
 
-  constructor(pods: readonly Pod[] = []) {
+  constructor(pods: readonly Each[] = []) {
     for (const pod of pods) this.set(pod)
   }
 
-  get(name: string): Pod | undefined {
+  get(name: string): Each | undefined {
     return this.find(name).find((pod) => pod.name === name)
   }
 
-  find(key: string): readonly Pod[] {
+  find(key: string): readonly Each[] {
     return this.#byKey.get(key) ?? []
   }
 
-  set(pod: Pod): void {
+  set(pod: Each): void {
     const known = this.get(pod.name)
     // A deletion cannot be undone, so this is an event from before a direct read.
     if (known?.uid === pod.uid && known.isTerminating && !pod.isTerminating) return

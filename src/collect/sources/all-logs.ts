@@ -2,23 +2,23 @@
 import { isIgnored } from '../../model/facts/log-errors.ts'
 import { exitClasses, type LogEvent } from '../../model/facts/log-event.ts'
 import type { LogOrigin, Logs } from '../../model/facts/logs.ts'
-import { parseAddressText, type Address } from '../../model/helpers/address.ts'
-import type { View } from '../../model/view.ts'
 import { LogTriggers } from '../logs/parse/triggers.ts'
 import { MergedLogs } from '../logs/remote/merged-logs.ts'
 import type { OriginLogs } from '../logs/remote/origin-logs.ts'
-import type { LogsUpdate, OriginSink } from '../logs/remote/origin.ts'
+import { maxOrigins, type LogsUpdate, type OriginSink } from '../logs/remote/origin.ts'
 import { pollSidecar, type SidecarAccess } from '../logs/remote/sidecar-client.ts'
 import { sidecarTargets, type SidecarTarget } from '../logs/remote/sidecar-targets.ts'
+import type { WantedServer } from '../pod-logs/owners.ts'
+import type { PodLogs } from '../pod-logs/pod-logs.ts'
+import { LogServers, type ConfiguredServers } from './log-servers.ts'
 import type { LogsOptions, LogsSource } from './logs.ts'
 import type { Pace, Poll, Source } from './source.ts'
 
-export interface RemoteLogsSettings extends Pick<SidecarAccess, 'tls'> {
+export interface RemoteLogsSettings extends Pick<SidecarAccess, 'tls'>, ConfiguredServers {
   /** URLs, which may contain `{host}`. */
   readonly sidecars: readonly string[]
   readonly ignoredErrors: readonly string[]
-  readonly bootstrapServers: readonly Address[]
-  readonly quorumServers: readonly Address[]
+  readonly podNamespaces: readonly string[]
 }
 
 interface Options extends Pick<LogsOptions, 'clock' | 'pace' | 'trigger' | 'alert' | 'warn'> {
@@ -34,8 +34,6 @@ interface Reader {
   sameAs?: string
 }
 
-const maxOrigins = 500
-
 export class AllLogsSource implements Source<Logs> {
   readonly apis: readonly string[] = []
   readonly pace: Pace
@@ -48,8 +46,9 @@ export class AllLogsSource implements Source<Logs> {
   #targets: ReadonlyMap<string, SidecarTarget> = new Map()
   /** What the targets were made of. */
   #basis: { readonly settings: RemoteLogsSettings; readonly hosts: string } | undefined
-  /** Kept while the source `quorum` has no fact. */
-  #controllers: readonly Address[] = []
+  readonly #servers = new LogServers()
+  #pods: PodLogs | undefined
+  #isClosed = false
 
   constructor(options: Options) {
     this.#options = options
@@ -58,8 +57,10 @@ export class AllLogsSource implements Source<Logs> {
   }
 
   async observe(poll: Poll): Promise<Logs> {
-    this.#updateTargets(poll.view)
+    const servers = this.#servers.list(poll.view, this.#options.settings())
+    this.#updateTargets(servers)
     this.#updateReaders()
+    await this.#updatePods(servers)
     const local = await this.#options.local?.observe(poll)
     if (local !== undefined && local !== this.#lastLocal && this.#localLogs !== undefined) {
       const known = new Set<LogEvent>(this.#lastLocal?.newest)
@@ -75,22 +76,32 @@ export class AllLogsSource implements Source<Logs> {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true
+    this.#pods?.close()
     for (const { stop } of this.#readers.values()) stop.abort()
     await this.#options.local?.close()
   }
 
-  #serversIn({ knownBrokers, quorum }: View): readonly Address[] {
-    const { bootstrapServers, quorumServers } = this.#options.settings()
-    if (quorum !== undefined) this.#controllers = [...quorum.value.controllers.keys()].map(parseAddressText)
-    const brokers = [...knownBrokers.values()].flatMap(({ address }) => address ?? [])
-    // After a start in an outage, only the configuration may have the address of a broker that is down.
-    const lacksAddress = brokers.length === 0 || brokers.length < knownBrokers.size
-    return [...brokers, ...quorumServers, ...this.#controllers, ...(lacksAddress ? bootstrapServers : [])]
+  async #updatePods(servers: readonly WantedServer[]): Promise<void> {
+    const { podNamespaces } = this.#options.settings()
+    if (podNamespaces.length === 0) {
+      this.#pods?.close()
+      this.#pods = undefined
+    } else if (this.#pods === undefined) {
+      const module = await import('../pod-logs/pod-logs.ts')
+      if (this.#isClosed) return
+      this.#pods ??= new module.PodLogs({
+        ...this.#options,
+        merged: this.#merged,
+        take: (from, update) => this.#merge(from, update),
+      })
+    }
+    this.#pods?.update(podNamespaces, servers)
   }
 
-  #updateTargets(view: View): void {
+  #updateTargets(servers: readonly WantedServer[]): void {
     const settings = this.#options.settings()
-    const hosts = [...new Set(this.#serversIn(view).map(({ host }) => host.toLowerCase()))]
+    const hosts = [...new Set(servers.flatMap(({ address }) => address?.host.toLowerCase() ?? []))]
     if (this.#basis?.settings === settings && this.#basis.hosts === hosts.join()) return
     this.#basis = { settings, hosts: hosts.join() }
     const targets = sidecarTargets(settings.sidecars, hosts)
@@ -147,12 +158,15 @@ export class AllLogsSource implements Source<Logs> {
   }
 
   #take(reader: Reader, update: LogsUpdate): void {
-    const { clock, settings, trigger, alert } = this.#options
     const isKnown = reader.logs.run === undefined && this.#joinSameSidecar(reader, update.run)
-    if (reader.stop.signal.aborted) return
+    if (!reader.stop.signal.aborted) this.#merge(reader.logs, { ...update, isPast: update.isPast || isKnown })
+  }
+
+  #merge(from: OriginLogs, update: LogsUpdate): void {
+    const { clock, settings, trigger, alert } = this.#options
     const now = clock()
     const errors = (update.errors ?? []).filter((error) => !isIgnored(error, settings().ignoredErrors))
-    this.#merged.take(reader.logs, { ...update, errors, isPast: update.isPast || isKnown }, now.mono)
+    this.#merged.take(from, { ...update, errors }, now.mono)
     if (update.newest.some((event) => exitClasses.has(event.class) && event.severity === 'critical')) trigger()
     for (const event of update.newest) for (const name of this.#triggers.triggeredBy(event, now)) alert(name)
   }

@@ -1,7 +1,7 @@
 /** Finds the Kubernetes pod of each server, by name or by address. */
 import { parseAddressText, type Address } from '../../model/helpers/address.ts'
-import { ipAddressIn, namespaceIn } from '../../model/facts/pod-hosts.ts'
-import type { Placement, Pod, PodIndex } from '../../model/facts/pods.ts'
+import { podsAt, podsNamed } from '../../model/facts/pod-hosts.ts'
+import type { Placement, PodIndex } from '../../model/facts/pods.ts'
 import { serverText, type ServerName } from '../../model/records/turns.ts'
 import type { Situation } from '../situation.ts'
 import { isDown } from './turn-phases.ts'
@@ -11,8 +11,6 @@ import { quorumServers } from '../questions/servers/quorum-servers.ts'
 
 /** A forced deletion removes the pod first. The kubelet kills the process, and the probes notice, within this time. */
 export const forcedDeletionMs = 15_000
-/** From this port on, a node's address belongs to a Service, and says nothing about the pod behind it. */
-const firstNodePort = 30_000
 
 /** The placements that follow from `situation.pods` and the current pods. Omits servers without a known address. */
 export function placeServers(situation: Situation, index: PodIndex): readonly Placement[] {
@@ -52,27 +50,4 @@ function listenersOf(situation: Situation): readonly { server: ServerName; addre
     ].filter((known) => known !== undefined)
     return addresses.length === 0 ? [] : [{ server: { kind, id }, addresses }]
   })
-}
-
-/** A host name without a namespace matches in every namespace. */
-function podsNamed(host: string, index: PodIndex): readonly Pod[] {
-  if (ipAddressIn(host) !== undefined) return []
-  const [label = ''] = host.toLowerCase().split('.')
-  return index
-    .find(label)
-    .filter(({ name, hostname }) => name === label || hostname === label)
-    .filter(({ namespace }) => (namespaceIn(host) ?? namespace) === namespace)
-}
-
-function podsAt({ host, port }: Address, index: PodIndex): readonly Pod[] {
-  const key = ipAddressIn(host) ?? host.toLowerCase()
-  const pods = index.find(key)
-  const owners = pods.filter(({ addresses }) => addresses.includes(key))
-  // A pod on a lost node stays terminating, and keeps showing an address that has been reused.
-  const live = owners.filter(({ isTerminating }) => !isTerminating)
-  if (owners.length > 0) return live.length > 0 ? live : owners
-  const sharing = pods.filter(({ onNode }) => onNode?.hosts.includes(key) === true)
-  const declaring = sharing.filter(({ onNode }) => onNode?.ports.includes(port) === true)
-  if (declaring.length > 0 || port >= firstNodePort) return declaring
-  return sharing.filter(({ onNode, workload }) => onNode?.isHostNetwork === true && workload !== 'other')
 }

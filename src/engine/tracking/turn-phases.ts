@@ -39,9 +39,16 @@ import { isQuorumNeeded } from '../questions/migration/phase.ts'
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
 
 /** The servers that are in maintenance now. Pass only unexpired turns, such as `Situation.turns`. */
-export function serversInMaintenance({ turns, podRestarts = [] }: Pick<Situation, 'turns' | 'podRestarts'>): Stop {
+export function serversInMaintenance(situation: Pick<Situation, 'turns' | 'podRestarts'>): Stop {
+  return stopOf(maintainedServers(situation))
+}
+
+export function maintainedServers({
+  turns,
+  podRestarts = [],
+}: Pick<Situation, 'turns' | 'podRestarts'>): readonly TurnServer[] {
   const inTurns = turns.flatMap((turn) => turn.servers.filter((server) => isInMaintenance(turn, server)))
-  return stopOf([...inTurns, ...podRestarts.flatMap(maintainedIn)])
+  return [...inTurns, ...podRestarts.flatMap(maintainedIn)]
 }
 
 export function maintainedIn({ servers, isHarmless }: PodRestart): readonly TurnServer[] {

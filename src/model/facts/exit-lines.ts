@@ -2,9 +2,11 @@
 import { withoutSecrets } from '../text/log-secrets.ts'
 import { withoutMiddle } from '../text/text.ts'
 import type { LogEvent } from './log-event.ts'
+import type { PodCause } from './pod-state.ts'
 
 /** Why a server exited, or fails to start. */
 export type ExitCause =
+  | PodCause
   | 'disk_full'
   /** Kafka took a log directory offline, as it does after any IOException. The disk may be healthy. */
   | 'disk_failed'

@@ -3,6 +3,7 @@
  */
 import type { LoggedError } from './log-errors.ts'
 import type { LogComponent, LogEvent, LogLevel } from './log-event.ts'
+import type { PodState } from './pod-state.ts'
 
 /** A followed log file, which may not exist. */
 export interface LogFile {
@@ -26,11 +27,14 @@ export interface LogFile {
   readonly cutLines: number
 }
 
+/** The origin that stands for the watch on pods. */
+export const podsOrigin = 'pods'
+
 /** Where logs come from, if not from the exporter's own disk. */
 export interface LogOrigin {
-  /** A sidecar's `host:port`. */
+  /** A sidecar's `host:port`, a pod's `NAMESPACE/NAME`, or `podsOrigin`. */
   readonly name: string
-  /** In lower case. */
+  /** In lower case. A pod has its name here, because its address changes. */
   readonly host: string
   /** The same sidecar responds under these names, such as a host's name for ZooKeeper and its IP address for Kafka. */
   readonly otherHosts?: readonly string[]
@@ -38,6 +42,9 @@ export interface LogOrigin {
   readonly isListed: boolean
   /** Whether the last request succeeded. undefined until the first has ended. */
   readonly up: boolean | undefined
+  readonly pod?: PodState
+  /** How often lines of a pod's log may have been skipped. */
+  readonly gaps?: number
   /** Why the origin, or one of its files, cannot be read. `since` is in `mono` ms. */
   readonly failure?: { readonly text: string; readonly since: number } | undefined
 }

@@ -1,4 +1,6 @@
-/** What a server's host name says about its Kubernetes pod. */
+/** What a server's address says about its Kubernetes pod. */
+import type { Address } from '../helpers/address.ts'
+import type { Pod } from './pods.ts'
 
 /**
  * Top-level domains, which must never be read as a Kubernetes namespace. With a wrong namespace, a host would not match
@@ -41,4 +43,34 @@ export function ipAddressIn(host: string): string | undefined {
   // Java writes out the zeros of an IPv6 address.
   const url = `http://[${host}]`
   return URL.canParse(url) ? new URL(url).hostname.slice(1, -1) : undefined
+}
+
+/** From this port on, a node's address belongs to a Service, and says nothing about the pod behind it. */
+const firstNodePort = 30_000
+
+interface Finder<Each> {
+  find(key: string): readonly Each[]
+}
+
+/** A host name without a namespace matches in every namespace. */
+export function podsNamed<Each extends Pod>(host: string, index: Finder<Each>): readonly Each[] {
+  if (ipAddressIn(host) !== undefined) return []
+  const [label = ''] = host.toLowerCase().split('.')
+  return index
+    .find(label)
+    .filter(({ name, hostname }) => name === label || hostname === label)
+    .filter(({ namespace }) => (namespaceIn(host) ?? namespace) === namespace)
+}
+
+export function podsAt<Each extends Pod>({ host, port }: Address, index: Finder<Each>): readonly Each[] {
+  const key = ipAddressIn(host) ?? host.toLowerCase()
+  const pods = index.find(key)
+  const owners = pods.filter(({ addresses }) => addresses.includes(key))
+  // A pod on a lost node stays terminating, and keeps showing an address that has been reused.
+  const live = owners.filter(({ isTerminating }) => !isTerminating)
+  if (owners.length > 0) return live.length > 0 ? live : owners
+  const sharing = pods.filter(({ onNode }) => onNode?.hosts.includes(key) === true)
+  const declaring = sharing.filter(({ onNode }) => onNode?.ports.includes(port) === true)
+  if (declaring.length > 0 || port >= firstNodePort) return declaring
+  return sharing.filter(({ onNode, workload }) => onNode?.isHostNetwork === true && workload !== 'other')
 }

@@ -43,11 +43,20 @@ export const logFamilies: readonly Family[] = [
   ),
   gauge(
     'kafka_ha_log_origin_up',
-    `1 if the last request for the logs of another host succeeded. While it is 0, their files have no series. ${aggregation.none}`,
+    `1 if the last request for the logs of another host or of a pod succeeded. While it is 0, their files have no series. ${aggregation.none}`,
     ['log_origin'],
     ({ view }) =>
       (view.logs?.value.origins ?? []).flatMap(({ name, up }) =>
         up === undefined ? [] : [series({ log_origin: name }, Number(up))],
+      ),
+  ),
+  counter(
+    'kafka_ha_log_gaps_total',
+    `Times that lines of a pod's log may have been skipped, in a flood or while its stream was broken. ${aggregation.none}`,
+    ['log_origin'],
+    ({ judgement }) =>
+      (judgement.counters.logs?.origins ?? []).flatMap(({ name, gaps }) =>
+        gaps === undefined ? [] : [series({ log_origin: name }, gaps)],
       ),
   ),
   gauge(

@@ -3,6 +3,7 @@
  * a whole record because of an unknown `reason`, whereas it keeps an unknown key.
  */
 import type { ExitCause } from '../../model/facts/exit-lines.ts'
+import { podCauses } from '../../model/facts/pod-state.ts'
 import { isObject } from './unknown-fields.ts'
 
 const startReasons = new Set<unknown>([
@@ -10,6 +11,7 @@ const startReasons = new Set<unknown>([
   'quorum_timeout',
   'start_failed',
   'fatal_error',
+  ...podCauses,
 ] satisfies ExitCause[])
 
 export function encodeReason(loss: { readonly reason?: ExitCause | undefined }): object {

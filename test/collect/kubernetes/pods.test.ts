@@ -19,6 +19,7 @@ async function watching(response: ApiResult<unknown>) {
     end?: (result: ApiResult<unknown>) => void
   } = { response }
   const client: KubernetesClient = {
+    text: () => expect.fail(),
     namespace: 'monitoring',
     now: () => 0,
     request: () => Promise.resolve(api.response),

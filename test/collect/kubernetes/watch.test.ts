@@ -20,6 +20,7 @@ async function play(pages: ApiResult<unknown>[], streams: (unknown[] | ApiFailur
   const seen: string[] = []
   const parameter = (path: string, name: string): string => new URLSearchParams(path.split('?')[1]).get(name) ?? '-'
   const client: KubernetesClient = {
+    text: () => expect.fail(),
     namespace: 'kafka',
     now: Date.now,
     request(_, path) {

@@ -149,6 +149,9 @@ httpGet: { path: {{ .path }}, port: metrics }
     - { name: EXPORTER_KUBERNETES_POD_NAMESPACE, value: {{ join "," . | quote }} }
     {{- end }}
     {{- end }}
+    {{- with .logNamespaces }}
+    - { name: EXPORTER_LOGS_POD_NAMESPACE, value: {{ join "," . | quote }} }
+    {{- end }}
     {{- if include "exporter.handsOver" . }}
     - { name: EXPORTER_EVICTIONS_SERVICE, value: {{ printf "%s.%s.svc:10309" (.webhookService | default .job) .Release.Namespace | quote }} }
     {{- end }}

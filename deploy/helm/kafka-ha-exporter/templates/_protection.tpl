@@ -5,7 +5,9 @@ that an earlier chart lacked have their defaults here.
 
 {{/*
 For the .Values, .job and .Release of a group, a JSON object:
-  usesApi         its pods get a token, keep their turns in a Lease and watch the servers' pods
+  logNamespaces   where it reads the logs of pods
+  hasToken        its pods get a token, for logNamespaces or usesApi
+  usesApi         its pods keep their turns in a Lease and watch the servers' pods
   staysWithoutApi a new release with these values would use the API, but the installed one does not
   createsRoles    the chart grants the permissions for that
   hasLease        usesApi, with an image that is known to support it
@@ -41,7 +43,9 @@ For the .Values, .job and .Release of a group, a JSON object:
 {{- /* The chart without the API had no budget either. One needs a permission, and blocks the drain of a single node. */}}
 {{- if kindIs "string" $wantsBudget }}{{ $wantsBudget = not $staysWithoutApi }}{{ end -}}
 {{- $hasBudget := and $evictions.enabled $isReplicated $wantsBudget -}}
-{{ toJson (dict "usesApi" $usesApi "staysWithoutApi" $staysWithoutApi "createsRoles" (and $usesApi $createsRoles) "hasLease" $hasLease "hasBudget" $hasBudget "webhookService" $service) }}
+{{- $logNamespaces := dig "podLogs" "namespaces" list $values | uniq -}}
+{{- if and $logNamespaces (eq $values.mode "sidecar") }}{{ fail "podLogs.namespaces requires mode deployment" }}{{ end -}}
+{{ toJson (dict "logNamespaces" $logNamespaces "hasToken" (or $usesApi (not (empty $logNamespaces))) "usesApi" $usesApi "staysWithoutApi" $staysWithoutApi "createsRoles" (and $usesApi $createsRoles) "hasLease" $hasLease "hasBudget" $hasBudget "webhookService" $service) }}
 {{- end }}
 
 {{/*
@@ -125,7 +129,7 @@ Role there would fail the release. A tool that only renders the chart finds no n
 {{- end }}
 
 {{- define "exporter.serviceAccountName" -}}
-{{ .Values.serviceAccountName | default (ternary .job "" (not (empty .usesApi))) }}
+{{ .Values.serviceAccountName | default (ternary .job "" (not (empty .hasToken))) }}
 {{- end }}
 
 {{/* Not empty if an evicted exporter keeps judging until its successor responds. */}}

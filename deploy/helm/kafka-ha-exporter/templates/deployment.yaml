@@ -35,7 +35,7 @@ spec:
       {{- $account := include "exporter.serviceAccountName" . | default "default" }}
       serviceAccountName: {{ quote $account }}
       serviceAccount: {{ quote $account }}
-      automountServiceAccountToken: {{ not (empty .usesApi) }}
+      automountServiceAccountToken: {{ not (empty .hasToken) }}
       enableServiceLinks: false
       {{- if include "exporter.handsOver" . }}
       # The preStop hook, up to 60 s until a successor responds, and the shutdown.
@@ -43,7 +43,7 @@ spec:
       {{- end }}
       {{- $pullSecrets := .Values.imagePullSecrets }}
       {{- /* With the chart's own service account, the pod would lose the pull secrets of the default one. */}}
-      {{- if and .usesApi (not .Values.serviceAccountName) (not $pullSecrets) }}
+      {{- if and .hasToken (not .Values.serviceAccountName) (not $pullSecrets) }}
       {{- $pullSecrets = (lookup "v1" "ServiceAccount" .Release.Namespace "default").imagePullSecrets }}
       {{- end }}
       {{- with $pullSecrets }}

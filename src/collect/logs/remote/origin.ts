@@ -14,3 +14,6 @@ export interface OriginSink {
   /** `reason` is shown to the user. */
   fail(reason: string): void
 }
+
+/** For sidecars, and for pods. */
+export const maxOrigins = 500

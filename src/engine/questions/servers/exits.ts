@@ -1,7 +1,8 @@
 /**
- * Relates the exits and failed starts in the followed logs to the servers that are down. A log may lack its server's id,
+ * Relates the exits and failed starts in the followed logs and pods to the servers that are down. A log may lack its server's id,
  * and the exporter may not know the id of a ZooKeeper server, so ids can also be matched by elimination.
  */
+import { isPodCause } from '../../../model/facts/pod-state.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { LostMember } from '../../records/failovers.ts'
@@ -14,7 +15,8 @@ import {
   type ServerEvidence,
 } from '../../subjects/brokers/exit-causes.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
-import { candidatesFor, lossesOf, type Process } from './processes.ts'
+import { betterCause, podReportsOf } from './pod-causes.ts'
+import { allProcesses, candidatesFor, lossesOf, lostAtOf, type Process } from './processes.ts'
 
 export interface LoggedExit {
   readonly exit: BrokerExit
@@ -27,12 +29,36 @@ export interface LoggedExit {
 export const loggedExits = memoize((situation: Situation) => exitsAfter(lossesOf(situation), situation))
 
 function exitsAfter(losses: readonly LostMember[], situation: Situation): readonly LoggedExit[] {
+  if (situation.history.logs === undefined) return []
+  const inLogs = exitsInLogs(losses, situation)
+  const inPods = allProcesses(situation).flatMap((server) => {
+    const reported = server.state === 'down' ? podReportsOf(situation, server.id, losses).at(-1) : undefined
+    const exit = reported && betterCause(reported, ownExit(inLogs, situation, server))
+    return exit === undefined ? [] : [{ exit, servers: [server], isOfAll: true }]
+  })
+  const explained = new Set(inPods.flatMap(({ servers }) => servers.map(({ id }) => id)))
+  return [...inPods, ...inLogs.filter(({ servers }) => !servers.every(({ id }) => explained.has(id)))]
+}
+
+function ownExit(
+  exits: readonly LoggedExit[],
+  { judgement }: Situation,
+  { kind, id }: Pick<Server, 'kind' | 'id'>,
+): BrokerExit | undefined {
+  const own = exits.find(
+    ({ servers, isOfAll }) => isOfAll && servers.some((each) => each.kind === kind && each.id === id),
+  )
+  const judged = kind === 'broker' ? judgement.exitCauses.get(Number(id)) : undefined
+  return own !== undefined && isPodCause(own.exit.cause) ? own.exit : (judged ?? own?.exit)
+}
+
+function exitsInLogs(losses: readonly LostMember[], situation: Situation): readonly LoggedExit[] {
   const logs = exitEvidenceOf(situation.history.logs?.newest ?? [])
   const found = logs.flatMap((log) => {
     const exit = lastErrorIn(log.evidence)
     if (exit === undefined) return []
     const servers = possibleWriters(situation, log, logs).filter((server) => {
-      const ranOnMs = lostAtOf(losses, server) - (exit.failedStartAt ?? exit.at)
+      const ranOnMs = lostAtOf(losses, server.id) - (exit.failedStartAt ?? exit.at)
       return server.state === 'down' && loggedExit(log.evidence, server.reason, ranOnMs) !== undefined
     })
     return servers.length === 0 ? [] : [{ exit, servers, id: log.id }]
@@ -55,13 +81,11 @@ export function exitOfServer(
   id: string,
   loss?: LostMember,
 ): BrokerExit | undefined {
-  const isOwn = ({ servers, isOfAll }: LoggedExit): boolean =>
-    isOfAll && servers.some((each) => each.kind === kind && each.id === id)
-  return (loss === undefined ? loggedExits(situation) : exitsAfter([loss], situation)).find(isOwn)?.exit
+  return ownExit(loss === undefined ? loggedExits(situation) : exitsAfter([loss], situation), situation, { kind, id })
 }
 
 export function exitOfBroker(situation: Situation, id: number, loss?: LostMember): BrokerExit | undefined {
-  return situation.judgement.exitCauses.get(id) ?? exitOfServer(situation, 'broker', String(id), loss)
+  return exitOfServer(situation, 'broker', String(id), loss)
 }
 
 function possibleWriters(
@@ -77,10 +101,4 @@ function possibleWriters(
     logs.some(({ id, isZookeeper }) => id === nodeId && isZookeeper === log.isZookeeper)
   if (all.length === 1 && log.id === undefined && log.evidence.host !== undefined) return all
   return all.filter(({ nodeId }) => nodeId === undefined || (log.id === undefined && !hasOwnLog(nodeId)))
-}
-
-/** When the server last went down, in Unix ms. -Infinity if the exporter did not see that. */
-function lostAtOf(losses: readonly LostMember[], { kind, id }: Process): number {
-  const own = losses.filter((loss) => loss.kind === kind && loss.id === id && !loss.isFoundLost)
-  return Math.max(...own.map(({ lostAt }) => lostAt))
 }

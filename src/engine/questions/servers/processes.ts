@@ -35,12 +35,18 @@ export function lossesOf({ failovers }: Situation): readonly LostMember[] {
 /** Empty if the host is not one by which the exporter knows a server. */
 export function processesOn(situation: Situation, host: string | undefined): readonly Process[] {
   if (host === undefined) return []
-  const { otherHosts = [] } = situation.history.logs?.origins?.find((origin) => origin.host === host) ?? {}
+  const { otherHosts = [], pod } = situation.history.logs?.origins?.find((origin) => origin.host === host) ?? {}
+  if (pod !== undefined) return allProcesses(situation).filter(({ id }) => pod.servers.includes(id))
   return [...new Set([host, ...otherHosts])].flatMap((name) => processesByHost(situation).get(name) ?? [])
 }
 
+export const allProcesses = memoize((situation: Situation) => [
+  ...processesOf(situation, false),
+  ...processesOf(situation, true),
+])
+
 const processesByHost = memoize((situation: Situation) =>
-  groupBy([...processesOf(situation, false), ...processesOf(situation, true)], ({ kind, id }) => {
+  groupBy(allProcesses(situation), ({ kind, id }) => {
     const address = kind === 'broker' ? situation.judgement.brokers.get(Number(id))?.address : parseAddressText(id)
     return address?.host.toLowerCase()
   }),
@@ -53,5 +59,12 @@ export function candidatesFor(
   host: string | undefined,
 ): readonly Process[] {
   const onHost = processesOn(situation, host).filter(({ kind }) => (kind === 'zookeeper') === isZookeeper)
-  return onHost.length > 0 ? onHost : processesOf(situation, isZookeeper)
+  // The owner of a pod may be a controller that the exporter does not query.
+  const isPod = situation.history.logs?.origins?.some((origin) => origin.host === host && origin.pod !== undefined)
+  return onHost.length > 0 || isPod === true ? onHost : processesOf(situation, isZookeeper)
+}
+
+/** When the server last went down, in Unix ms. -Infinity if the exporter did not see that. */
+export function lostAtOf(losses: readonly LostMember[], id: string): number {
+  return Math.max(...losses.filter((loss) => loss.id === id && !loss.isFoundLost).map(({ lostAt }) => lostAt))
 }

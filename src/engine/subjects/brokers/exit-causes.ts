@@ -40,6 +40,7 @@ const startupCauses: readonly ExitCause[] = [
   'id_in_use',
   'quorum_timeout',
   'start_failed',
+  'pod_waiting',
 ]
 
 export function isFailedStart(cause: ExitCause, { failedStartAt }: Pick<BrokerExit, 'failedStartAt'>): boolean {

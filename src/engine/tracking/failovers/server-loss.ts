@@ -2,6 +2,7 @@
  * Follows one lost server through a failover, and decides how it was lost: clean stop, crash, hang or unreachable
  * host. The cause stays `unknown` unless metadata, sessions, probes or logs prove one.
  */
+import { isPodCause } from '../../../model/facts/pod-state.ts'
 import { configuredSessionTimeoutMs } from '../../../model/facts/configs.ts'
 import { wallOf } from '../../../model/time/instant.ts'
 import { listHas, listLength } from '../../../model/helpers/int-lists.ts'
@@ -77,16 +78,27 @@ export function followMember(member: LostMember, server: Server | undefined, sit
   // For a ZooKeeper server or a controller, a clean stop and a crash look the same.
   const cause = probed.hasEnded ? 'unknown' : causeByProbe(probed)
   const isOver = isBack && (member.kind !== 'controller' || hasRejoinedQuorum(member, situation))
-  const logged = causeFields(exitOfServer(situation, member.kind, member.id, member), member, now)
+  const logged = causeFields(exitOfServer(situation, member.kind, member.id, member), member, situation)
   return { ...probed, ...logged, cause: isBack ? cause : member.cause, overAt: isOver ? now : undefined }
 }
 
-function causeFields(exit: BrokerExit | undefined, member: LostMember, now: number): Partial<LostMember> {
-  if (exit === undefined) return {}
+/** A pod that waits for a node neither replaces the cause of a crash, nor turns a drain into a failure. */
+function isExplained(member: LostMember, situation: Situation): boolean {
+  if (member.reason !== undefined) return !isFailedStart(member.reason, member)
+  const ids = podOfServer(situation, member.id)?.servers ?? []
+  return maintainedServers(situation).some(({ id }) => ids.includes(id))
+}
+
+function causeFields(exit: BrokerExit | undefined, member: LostMember, situation: Situation): Partial<LostMember> {
+  if (exit === undefined || (exit.cause === 'pod_waiting' && isExplained(member, situation))) return {}
   const { cause: reason, failedStartAt, detail } = exit
   if (failedStartAt === undefined)
-    return { reason, startError: reason === 'fatal_error' ? detail : undefined, failedStartSeenAt: undefined }
-  const failedStartSeenAt = failedStartAt === member.failedStartAt ? member.failedStartSeenAt : now
+    return {
+      reason,
+      startError: reason === 'fatal_error' || isPodCause(reason) ? detail : undefined,
+      failedStartSeenAt: undefined,
+    }
+  const failedStartSeenAt = failedStartAt === member.failedStartAt ? member.failedStartSeenAt : situation.at.wall
   return { reason, failedStartAt, failedStartSeenAt, startError: detail }
 }
 
@@ -140,7 +152,7 @@ function followBroker(member: LostMember, situation: Situation): LostMember {
     neededAt: isNeeded ? metadata.readAt : member.neededAt,
     givenUpAt,
     ...electionProgress(member, metadata, situation),
-    ...causeFields(exit, member, at.wall),
+    ...causeFields(exit, member, situation),
     sessionMs: member.sessionMs ?? sessionTimeoutMs(situation, id),
     overAt: isBackInSync(member, metadata, situation) && servesItsPartitions(member, situation) ? at.wall : undefined,
   }

@@ -1,6 +1,6 @@
 /** The fault of remote logs that cannot be read although their server runs. */
 import type { LogOrigin } from '../../../model/facts/logs.ts'
-import { lossesOf, processesOf, processesOn } from '../../questions/servers/processes.ts'
+import { allProcesses, lossesOf, processesOn } from '../../questions/servers/processes.ts'
 import type { Situation } from '../../situation.ts'
 import type { Detection, Subject } from './fault.ts'
 
@@ -17,8 +17,7 @@ export function logsUnread(situation: Situation): readonly Detection<LogOrigin>[
 /** A host that is down has its own alert. If a sidecar's host has another name than its server, any server may be there. */
 function hasRunningServer(situation: Situation, { host, isListed }: LogOrigin): boolean {
   const onHost = processesOn(situation, host)
-  const servers =
-    onHost.length === 0 && isListed ? [...processesOf(situation, false), ...processesOf(situation, true)] : onHost
+  const servers = onHost.length === 0 && isListed ? allProcesses(situation) : onHost
   const justBack = lossesOf(situation).filter(({ backAt = -Infinity }) => situation.at.wall - backAt < graceMs)
   return (
     servers.length > 0 &&

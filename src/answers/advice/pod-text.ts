@@ -1,0 +1,48 @@
+/** The sentences about a server's Kubernetes pod. Their commands only read. */
+import { podOfServer, podReportsOf, terminationSince } from '../../engine/questions/servers/pod-causes.ts'
+import type { Situation } from '../../engine/situation.ts'
+import type { PodReport, PodState } from '../../model/facts/pod-state.ts'
+import { count } from '../../model/text/text.ts'
+import type { Action, Step } from './recovery.ts'
+import { code, type Sentence } from './sentences.ts'
+
+const maxPods = 3
+const startActions: readonly Action[] = ['start', 'bring_back']
+
+/** `pod kafka-2, 4 restarts, CrashLoopBackOff` */
+export function podClause({ name, restarts, isBackingOff }: PodState): string {
+  return [`pod ${name}`, restarts > 0 ? count(restarts, 'restart') : [], isBackingOff ? 'CrashLoopBackOff' : []]
+    .flat()
+    .join(', ')
+}
+
+function podSentence({ namespace, name }: PodState, reports: readonly PodReport[]): Sentence {
+  const details = reports.map(({ detail }) => detail).join('; then ')
+  const reported = details === '' ? '' : `Kubernetes reports for pod ${name}: ${details}. `
+  return {
+    text: `${reported}See ${code(`kubectl -n ${namespace} describe pod ${name}`)}.`,
+    withoutCommand: reported.trim() || `See pod ${namespace}/${name}.`,
+  }
+}
+
+/** No one can start a server in a pod by hand. A running pod that does not respond may be on a lost node. */
+export function isStartedByKubernetes({ action, targets }: Step, situation: Situation): boolean {
+  if (!startActions.includes(action) || targets.length === 0) return false
+  const pods = targets.map(({ id }) => podOfServer(situation, id))
+  return pods.every((pod) => pod !== undefined && (action === 'start' || !pod.isRunning))
+}
+
+/** For the steps that bring back a server that is down, or repair it. */
+export function podSentences({ action, targets, hasStartFailed }: Step, situation: Situation): readonly Sentence[] {
+  if (![...startActions, 'resume'].includes(action) && hasStartFailed === undefined) return []
+  return targets.slice(0, maxPods).flatMap(({ id }) => {
+    const pod = podOfServer(situation, id)
+    return pod === undefined ? [] : podSentence(pod, podReportsOf(situation, id))
+  })
+}
+
+/** For a broker that has kept failing since this time. */
+export function crashLoopPodText(situation: Situation, broker: number, since: number): string | undefined {
+  const pod = podOfServer(situation, String(broker))
+  return pod && podSentence(pod, [terminationSince(pod, since) ?? []].flat()).text
+}

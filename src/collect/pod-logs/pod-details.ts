@@ -1,0 +1,151 @@
+/** Reduces a Pod object to what explains the exit of a container. It quotes Kubernetes, and guesses nothing. */
+import * as z from 'zod'
+import type { PodReport, PodState } from '../../model/facts/pod-state.ts'
+import type { Pod } from '../../model/facts/pods.ts'
+import { podOf } from '../kubernetes/pod-object.ts'
+import { quotable } from '../logs/parse/owned.ts'
+
+export interface Container {
+  readonly name: string
+  readonly ports: readonly number[]
+  /** The id of the instance whose log the kubelet serves: the current one, or the last one during a back-off. */
+  readonly instance: string | undefined
+  /** The id of the instance before it, which `previous=true` serves. */
+  readonly previous: string | undefined
+  readonly state: Omit<PodState, 'servers'>
+}
+
+export interface DetailedPod extends Pod {
+  readonly subdomain: string | undefined
+  readonly containers: readonly Container[]
+}
+
+const text = z.string().optional()
+const time = z
+  .string()
+  .nullish()
+  .transform((given) => Date.parse(given ?? '') || undefined)
+const explained = z.object({ reason: text, message: text })
+const terminated = z.object({ reason: text, exitCode: z.int(), finishedAt: time, containerID: text })
+const phase = z.object({
+  running: z.object({}).optional(),
+  waiting: explained.optional(),
+  terminated: terminated.optional(),
+})
+const statuses = z
+  .array(
+    z.object({
+      name: z.string(),
+      containerID: text,
+      restartCount: z.int(),
+      state: phase.default({}),
+      lastState: phase.default({}),
+    }),
+  )
+  .default([])
+const container = z.object({
+  name: z.string(),
+  ports: z.array(z.object({ containerPort: z.int(), hostPort: z.int().optional() })).default([]),
+  resources: z.object({ limits: z.object({ memory: text }).optional() }).optional(),
+})
+const schema = z.object({
+  // The name becomes part of a command.
+  metadata: z.object({ name: z.string().regex(/^[a-z\d][a-z\d.-]{0,252}$/), creationTimestamp: time }),
+  spec: z.object({ subdomain: text, containers: z.array(container) }),
+  status: explained.extend({
+    conditions: z
+      .array(explained.extend({ type: z.string(), status: z.string(), lastTransitionTime: time }))
+      .default([]),
+    containerStatuses: statuses,
+    initContainerStatuses: statuses,
+  }),
+})
+type Details = z.infer<typeof schema>
+
+const ordinaryWaits = ['ContainerCreating', 'PodInitializing', undefined]
+/** 143 is the JVM's exit code after SIGTERM. */
+const cleanCodes = [0, 143]
+
+/** Backticks mark the exporter's own commands. */
+const quote = ({ reason, message }: z.infer<typeof explained>): string =>
+  quotable([reason, message?.trim().replace(/\.$/, '')].filter(Boolean).join(': '), 300).replaceAll('`', "'")
+
+/** Returns undefined if the object is no pod. */
+export function detailedPodOf(object: unknown): DetailedPod | undefined {
+  const [pod, details] = [podOf(object), schema.safeParse(object).data]
+  if (pod === undefined || details === undefined) return undefined
+  const { subdomain, containers } = details.spec
+  return { ...pod, subdomain, containers: containers.map((each) => containerOf(each, pod, details)) }
+}
+
+function containerOf(
+  { name, ports, resources }: z.infer<typeof container>,
+  pod: Pod,
+  { metadata, status }: Details,
+): Container {
+  const {
+    containerID,
+    restartCount = 0,
+    state = {},
+    lastState = {},
+  } = status.containerStatuses.find((each) => each.name === name) ?? {}
+  const last = state.terminated ?? lastState.terminated
+  const ready = status.conditions.find(({ type }) => type === 'Ready')
+  const unreadySince = pod.isReady ? undefined : (ready?.lastTransitionTime ?? metadata.creationTimestamp)
+  const obstacle = obstacleOf(status, state.waiting)
+  return {
+    name,
+    ports: ports.flatMap(({ containerPort, hostPort = containerPort }) => [containerPort, hostPort]),
+    instance: state.waiting === undefined ? containerID : last?.containerID,
+    previous: state.waiting === undefined ? lastState.terminated?.containerID : undefined,
+    state: {
+      namespace: pod.namespace,
+      name: pod.name,
+      restarts: restartCount,
+      isRunning: state.running !== undefined,
+      isBackingOff: state.waiting?.reason === 'CrashLoopBackOff',
+      unreadySince,
+      termination:
+        evictionOf(status, state.terminated?.finishedAt, unreadySince) ??
+        (pod.isTerminating ? undefined : exitOf(last, resources?.limits?.memory)),
+      obstacle: obstacle === undefined ? undefined : { cause: 'pod_waiting', at: unreadySince ?? 0, detail: obstacle },
+    },
+  }
+}
+
+function obstacleOf(status: Details['status'], waiting: z.infer<typeof explained> = {}): string | undefined {
+  const unscheduled = status.conditions.find((each) => each.type === 'PodScheduled' && each.status === 'False')
+  if (unscheduled !== undefined) return quote(unscheduled)
+  if (waiting.reason === 'PodInitializing') {
+    const failing = status.initContainerStatuses.find(({ state }) => !ordinaryWaits.includes(state.waiting?.reason))
+    return failing && `init container ${failing.name}: ${quote(failing.state.waiting ?? {})}`
+  }
+  return [...ordinaryWaits, 'CrashLoopBackOff'].includes(waiting.reason) ? undefined : quote(waiting)
+}
+
+/** A drain and a node's shutdown are disruptions too, but planned ones. */
+const unplannedDisruptions: readonly unknown[] = ['PreemptionByScheduler', 'DeletionByTaintManager']
+
+/** The container on a node that is only cut off may still run, so a disruption alone shows no exit. */
+function evictionOf(status: Details['status'], exitedAt: number | undefined, unreadySince = 0): PodReport | undefined {
+  if (status.reason === 'Evicted') return { cause: 'evicted', at: exitedAt ?? unreadySince, detail: quote(status) }
+  const disruption = status.conditions.find((each) => each.type === 'DisruptionTarget' && each.status === 'True')
+  if (exitedAt === undefined || disruption === undefined || !unplannedDisruptions.includes(disruption.reason))
+    return undefined
+  return { cause: 'evicted', at: exitedAt, detail: quote(disruption) }
+}
+
+/** Any SIGKILL gives exit code 137, so only the reason shows a lack of memory. */
+function exitOf(last: z.infer<typeof terminated> | undefined, limit: string | undefined): PodReport | undefined {
+  if (last?.finishedAt === undefined) return undefined
+  const { reason, exitCode, finishedAt: at } = last
+  if (reason === 'OOMKilled') {
+    const detail =
+      limit === undefined ? 'OOMKilled without a memory limit' : `OOMKilled with a memory limit of ${limit}`
+    return { cause: 'oom_killed', at, detail }
+  }
+  const named = reason === undefined || reason === 'Error' ? '' : `${quote({ reason })}, `
+  return cleanCodes.includes(exitCode)
+    ? undefined
+    : { cause: 'container_exit', at, detail: `${named}exit code ${exitCode}` }
+}

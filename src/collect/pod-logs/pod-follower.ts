@@ -1,0 +1,181 @@
+/** Follows the log of one server's container across restarts and replaced pods, with one request at a time. */
+import { once } from 'node:events'
+import { terminationSlackMs } from '../../model/facts/pod-state.ts'
+import { apiFailure, type ApiFailure, type KubernetesClient } from '../kubernetes/client.ts'
+import { quotable } from '../logs/parse/owned.ts'
+import type { OriginSink } from '../logs/remote/origin.ts'
+import { pause } from '../net/deadline.ts'
+import { ContainerLog } from './container-log.ts'
+import type { Home } from './owners.ts'
+import type { Container } from './pod-details.ts'
+
+export interface PodSink extends OriginSink {
+  gap(): void
+}
+
+/** Enough for the shutdown that follows a fatal line. It also keeps the kubelet from scanning a whole file. */
+const tailLines = '2000'
+/** A stream can break without a sign, so it is renewed after this time. */
+const streamMs = 120_000
+const requestMs = 15_000
+const [minRetryMs, maxRetryMs] = [1_000, 30_000]
+const updateEveryMs = 200
+/** A stream with more than this within the time is closed for the same time, and resumes near the log's end. */
+const flood = { length: 4 * 2 ** 20, ms: 4_000, shownMs: 20_000 }
+
+export function failureText({ status, detail }: ApiFailure, needs: string): string {
+  return status === 403
+    ? `the API server refuses the request. Grant ${needs}, as the chart's podLogs.namespaces does`
+    : `a request to the API server failed (${detail})`
+}
+
+export class PodFollower {
+  readonly #client: KubernetesClient
+  readonly #home: Home
+  readonly #sink: PodSink
+  readonly #log: ContainerLog
+  #container: Container | undefined
+  /** Aborted when the container starts or exits. */
+  #changed = new AbortController()
+  #isStopped = false
+  /** True until the log has been read once. */
+  #isPast = true
+  /** The last instance that was read to its exit, and the last that was read at all. */
+  #finished: string | undefined
+  #begun: string | undefined
+  #floodedAt = -Infinity
+  #timer: NodeJS.Timeout | undefined
+  #hasNewText = false
+
+  constructor(client: KubernetesClient, home: Home, sink: PodSink) {
+    this.#client = client
+    this.#home = home
+    this.#sink = sink
+    this.#log = new ContainerLog(home)
+  }
+
+  /** undefined while the pod does not exist, or its state is not known. */
+  update(container: Container | undefined): void {
+    const before = this.#container
+    this.#container = container
+    if (container?.instance !== before?.instance || container?.state.isRunning !== before?.state.isRunning)
+      this.#changed.abort()
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#changed.abort()
+  }
+
+  /** Resolves after `stop`. */
+  async run(): Promise<void> {
+    let retryMs = minRetryMs
+    while (!this.#isStopped) {
+      const { signal } = (this.#changed = new AbortController())
+      const container = this.#container
+      if (container?.instance === undefined || container.instance === this.#finished) {
+        await once(signal, 'abort')
+        continue
+      }
+      const startedAt = performance.now()
+      const failure = await this.#read(container, signal)
+      if (signal.aborted || performance.now() - startedAt > maxRetryMs) retryMs = minRetryMs
+      if (signal.aborted) continue
+      if (failure !== undefined)
+        this.#sink.fail(failureText(failure, `get on pods/log in the namespace ${this.#home.namespace}`))
+      await pause(this.#floodedAt >= startedAt ? flood.ms : Math.max(retryMs, failure?.retryAfterMs ?? 0), signal)
+      retryMs = Math.min(2 * retryMs, maxRetryMs)
+    }
+  }
+
+  async #read({ instance, previous, state }: Container, signal: AbortSignal): Promise<ApiFailure | undefined> {
+    const { termination, unreadySince = Infinity, isRunning } = state
+    const isOld = this.#isPast && (termination?.at ?? 0) < unreadySince - terminationSlackMs
+    if (previous !== undefined && previous !== this.#finished && instance !== this.#begun && !isOld) {
+      const failure = await this.#request(previous, 'previous', signal)
+      // 400 means that the kubelet has removed that container.
+      if (failure !== undefined && failure.status !== 400) return failure
+    }
+    if (this.#isPast || !isRunning) {
+      const failure = await this.#request(instance, undefined, signal)
+      if (failure !== undefined) return failure
+      this.#isPast = false
+    }
+    if (isRunning) return this.#request(instance, 'follow', signal)
+    this.#finished = instance
+    return undefined
+  }
+
+  async #request(
+    instance: string | undefined,
+    mode: 'previous' | 'follow' | undefined,
+    signal: AbortSignal,
+  ): Promise<ApiFailure | undefined> {
+    const { namespace, name, container } = this.#home
+    const { lines } = this.#log
+    const query = new URLSearchParams({
+      container,
+      timestamps: 'true',
+      tailLines,
+      ...lines.begin(),
+      ...(mode && { [mode]: 'true' }),
+    })
+    const response = { isOpen: true, isAccepted: false, isResumed: instance === this.#begun, since: 0, length: 0 }
+    const onAccepted = (): void => {
+      response.isAccepted = true
+      this.#updateSoon()
+    }
+    const onText = (text: string): boolean => {
+      if (!response.isOpen) return false
+      const now = performance.now()
+      if (now - response.since > flood.ms) [response.since, response.length] = [now, 0]
+      const hadGap = lines.hasGap
+      lines.take(text)
+      if (response.isResumed && lines.hasGap && !hadGap) this.#sink.gap()
+      this.#begun = instance
+      this.#hasNewText = true
+      this.#updateSoon()
+      response.length += text.length
+      if (response.length > flood.length) this.#floodedAt = now
+      return response.length <= flood.length
+    }
+    const options = { timeoutMs: mode === 'follow' ? streamMs : requestMs, signal, onAccepted }
+    const result = await this.#client.text(
+      `/api/v1/namespaces/${namespace}/pods/${name}/log?${query.toString()}`,
+      options,
+      onText,
+    )
+    response.isOpen = false
+    const error = mode === 'previous' ? undefined : lines.error
+    if (error !== undefined) {
+      this.#sendUpdate(true, `the kubelet reports "${quotable(error)}"`)
+      return apiFailure(quotable(error))
+    }
+    if (mode !== 'follow' && result.ok) this.#sendUpdate(true)
+    // The next request shows whether a stream has broken for good.
+    if (result.ok || (mode === 'follow' && response.isAccepted)) return undefined
+    this.#cancelUpdate()
+    return result
+  }
+
+  #updateSoon(): void {
+    this.#timer ??= setTimeout(() => this.#sendUpdate(!this.#hasNewText), updateEveryMs).unref()
+  }
+
+  #cancelUpdate(): void {
+    clearTimeout(this.#timer)
+    this.#timer = undefined
+  }
+
+  /** Until the log is idle, the last line may still get a stack trace. */
+  #sendUpdate(isIdle: boolean, error?: string): void {
+    this.#cancelUpdate()
+    if (this.#isStopped) return
+    if (isIdle) this.#log.flush()
+    const isFlooded = performance.now() - this.#floodedAt < flood.shownMs
+    const problem = isFlooded ? 'it logs more than 1 MiB a second, so lines are skipped' : error
+    this.#sink.take({ ...this.#log.takeUpdate(problem), isPast: this.#isPast })
+    this.#hasNewText = false
+    if (!isIdle || isFlooded) this.#updateSoon()
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * Makes the pod of each server an origin of logs. It has a watch of its own, because may-stop refuses while the watch
+ * in kubernetes/pods.ts fails.
+ */
+import { podsOrigin } from '../../model/facts/logs.ts'
+import { namespaceIn } from '../../model/facts/pod-hosts.ts'
+import { obstacleGraceMs } from '../../model/facts/pod-state.ts'
+import { podText } from '../../model/facts/pods.ts'
+import { groupBy } from '../../model/helpers/group-by.ts'
+import type { Clock } from '../../model/time/instant.ts'
+import { inClusterClient, type ApiResult, type KubernetesClient } from '../kubernetes/client.ts'
+import { PodTable } from '../kubernetes/pod-table.ts'
+import { watch, type Watcher } from '../kubernetes/watch.ts'
+import type { MergedLogs } from '../logs/remote/merged-logs.ts'
+import type { OriginLogs } from '../logs/remote/origin-logs.ts'
+import { maxOrigins, type LogsUpdate } from '../logs/remote/origin.ts'
+import { homesOf, type Home, type WantedServer } from './owners.ts'
+import { detailedPodOf, type DetailedPod } from './pod-details.ts'
+import { failureText, PodFollower } from './pod-follower.ts'
+
+interface Options {
+  readonly merged: MergedLogs
+  readonly clock: Clock
+  readonly take: (from: OriginLogs, update: LogsUpdate) => void
+  /** Requests a call of `update`. */
+  readonly trigger: () => void
+}
+
+interface Namespace {
+  readonly stop: AbortController
+  /** Kept during a failure. undefined until the first list. */
+  table?: PodTable<DetailedPod>
+  failure?: string | undefined
+  /** Unix ms. */
+  failedAt?: number | undefined
+}
+
+interface Followed {
+  readonly home: Home
+  readonly logs: OriginLogs
+  readonly follower: PodFollower
+  servers: readonly string[]
+}
+
+export class PodLogs {
+  readonly #options: Options
+  readonly #client: ApiResult<KubernetesClient>
+  readonly #access: OriginLogs
+  readonly #namespaces = new Map<string, Namespace>()
+  /** By `NAMESPACE/NAME`. */
+  readonly #followed = new Map<string, Followed>()
+  #homes: ReadonlyMap<string, Home> = new Map()
+  /** The arguments of the last update. Reset by any change of a pod. */
+  #basis: string | undefined
+
+  constructor(options: Options, client = inClusterClient()) {
+    this.#options = options
+    this.#client = client
+    this.#access = options.merged.add({ name: podsOrigin, host: podsOrigin, isListed: true, up: undefined })
+    if (!client.ok) options.merged.fail(this.#access, client.detail, options.clock().mono)
+  }
+
+  update(namespaces: readonly string[], servers: readonly WantedServer[]): void {
+    const basis = JSON.stringify([namespaces, servers])
+    if (!this.#client.ok || basis === this.#basis) return
+    this.#basis = basis
+    // In a fleet, each cluster is given the namespaces of all.
+    const needed = namespaces.filter((name) =>
+      servers.some(({ address }) => address && (namespaceIn(address.host) ?? name) === name),
+    )
+    this.#updateWatches(this.#client.value, needed)
+    const find = (key: string) => [...this.#namespaces.values()].flatMap(({ table }) => table?.find(key) ?? [])
+    this.#homes = homesOf(
+      servers,
+      { find },
+      new Map([...this.#homes].filter(([, home]) => needed.includes(home.namespace))),
+    )
+    this.#updateFollowers(this.#client.value)
+    this.#reportAccess()
+  }
+
+  close(): void {
+    this.update([], [])
+    this.#options.merged.remove(this.#access)
+  }
+
+  #updateWatches(client: KubernetesClient, names: readonly string[]): void {
+    for (const [name, { stop }] of this.#namespaces) {
+      if (names.includes(name)) continue
+      stop.abort()
+      this.#namespaces.delete(name)
+    }
+    for (const name of names) {
+      if (this.#namespaces.has(name)) continue
+      const namespace: Namespace = { stop: new AbortController() }
+      this.#namespaces.set(name, namespace)
+      void watch(client, `/api/v1/namespaces/${name}/pods`, {}, this.#watcher(name, namespace), namespace.stop.signal)
+    }
+  }
+
+  #watcher(name: string, namespace: Namespace): Watcher<DetailedPod> {
+    const setFailure = (failure?: string): void => {
+      namespace.failure = failure
+      namespace.failedAt = failure === undefined ? undefined : (namespace.failedAt ?? this.#options.clock().wall)
+      this.#basis = undefined
+      this.#options.trigger()
+    }
+    return {
+      select: detailedPodOf,
+      onList: (pods) => {
+        namespace.table = new PodTable(pods)
+        setFailure()
+      },
+      onEvent: (pod, isDeleted) => {
+        if (isDeleted) namespace.table?.delete(pod.name)
+        else namespace.table?.set(pod)
+        this.#basis = undefined
+        const followed = this.#followed.get(podText(pod))
+        if (followed === undefined) return
+        // An evicted pod is replaced at once, so its state cannot wait for the next update.
+        this.#reportState(followed)
+        this.#options.trigger()
+      },
+      onResumed: setFailure,
+      onFailure: (failure) => setFailure(failureText(failure, `list and watch on pods in the namespace ${name}`)),
+    }
+  }
+
+  #updateFollowers(client: KubernetesClient): void {
+    const byPod = groupBy([...this.#homes], ([, home]) => podText(home))
+    for (const [name, { home, follower, logs }] of this.#followed) {
+      if (byPod.get(name)?.[0]?.[1].container === home.container) continue
+      follower.stop()
+      this.#options.merged.remove(logs)
+      this.#followed.delete(name)
+    }
+    for (const [name, residents] of [...byPod].slice(0, maxOrigins)) {
+      const home = residents[0]?.[1]
+      if (home === undefined) continue
+      const followed = this.#followed.get(name) ?? this.#follow(client, home)
+      followed.servers = residents.flatMap(([id, { container }]) => (container === home.container ? id : []))
+      this.#followed.set(name, followed)
+      this.#reportState(followed)
+    }
+  }
+
+  #follow(client: KubernetesClient, home: Home): Followed {
+    const { merged, clock, take } = this.#options
+    const logs = merged.add({ name: podText(home), host: podText(home), isListed: false, up: undefined, gaps: 0 })
+    const fail = (reason: string): void => merged.fail(logs, reason, clock().mono)
+    const gap = (): void => merged.describe(logs, { gaps: (logs.origin?.gaps ?? 0) + 1 })
+    const follower = new PodFollower(client, home, { take: (update) => take(logs, update), fail, gap })
+    follower.run().catch((error: unknown) => fail(`an internal error occurred (${String(error)})`))
+    return { home, logs, follower, servers: [] }
+  }
+
+  #reportState({ home, logs, follower, servers }: Followed): void {
+    const { table, failure, failedAt = Infinity } = this.#namespaces.get(home.namespace) ?? {}
+    const container = table?.get(home.name)?.containers.find(({ name }) => name === home.container)
+    // Without the watch, a request could skip the end of a container that has been restarted meanwhile.
+    follower.update(failure === undefined ? container : undefined)
+    const before = logs.origin?.pod
+    const state =
+      container?.state ?? (before && { ...before, isRunning: false, isBackingOff: false, obstacle: undefined })
+    if (state === undefined) return
+    // A pod's successor does not know why that pod ended.
+    const termination =
+      state.termination ??
+      (state.restarts === 0 || before?.restarts === state.restarts ? before?.termination : undefined)
+    // An obstacle that was new when the watch failed may be gone.
+    const obstacle = failedAt - (state.obstacle?.at ?? 0) < obstacleGraceMs ? undefined : state.obstacle
+    this.#options.merged.describe(logs, {
+      pod: { ...state, servers, termination, obstacle },
+      ...(failure !== undefined && { up: false }),
+    })
+  }
+
+  #reportAccess(): void {
+    const { merged, clock } = this.#options
+    const all = [...this.#namespaces.values()]
+    const [failure] = all.flatMap((each) => each.failure ?? [])
+    if (failure === undefined && all.some(({ table }) => table === undefined)) return
+    // A cluster of a fleet may run outside Kubernetes, so a lack of pods is shown without an alert.
+    merged.describe(this.#access, { isListed: failure !== undefined })
+    if (failure === undefined && this.#homes.size > 0) merged.describe(this.#access, { up: true, failure: undefined })
+    else merged.fail(this.#access, failure ?? "no pod in --logs.pod-namespace has a server's address", clock().mono)
+  }
+}

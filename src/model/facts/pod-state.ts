@@ -1,0 +1,30 @@
+/** What Kubernetes reports about the container of a server. Times are in Unix ms, and texts are fit for display. */
+import type { PodName } from './pods.ts'
+
+export const podCauses = ['oom_killed', 'evicted', 'container_exit', 'pod_waiting'] as const
+export type PodCause = (typeof podCauses)[number]
+export const isPodCause = (cause: string): cause is PodCause => podCauses.some((each) => each === cause)
+
+export interface PodReport {
+  readonly cause: PodCause
+  readonly at: number
+  readonly detail: string
+}
+
+export interface PodState extends PodName {
+  /** The servers in this pod: a node id, or the `host:port` of a ZooKeeper server or controller. */
+  readonly servers: readonly string[]
+  readonly restarts: number
+  readonly isRunning: boolean
+  readonly isBackingOff: boolean
+  readonly unreadySince: number | undefined
+  /** The last termination, however old, unless it was clean or requested. */
+  readonly termination: PodReport | undefined
+  /** What keeps the container from starting. */
+  readonly obstacle: PodReport | undefined
+}
+
+/** Kubernetes has whole seconds, and a probe notices an exit only after a moment. */
+export const terminationSlackMs = 10_000
+/** A replaced pod is often unschedulable for a moment. */
+export const obstacleGraceMs = 20_000
