@@ -50,8 +50,13 @@ export function assemble(
     Canary: canary.topic !== '',
   }
   const usesTls = settings['tls.enabled'] || settings['zookeeper.tls.enabled']
+  const isWanted: Partial<Record<FactName, boolean>> = {
+    certificates: usesTls,
+    timestamps: settings['topic.record-times'],
+  }
+  if (!settings['source.offsets']) validator.warnIfNotDefault(['topic.record-times'], 'the source offsets is disabled')
   const isEnabled = (name: FactName): boolean =>
-    settings[`source.${name}`] && (name === 'certificates' ? usesTls : isConfigured[sources[name].readsFrom])
+    settings[`source.${name}`] && (isWanted[name] ?? isConfigured[sources[name].readsFrom])
   return {
     name,
     kafka: {
@@ -93,9 +98,9 @@ function exportedTopicKeys({ settings, warn, warnIfSet }: Validator): readonly s
   const { keys, ignored } = exportedKeysOf(settings['topic.config'])
   if (keys.length > 0 && !settings['source.configs']) warnIfSet(['topic.config'], 'the source configs is disabled')
   else if (ignored.length > 0 && keys.length === 0)
-    warnIfSet(['topic.config'], 'it names none of the numeric configs in docs/reference/metrics.md')
+    warnIfSet(['topic.config'], 'it names no topic config, such as retention.ms')
   else if (ignored.length > 0)
-    warn('topic.config', `only numeric configs are exported, and not ${ignored.slice(0, 5).join(', ')}`)
+    warn('topic.config', `only topic configs are exported, and not ${ignored.slice(0, 5).join(', ')}`)
   return keys
 }
 
@@ -300,6 +305,7 @@ function zookeeperConfig(validator: Validator): ZooKeeperConfig {
     chroot,
     adminServers: settings['zookeeper.admin-server'],
     perNamespace: settings['zookeeper.per-namespace'],
+    ...(!settings['zookeeper.all-metrics'] && { omitsMetrics: true }),
     kerberosService,
     tls: servers.length === 0 ? undefined : clientTls(validator, 'zookeeper.tls.'),
   }

@@ -93,6 +93,7 @@ export interface ZooKeeperConfig {
   readonly adminServers: readonly string[]
   /** Whether to export `zk_*_per_namespace`. */
   readonly perNamespace: boolean
+  readonly omitsMetrics?: boolean
   /** undefined if the ZooKeeper session does not authenticate. */
   readonly kerberosService: string | undefined
   readonly tls: ClientTls | undefined

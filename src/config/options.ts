@@ -102,6 +102,11 @@ export const OPTIONS = {
     adminServers(),
     'AdminServer (http://HOST:8080), for four-letter words that are not whitelisted.',
   ),
+  'zookeeper.all-metrics': zookeeper(
+    toggle(),
+    'Export every value of mntr as zk_*: about 500 series for each server. No shipped rule or dashboard needs them.',
+    'true',
+  ),
   'zookeeper.per-namespace': zookeeper(toggle(), 'Export zk_*_per_namespace.'),
   'zookeeper.kerberos-service': zookeeper(
     text('NAME'),
@@ -216,8 +221,9 @@ export const OPTIONS = {
   'topic.exclude': names(pattern(), 'Topics to exclude. Unhealthy topics are still reported.', '^$'),
   'topic.config': names(
     topicConfigWords,
-    'Numeric configs of each topic to export, such as retention.ms. Without a value, or with all: every one in docs/reference/metrics.md.',
+    'Configs of each topic to export, such as retention.ms or cleanup.policy. Without a value, or with all: those in docs/reference/metrics.md.',
   ),
+  'topic.record-times': names(toggle(), "Export the time of each topic's oldest and newest record."),
   'group.filter': names(pattern(), 'Consumer groups to export; same syntax.', '.*'),
   'group.exclude': names(pattern(), 'Consumer groups to exclude.', '^$'),
   'group.granularity': names(

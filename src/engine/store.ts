@@ -123,7 +123,7 @@ const startupGraceMs = 30_000
 
 type Listener = (after: State, before: State) => void
 
-type Known = Pick<State, 'view' | 'history'>
+type ViewAndHistory = Pick<State, 'view' | 'history'>
 
 /** A fact, and the time at which the store received it. */
 interface Arrival {
@@ -381,7 +381,7 @@ export class Store {
     const arrivals = [...this.#postponed.values()]
     this.#postponed.clear()
     this.#postponedAt = undefined
-    let known: Known = this.#state
+    let known: ViewAndHistory = this.#state
     for (const arrival of arrivals) {
       const { name, observed } = arrival
       // The last arrival is always applied, because that also drops from the history what has expired.
@@ -394,13 +394,13 @@ export class Store {
   }
 
   /** Judges now, after a change that no source has reported. */
-  #change(change: (state: State, now: Instant) => Known, turns?: readonly Turn[]): void {
+  #change(change: (state: State, now: Instant) => ViewAndHistory, turns?: readonly Turn[]): void {
     this.catchUp()
     const now = this.#now()
     this.#update(change(this.#state, now), now, turns)
   }
 
-  #apply({ view, history }: Known, { name, observed, at }: Arrival): Known {
+  #apply({ view, history }: ViewAndHistory, { name, observed, at }: Arrival): ViewAndHistory {
     // If the fact cannot be applied, the state no longer proves anything.
     this.#steadyUntil = -Infinity
     const isFromBrokers = name === 'liveness' || name === 'topology'
@@ -409,7 +409,7 @@ export class Store {
     return applyNewFact(known, { ...view, [name]: observed }, name, at, this.#options)
   }
 
-  #update({ view, history }: Known, at: Instant, currentTurns: readonly Turn[] = this.#state.turns): void {
+  #update({ view, history }: ViewAndHistory, at: Instant, currentTurns: readonly Turn[] = this.#state.turns): void {
     const before = this.#state
     this.#steadyUntil = -Infinity
     const fresh = this.#withoutStaleFacts(view, at)

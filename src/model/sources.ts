@@ -12,6 +12,7 @@ import type { KraftQuorum } from './facts/kraft.ts'
 import type { Liveness } from './facts/liveness.ts'
 import type { Logs } from './facts/logs.ts'
 import type { Sessions } from './facts/sessions.ts'
+import type { Timestamps } from './facts/timestamps.ts'
 import type { Elr, Offsets, Reassignments, ReplicaEnds, Topology } from './facts/topology.ts'
 import type { Transactions } from './facts/transactions.ts'
 import type { Znodes } from './facts/znodes.ts'
@@ -143,6 +144,13 @@ export const sources = {
     triggeredBy: [],
     readsFrom: 'Kafka',
     help: 'Find partitions in which an open transaction blocks read_committed consumers.',
+  }),
+  timestamps: source<Timestamps>({
+    // A poll makes only the lookups that are due.
+    pace: { calmMs: 15_000, alertMs: 15_000, deadlineMs: 12_000, maxAgeMs: 60_000 },
+    triggeredBy: [],
+    readsFrom: 'Kafka',
+    help: 'With --topic.record-times, read the times of the oldest and newest records.',
   }),
   disks: source<Disks>({
     pace: { calmMs: 60_000, alertMs: 15_000, deadlineMs: 10_000, maxAgeMs: 180_000 },

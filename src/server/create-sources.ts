@@ -37,6 +37,7 @@ import { usualTimeouts, type Timeouts } from '../collect/sources/zookeeper/serve
 import { SessionsSource } from '../collect/sources/zookeeper/sessions.ts'
 import type { Counters, Source } from '../collect/sources/source.ts'
 import { TopologySource } from '../collect/sources/topology.ts'
+import { TimestampsSource } from '../collect/sources/timestamps.ts'
 import { TransactionsSource } from '../collect/sources/transactions.ts'
 import { ZnodesSource } from '../collect/sources/zookeeper/znodes.ts'
 import { ZooKeeperSource } from '../collect/sources/zookeeper/zookeeper.ts'
@@ -68,6 +69,7 @@ const ownSettings: Readonly<Partial<Record<FactName, (config: Config) => unknown
     tls && { tls, servers },
   ],
   groups: ({ groups, topics }) => [groups.filter, groups.exclude, groups.members, topics],
+  timestamps: ({ topics }) => topics,
   configs: ({ exportedTopicKeys }) => exportedTopicKeys,
   znodes: ({ kafka, zookeeper }) => zookeeper.kerberosService && kafka.sasl,
   canary: ({ canary }) => canary,
@@ -207,6 +209,8 @@ export function creators(config: Config, access: Access, deps: SourceDeps): Crea
       }),
     coordinators: (counters) => new CoordinatorLoadsSource({ ...brokerSetup, ...scheduling('coordinators'), counters }),
     transactions: (counters) => new TransactionsSource({ ...brokerSetup, ...scheduling('transactions'), counters }),
+    timestamps: (counters) =>
+      new TimestampsSource({ ...brokerSetup, ...scheduling('timestamps'), wantsTopic: selectorOf(topics), counters }),
     disks: (counters) => new DisksSource({ ...brokerSetup, ...scheduling('disks'), counters }),
     reassignments: (counters) => new ReassignmentsSource({ ...brokerSetup, ...scheduling('reassignments'), counters }),
     replicas: (counters) => new ReplicasSource({ ...brokerSetup, ...scheduling('replicas'), counters }),

@@ -71,6 +71,7 @@ describe('loadConfig', () => {
         epochs: true,
         disks: true,
         transactions: true,
+        timestamps: false,
         reassignments: true,
         replicas: true,
         configs: true,

@@ -114,6 +114,10 @@ export const contract: readonly string[] = `
   kafka_ha_last_unclean_election_timestamp_seconds gauge topic
   kafka_ha_topic_min_insync_replicas gauge topic
   kafka_ha_topic_config gauge topic key
+  kafka_topic_config gauge topic config
+  kafka_topic_config_info gauge topic config value
+  kafka_ha_topic_oldest_record_timestamp_seconds gauge topic
+  kafka_ha_topic_newest_record_timestamp_seconds gauge topic
   kafka_ha_broker_config gauge broker key
   kafka_ha_config_risk gauge scope name risk
   kafka_ha_access_denied gauge resource operation

@@ -139,8 +139,12 @@ export class Plane {
     server?.signal('SIGKILL')
     await server?.exited
     this.#failure = undefined
-    await meanwhile().finally(() => this.#launch('kube-apiserver'))
-    await this.#waitFor('the API server', async () => (await this.api.send('GET', '/readyz')).code === 200)
+    try {
+      await meanwhile()
+    } finally {
+      this.#launch('kube-apiserver')
+      await this.#waitFor('the API server', async () => (await this.api.send('GET', '/readyz')).code === 200)
+    }
   }
 
   /** Repeats work that failed during a pause, such as another world's: Helm and kubectl wait only 10 s for a handshake. */

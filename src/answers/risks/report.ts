@@ -66,7 +66,7 @@ export function riskReportOf(state: State, options: ReviewOptions = {}): RiskRep
     steps: steps.map(({ step }) => step),
     reassignment,
     unchecked: uncheckedOf(state),
-    losses: lossesOf(state),
+    losses: brokerLossImpactsOf(state),
     lossDoubts: lossDoubtsOf(state),
   }
 }
@@ -103,7 +103,7 @@ function uncheckedOf(state: State): readonly string[] {
   ].filter((text) => text !== false)
 }
 
-function lossesOf({ judgement: { margins } }: State): readonly BrokerLoss[] | undefined {
+function brokerLossImpactsOf({ judgement: { margins } }: State): readonly BrokerLoss[] | undefined {
   if (margins === undefined) return undefined
   const losses = [...margins.losses]
     .map(([broker, loss]) => ({ broker, ...loss }))

@@ -29,6 +29,8 @@ export const replicaLogEnd = -101
 
 /** Requests the largest record timestamp in a replica's log instead of an offset. Needs v7 (Kafka 3.0, KIP-734). */
 export const newestTimestamp = -102
+/** Requests the timestamp of the first record, which is what a search for the time 0 finds. */
+export const oldestTimestamp = 0
 
 export type Position =
   | typeof latest
@@ -38,6 +40,7 @@ export type Position =
   | typeof lastStable
   | typeof replicaLogEnd
   | typeof newestTimestamp
+  | typeof oldestTimestamp
 
 /**
  * For each row of a request, a time in Unix ms. The leader finds the first record whose timestamp is no earlier. Unlike
@@ -64,7 +67,7 @@ const minPartitionBytes = 22
 export interface ListedOffsets {
   readonly topics: readonly ListedTopic[]
   readonly partitions: Int32Array
-  /** NaN if the partition has an error. Holds timestamps in Unix ms if the request was for `newestTimestamp`. */
+  /** NaN if the partition has an error. Holds timestamps in Unix ms if the request was for one. */
   readonly offsets: Float64Array
   readonly errors: Int16Array
   /**
@@ -142,10 +145,10 @@ export function listOffsetsCall(
   const [position, times] = typeof at === 'number' ? [at] : ([latest, at] as const)
   const starts = topicStarts(layout, rows)
   const names = starts.slice(0, -1).map((start) => topicNameOf(layout, rows[start] ?? 0))
-  const isTime = position === newestTimestamp
-  const replicaId = position === replicaLogEnd || isTime ? debuggingReplicaId : consumerReplicaId
+  const isNewest = position === newestTimestamp
+  const replicaId = position === replicaLogEnd || isNewest ? debuggingReplicaId : consumerReplicaId
   const isolationLevel = position === lastStable ? 1 : 0 // read_committed or read_uncommitted
-  const timestamp = isTime ? maxTimestamp : position === lastStable || position === replicaLogEnd ? latest : position
+  const timestamp = isNewest ? maxTimestamp : position === lastStable || position === replicaLogEnd ? latest : position
   const needed = neededVersions[position]
   const write = (body: Writer, version: number, flexible: boolean): void => {
     body.int32(replicaId)
@@ -157,8 +160,8 @@ export function listOffsetsCall(
       for (let i = from; i < to; i++) {
         body.int32(layout.partition[rows[i] ?? 0] ?? 0)
         if (version >= 4) body.int32(-1) // current_leader_epoch: accept any epoch
-        // A position is a negative int64. Writing it in two halves saves a BigInt for each partition.
-        if (times === undefined) body.int32(-1).int32(timestamp)
+        // A position is a small int64. Writing it in two halves saves a BigInt for each partition.
+        if (times === undefined) body.int32(timestamp < 0 ? -1 : 0).int32(timestamp)
         else body.int64(BigInt(Math.round(Math.max(0, times[i] ?? 0))))
         body.tags(flexible)
       }
@@ -170,7 +173,7 @@ export function listOffsetsCall(
     'ListOffsets',
     needed === undefined ? supportedBy(versions) : { ...supported, oldest: needed, newest: needed },
     write,
-    (response, version) => decodeListOffsets(response, version, names, isTime),
+    (response, version) => decodeListOffsets(response, version, names, isNewest || position === oldestTimestamp),
   )
 }
 

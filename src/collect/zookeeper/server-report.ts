@@ -106,6 +106,7 @@ const maxMetrics = 1_500
 export interface NumbersOptions {
   /** Whether to keep the metrics for each top-level znode, such as `avg_brokers_read_per_namespace`. */
   readonly perNamespace: boolean
+  readonly omitsMetrics?: boolean | undefined
 }
 
 const perNamespaceKey = /_per_namespace(_count|_sum)?(\{|$)/
@@ -117,11 +118,11 @@ const perNamespaceKey = /_per_namespace(_count|_sum)?(\{|$)/
  */
 function metricsIn(
   pairs: Iterable<readonly [string, string]>,
-  { perNamespace }: NumbersOptions,
+  { perNamespace, omitsMetrics = false }: NumbersOptions,
 ): { readonly metrics: ReadonlyMap<string, number>; readonly omitted: number } {
   const metrics = new Map<string, number>()
   let omitted = 0
-  for (const [key, text] of pairs) {
+  for (const [key, text] of omitsMetrics ? [] : pairs) {
     if (!perNamespace && perNamespaceKey.test(key)) continue
     const value = numberIn(text)
     if (value === undefined || key === '') continue

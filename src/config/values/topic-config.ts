@@ -1,9 +1,11 @@
-/** `--topic.config`: which numeric configs of each topic are exported. */
+/** `--topic.config`: which configs of each topic are exported. */
 import { exportableTopicKeys } from '../../model/facts/configs.ts'
 import { show } from './invalid.ts'
 import type { ValueType } from './values.ts'
 
 const meansAll = ['all', 'true']
+/** Besides `preallocate`, the key of every topic config has a dot. */
+const keyPattern = /^(?:preallocate|[a-z][\w-]{0,60}\.[\w.-]{1,200})$/
 const meansNone = ['', 'false']
 
 /** Refuses no value, because earlier releases accepted and ignored any. */
@@ -28,9 +30,9 @@ export interface ExportedKeys {
 export function exportedKeysOf(words: readonly string[]): ExportedKeys {
   const isAll = words.some((word) => meansAll.includes(word))
   return {
-    keys: exportableTopicKeys.filter((key) => isAll || words.includes(key)),
-    ignored: words
-      .filter((word) => !meansAll.includes(word) && !exportableTopicKeys.includes(word))
-      .map((word) => show(word)),
+    keys: [
+      ...new Set([...(isAll ? exportableTopicKeys : []), ...words.filter((word) => keyPattern.test(word)).sort()]),
+    ],
+    ignored: words.filter((word) => !meansAll.includes(word) && !keyPattern.test(word)).map((word) => show(word)),
   }
 }

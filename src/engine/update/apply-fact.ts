@@ -41,7 +41,7 @@ interface Settings extends ServiceSettings {
   readonly brokerRetentionMs: number
 }
 
-interface Known {
+interface ViewAndHistory {
   readonly view: View
   readonly history: History
 }
@@ -56,7 +56,7 @@ export function applyNewFact(
   arrived: FactName,
   now: Instant,
   settings: Settings,
-): Known {
+): ViewAndHistory {
   const known = applyOnce(history, arrivedView, arrived, now, settings)
   const hasNews =
     known.view.service !== arrivedView.service ||
@@ -67,14 +67,20 @@ export function applyNewFact(
 }
 
 /** Another fact can change what the topology means, as the configs do that reveal a topic's observers. */
-function hasNewMeaning({ view, history }: Known): boolean {
+function hasNewMeaning({ view, history }: ViewAndHistory): boolean {
   const topology = view.topology?.value
   if (topology === undefined) return false
   const meant = interpret(asReported(topology), view, history)
   return meant !== topology && compareTopology(topology, meant).rowsBefore !== undefined
 }
 
-function applyOnce(history: History, arrivedView: View, arrived: FactName, now: Instant, settings: Settings): Known {
+function applyOnce(
+  history: History,
+  arrivedView: View,
+  arrived: FactName,
+  now: Instant,
+  settings: Settings,
+): ViewAndHistory {
   const update = beginUpdate(history, arrivedView, arrived, now, settings)
   const { before, view, topology, rowsBefore } = update
 

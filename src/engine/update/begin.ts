@@ -92,6 +92,7 @@ const factsOfCluster = {
   groups: undefined,
   coordinators: undefined,
   transactions: undefined,
+  timestamps: undefined,
   disks: undefined,
   reassignments: undefined,
   replicas: undefined,

@@ -32,7 +32,7 @@ export const throttleRateKeys = {
   follower: 'follower.replication.throttled.rate',
 } as const
 
-/** The numeric topic configs that `--topic.config` can export. */
+/** The topic configs that `--topic.config` exports if it names none. */
 export const exportableTopicKeys: readonly string[] = [
   'retention.ms',
   'retention.bytes',
@@ -92,7 +92,7 @@ export interface TopicConfig {
   /** The lists of throttled replicas as Kafka returns them. Absent if both are empty. */
   readonly throttledReplicas?: Readonly<Record<ThrottleSide, string>>
   /** The values that `--topic.config` asks for, by key. Absent without that option. */
-  readonly exported?: Readonly<Record<string, number>>
+  readonly exported?: Readonly<Record<string, number | string>>
   /** The topic's id when the configs were read. It reveals a topic that was recreated under the same name. */
   readonly topicId?: string | undefined
   /** The lowest replication factor among the topic's partitions when the configs were read. */

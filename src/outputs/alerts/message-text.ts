@@ -14,7 +14,7 @@ export interface Content {
   /** By default, every open alert is new. */
   readonly news?: News
   /** Absent if the receiver has to get everything in full. */
-  readonly known?: Known | undefined
+  readonly known?: Announced | undefined
 }
 
 export interface News {
@@ -24,7 +24,7 @@ export interface News {
 }
 
 /** What earlier messages have said, and is still the receiver's latest information. */
-export interface Known {
+export interface Announced {
   readonly affected: string
   /** What was wrong without an alert that said so. */
   readonly unalerted: string
@@ -64,7 +64,7 @@ export function messageText(content: Content, encode = (text: string): string =>
 }
 
 /** What the receiver knows once it has this message. */
-export function knownAfter(content: Content): Known | undefined {
+export function knownAfter(content: Content): Announced | undefined {
   const { open, page, known } = content
   if (open.length === 0) return undefined
   const steps = stepsOf(content)

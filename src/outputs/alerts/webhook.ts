@@ -8,7 +8,7 @@ import {
   knownAfter,
   messageText,
   type Content,
-  type Known,
+  type Announced,
   type News,
 } from './message-text.ts'
 import type { Message, Notifier, Received } from './receiver.ts'
@@ -71,7 +71,7 @@ class WebhookNotifier implements Notifier {
   readonly #sent = new SentMessages()
   readonly #relapses = new Relapses(minGapMs, criticalRepeatMs)
   readonly #steps = new StepChanges()
-  #known: Known | undefined
+  #known: Announced | undefined
   /** From the state file, until the next evaluation takes it over. */
   #restored: Received | undefined
 
@@ -172,7 +172,7 @@ class WebhookNotifier implements Notifier {
   }
 
   /** Steps that did not fit into the text cannot be referred to by their time. */
-  #knownFrom(text: string, present: Content, after: Known | undefined): Known | undefined {
+  #knownFrom(text: string, present: Content, after: Announced | undefined): Announced | undefined {
     if (after === undefined) return undefined
     const hasSteps = after.steps === present.known?.steps || text.includes(this.#encode(after.steps))
     return hasSteps ? after : { ...after, stepsAt: undefined }

@@ -22,6 +22,7 @@ import { quorumFamilies } from './quorum.ts'
 import { failoverFamilies } from './failovers.ts'
 import { sessionFamilies } from './sessions.ts'
 import { summaryFamilies } from './summaries.ts'
+import { timestampFamilies } from './timestamps.ts'
 import { topicFamilies } from './topology.ts'
 import { TopicLabels } from './labels.ts'
 import { conditionFamilies } from './conditions.ts'
@@ -80,6 +81,7 @@ export function catalogue({
     ...transactionFamilies,
     ...diskFamilies,
     topicSizeFamily(labels),
+    ...timestampFamilies,
     ...certificateFamilies,
     ...zookeeperFamilies,
     ...logFamilies,

@@ -42,7 +42,34 @@ export function configFamilies(labels: TopicLabels, wantsTopic: (topic: string) 
       'kafka_ha_topic_config',
       `With --topic.config: the effective value of a numeric topic config, in the unit of its key. A retention of -1 is unlimited, and a local retention of -2 equals the retention. ${aggregation.max}`,
       ['topic', 'key'],
-      (state) => topicSettings(state, wantsTopic),
+      (state) =>
+        topicSettings(
+          state,
+          wantsTopic,
+          (topic, key, value) => typeof value === 'number' && series({ topic, key }, value),
+        ),
+    ),
+    gauge(
+      'kafka_topic_config',
+      `With --topic.config: the effective value of a numeric topic config. ${aggregation.max}`,
+      ['topic', 'config'],
+      (state) =>
+        topicSettings(
+          state,
+          wantsTopic,
+          (topic, config, value) => typeof value === 'number' && series({ topic, config }, value),
+        ),
+    ),
+    gauge(
+      'kafka_topic_config_info',
+      `With --topic.config: always 1. The effective value of any other topic config, cut at 1,000 characters. ${aggregation.max}`,
+      ['topic', 'config', 'value'],
+      (state) =>
+        topicSettings(
+          state,
+          wantsTopic,
+          (topic, config, value) => typeof value === 'string' && series({ topic, config, value }, 1),
+        ),
     ),
     gauge(
       'kafka_ha_broker_config',
@@ -108,12 +135,19 @@ function* settings(configs: Configs | undefined, at: Instant): Iterable<Row> {
   }
 }
 
-function* topicSettings({ view, at }: State, wantsTopic: (topic: string) => boolean): Iterable<Row> {
+function* topicSettings(
+  { view, at }: State,
+  wantsTopic: (topic: string) => boolean,
+  rowOf: (topic: string, key: string, value: number | string) => Row | false,
+): Iterable<Row> {
   const configs = view.configs?.value.topics
   for (const { name: topic } of view.topology?.value.partitions.layout.topics ?? []) {
     const config = configs?.get(topic)
     if (config?.exported === undefined || !isFresh(config, at) || !wantsTopic(topic)) continue
-    for (const [key, value] of Object.entries(config.exported)) yield series({ topic, key }, value)
+    for (const [key, value] of Object.entries(config.exported)) {
+      const row = rowOf(topic, key, value)
+      if (row !== false) yield row
+    }
   }
 }
 

@@ -21,8 +21,12 @@ it.each<[argv: string[], keys: readonly string[], warning?: string]>([
     ['--topic.config=segment.ms,retention.ms', '--topic.config=retention.ms'],
     ['retention.ms', 'segment.ms'],
   ],
-  [['--topic.config=retention.ms', '--topic.config=cleanup.policy'], ['retention.ms'], 'and not "cleanup.policy"'],
-  [['--topic.config=1'], [], '--topic.config has no effect: it names none'],
+  [
+    ['--topic.config=retention.ms', '--topic.config=cleanup.policy'],
+    ['cleanup.policy', 'retention.ms'],
+  ],
+  [['--topic.config=flush.ms,size'], ['flush.ms'], 'and not "size"'],
+  [['--topic.config=1'], [], '--topic.config has no effect: it names no topic config'],
   [['--topic.config', '--no-source.configs'], all, 'the source configs is disabled'],
 ])('%j exports %j', (argv, keys, warning) => {
   expect(load(argv)).toEqual({ keys, warnings: warning === undefined ? [] : [expect.stringContaining(warning)] })

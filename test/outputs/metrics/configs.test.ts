@@ -124,26 +124,38 @@ describe('Redpanda, which reports all replicas as in sync and keeps reporting de
   })
 })
 
-it('--topic.config exports the numeric configs of the topics that the filters select', async () => {
+it('--topic.config exports the configs of the topics that the filters select', async () => {
   const broker = await FakeBroker.start()
   onTestFinished(() => broker.stop())
   const partitions = [{ partition: 0, leader: 1, replicas: [1], isr: [1] }]
   const topics = ['orders', 'hidden'].map((name) => ({ name, partitions }))
   broker.metadata = { ...broker.metadata, brokers: [{ id: 1, ...broker.address }], topics }
-  const values = { 'retention.ms': '-1', 'min.cleanable.dirty.ratio': '0.5', 'segment.ms': 'soon', 'flush.ms': '1' }
+  const values = {
+    'retention.ms': '-1',
+    'min.cleanable.dirty.ratio': '0.5',
+    'cleanup.policy': 'compact,delete',
+    'flush.ms': '1',
+  }
   broker.configOf = () => ({ values })
-  const flags = ['--topic.config', '--topic.exclude=hidden', '--web.listen-address=127.0.0.1:0']
+  const flags = ['--topic.config=all,cleanup.policy', '--topic.exclude=hidden', '--web.listen-address=127.0.0.1:0']
   const loaded = loadConfig([`--kafka.server=${broker.text}`, ...flags], {})
   if (!loaded.ok) throw new Error('no configuration')
   const quiet = () => undefined
   const app = createApp(loaded.config, { info: quiet, warn: quiet, error: quiet } as unknown as Logger, build)
   const { port } = await app.start()
   onTestFinished(() => app.stop())
-  const read = async () =>
-    series(await (await fetch(`http://127.0.0.1:${port}/metrics`)).text(), 'kafka_ha_topic_config')
-  await expect.poll(read).toBeDefined()
+  const read = async (family = 'kafka_ha_topic_config') =>
+    series(await (await fetch(`http://127.0.0.1:${port}/metrics`)).text(), family)
+  await expect.poll(() => read()).toBeDefined()
   expect(await read()).toEqual({
     'topic=orders,key=retention.ms': -1,
     'topic=orders,key=min.cleanable.dirty.ratio': 0.5,
+  })
+  expect(await read('kafka_topic_config')).toEqual({
+    'topic=orders,config=retention.ms': -1,
+    'topic=orders,config=min.cleanable.dirty.ratio': 0.5,
+  })
+  expect(await read('kafka_topic_config_info')).toEqual({
+    'topic=orders,config=cleanup.policy,value=compact,delete': 1,
   })
 })

@@ -41,6 +41,9 @@ const sourceTexts: Readonly<Record<FactName, { polls: string; interval?: string;
   },
   coordinators: { polls: 'a new group, transaction or share coordinator: whether it is still loading' },
   transactions: { polls: 'each leader: last stable offsets, and the producers that block them' },
+  timestamps: {
+    polls: 'each leader, with `--topic.record-times`: the [times of records](#how-old-are-the-records) that are due',
+  },
   disks: {
     polls:
       'each broker: log directories; also at the first topology change after a calm minute, and for new offline replicas',

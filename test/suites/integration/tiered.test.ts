@@ -67,17 +67,39 @@ describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { 
     await Promise.all([producer.connect(), admin.connect()])
     for (const partition of [0, 1]) await write('history', partition, 5, historyAt)
     await write('elsewhere', 0, 25)
-    await write('events', 0, 2)
+    await write('events', 0, 1, historyAt + 1_234)
+    await write('events', 0, 1)
     await vi.waitFor(() => {
       for (const partition of ['history-0', 'history-1'])
         expect(readdirSync(join(dataOf(1), partition))).not.toContain(`${'0'.repeat(20)}.log`)
     }, within(120))
-    exporter = await startExporter([`--kafka.server=${cluster.bootstrap.join()}`])
+    exporter = await startExporter([`--kafka.server=${cluster.bootstrap.join()}`, '--topic.record-times'])
   })
   afterAll(async () => {
     await Promise.all([exporter.stop(), producer.disconnect(), admin.disconnect()])
     disk.unmount(cluster)
     await cluster.destroy()
+  })
+
+  it.each(['history', 'events'])('has the times that a consumer reads in %s', async (topic) => {
+    const { stdout } = await cluster.tool('org.apache.kafka.tools.consumer.ConsoleConsumer', [
+      ...['--bootstrap-server', cluster.bootstrap.join(), '--topic', topic, '--partition=0', '--offset=earliest'],
+      ...[
+        `--max-messages=${2 * recordsPerMib}`,
+        '--property',
+        'print.timestamp=true',
+        '--property',
+        'print.value=false',
+      ],
+    ])
+    const times = (stdout.match(/(?<=CreateTime:)\d+/g) ?? []).map((ms) => Number(ms) / 1_000)
+    const timeOf = (end: string) =>
+      expect.poll(
+        async () => (await shown(`kafka_ha_topic_${end}_record_timestamp_seconds`))[`topic=${topic}`],
+        within(90),
+      )
+    await timeOf('oldest').toBe(Math.min(...times))
+    await timeOf('newest').toBe(Math.max(...times))
   })
 
   it('has the topic sizes that kafka-log-dirs prints', async () => {

@@ -1,6 +1,7 @@
 /**
  * Merges DescribeConfigs responses with the previously read configs into the next `Configs` fact.
  */
+import { truncate } from '../../../model/text/text.ts'
 import { errorCodes } from '../../kafka/api.ts'
 import type { DescribedResource } from '../../kafka/describe-configs.ts'
 import {
@@ -161,7 +162,7 @@ export class ConfigDraft {
         retentionMs: retentionMs(values),
         topicId: topic?.id,
         ...throttledReplicas(values),
-        ...(this.#exportedKeys.length > 0 && { exported: numbersOf(values, this.#exportedKeys) }),
+        ...(this.#exportedKeys.length > 0 && { exported: exportedOf(values, this.#exportedKeys) }),
         ...storageOf(values),
         ...productOf(values),
         ...(topic && { minReplicationFactor: minReplicationFactor(this.#partitions, topic) }),
@@ -284,9 +285,15 @@ export function withoutConfigs(name: string): DescribedResource {
 }
 
 /** A key that this Kafka version lacks, or whose value is no number, is left out. */
-function numbersOf(values: ReadonlyMap<string, string>, keys: readonly string[]): Readonly<Record<string, number>> {
+/** A list of throttled replicas can have any length. */
+const maxExportedLength = 1_000
+
+function exportedOf(
+  values: ReadonlyMap<string, string>,
+  keys: readonly string[],
+): Readonly<Record<string, number | string>> {
   const texts = keys.map((key) => [key, values.get(key)?.trim() ?? ''] as const).filter(([, text]) => text !== '')
   return Object.fromEntries(
-    texts.flatMap(([key, text]) => (Number.isFinite(Number(text)) ? [[key, Number(text)]] : [])),
+    texts.map(([key, text]) => [key, Number.isFinite(Number(text)) ? Number(text) : truncate(text, maxExportedLength)]),
   )
 }

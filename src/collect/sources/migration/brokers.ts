@@ -24,7 +24,7 @@ const maxSamples = 30
 /** More than an election causes. */
 const randomChanges = 3
 
-interface Known extends BrokerMigration {
+interface BrokerReading extends BrokerMigration {
   readonly controllerId?: number
 }
 
@@ -32,7 +32,7 @@ type ReadView = (connection: Connection, deadlineMs: number) => Promise<Result<B
 
 export class MigratingBrokers {
   /** A broker reads the flag only at its start, so one request for each connection is enough. */
-  readonly #known = new WeakMap<Connection, Known>()
+  readonly #known = new WeakMap<Connection, BrokerReading>()
   readonly #readView: ReadView
 
   constructor(readView: ReadView) {
@@ -58,7 +58,7 @@ export class MigratingBrokers {
 
   /** Clients must not connect to a KRaft controller, so its brokers name a random broker in each Metadata response. */
   async #namesRandomController(
-    known: Known,
+    known: BrokerReading,
     { controllerId, brokerIds }: BrokerView,
     connection: Connection,
     deadlineMs: number,

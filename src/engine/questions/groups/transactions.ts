@@ -8,14 +8,18 @@ import type { Judgement } from '../../judgement.ts'
 /** Extra time beyond the transaction timeout. The coordinator checks for timeouts every 10 s, and may run late. */
 const slackMs = 60_000
 
-interface Known {
+interface TransactionFacts {
   readonly view: Pick<View, 'transactions' | 'configs'>
   readonly judgement: Pick<Judgement, 'health'>
   readonly at: Instant
 }
 
 /** The partitions whose last stable offset is held back by a hanging transaction. */
-export function hangingTransactions({ view, judgement: { health }, at }: Known): readonly BlockedPartition[] {
+export function hangingTransactions({
+  view,
+  judgement: { health },
+  at,
+}: TransactionFacts): readonly BlockedPartition[] {
   const blocked = view.transactions?.value.blocked ?? []
   if (blocked.length === 0) return blocked
   const brokerConfigs = [...(view.configs?.value.brokers.values() ?? [])].map(({ values }) => values)

@@ -53,17 +53,17 @@ export interface Migration {
   readonly reachesControllers: boolean
 }
 
-type Known = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
+type JudgedFacts = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
 
 /** How long the end of a migration stays on the page. */
 const showFinalizedMs = 600_000
 const showUnknownMs = 86_400_000
 
 /** undefined unless a migration is in progress, or has just ended. */
-export const migrationOf = (known: Known): Migration | undefined =>
+export const migrationOf = (known: JudgedFacts): Migration | undefined =>
   known.history.migration === noMigration || known.judgement.service.isManaged ? undefined : judgeMigration(known)
 
-const judgeMigration = memoize((known: Known): Migration | undefined => {
+const judgeMigration = memoize((known: JudgedFacts): Migration | undefined => {
   const { view, history, judgement } = known
   const memory = history.migration
   const inMode = (mode: BrokerMode | undefined) =>
@@ -119,7 +119,7 @@ const judgeMigration = memoize((known: Known): Migration | undefined => {
 })
 
 function phaseOf(
-  { at, view, history: { migration: memory } }: Known,
+  { at, view, history: { migration: memory } }: JudgedFacts,
   { brokers, controllers, isWriting }: Pick<Migration, 'brokers' | 'controllers' | 'isWriting'>,
 ): Phase | 'none' | undefined {
   const znode = view.znodes?.value.migration
@@ -149,14 +149,14 @@ function phaseOf(
 }
 
 /** Whether the controller that last wrote `/migration` still leads. Only an election can finalize the migration. */
-export function isWriterLeading({ quorum }: Known['view'], { written }: MigrationMemory): boolean | undefined {
+export function isWriterLeading({ quorum }: JudgedFacts['view'], { written }: MigrationMemory): boolean | undefined {
   const described = quorum && newestDescription(descriptions(quorum.value))
   if (described === undefined || written === undefined) return undefined
   return described.leaderEpoch === written.kraftEpoch
 }
 
 /** With ZooKeeper down, its last offset still holds. */
-function lagOfZookeeper({ view, history }: Known): number | undefined {
+function lagOfZookeeper({ view, history }: JudgedFacts): number | undefined {
   const { offset = -1, unchangedMs = 0 } = history.migration.written ?? {}
   const described = view.quorum && newestDescription(descriptions(view.quorum.value))
   if (described === undefined || offset < 0 || (view.znodes === undefined && !history.quorums.lost.has('zookeeper')))
@@ -166,7 +166,7 @@ function lagOfZookeeper({ view, history }: Known): number | undefined {
   return Math.max(0, described.highWatermark - 1 - offset)
 }
 
-function judgeWriting({ view, history }: Known, lag: number | undefined): boolean | undefined {
+function judgeWriting({ view, history }: JudgedFacts, lag: number | undefined): boolean | undefined {
   const { written } = history.migration
   if (written === undefined) return undefined
   // Without metadata.max.idle.interval.ms, an idle controller appends nothing.
@@ -178,13 +178,13 @@ function judgeWriting({ view, history }: Known, lag: number | undefined): boolea
 }
 
 /** Whether the quorum's servers have to keep running, for failover or for a migration. */
-export function isQuorumNeeded(known: Known, kind: QuorumKind): boolean {
+export function isQuorumNeeded(known: JudgedFacts, kind: QuorumKind): boolean {
   const migration = migrationOf(known)
   return decidesFailover(known, kind) || (migration?.phase !== undefined && migration.neededQuorums.includes(kind))
 }
 
 /** With its chroot. Brokers in KRaft mode no longer have the setting. */
-export function zookeeperConnectOf({ view }: Known): string | undefined {
+export function zookeeperConnectOf({ view }: JudgedFacts): string | undefined {
   return [...(view.configs?.value.brokers.values() ?? [])]
     .map(({ values }) => values.get('zookeeper.connect'))
     .find(Boolean)

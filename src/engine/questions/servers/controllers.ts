@@ -6,7 +6,7 @@ import { addressText, parseAddressText } from '../../../model/helpers/address.ts
 import type { Situation } from '../../situation.ts'
 import { quorumServers } from './quorum-servers.ts'
 
-type Known = Pick<Situation, 'view' | 'history'>
+type ViewAndHistory = Pick<Situation, 'view' | 'history'>
 
 export interface KraftVoter {
   readonly id: number
@@ -19,7 +19,7 @@ export interface KraftVoter {
 }
 
 /** The last known voters. undefined if the quorum has never been described. */
-export function kraftVoters({ view, history }: Known): readonly KraftVoter[] | undefined {
+export function kraftVoters({ view, history }: ViewAndHistory): readonly KraftVoter[] | undefined {
   const { voters, last } = history.quorums.kraft ?? {}
   return voters?.map((id) => {
     const listener = last?.addresses?.get(id)
@@ -30,13 +30,13 @@ export function kraftVoters({ view, history }: Known): readonly KraftVoter[] | u
 }
 
 /** The ids of the voters, if all of them are combined nodes. */
-export function combinedVoters(known: Known): readonly number[] | undefined {
+export function combinedVoters(known: ViewAndHistory): readonly number[] | undefined {
   const voters = (known.history.mode === 'kraft' ? kraftVoters(known) : undefined) ?? []
   return voters.length > 0 && voters.every(({ isCombined }) => isCombined) ? voters.map(({ id }) => id) : undefined
 }
 
 /** Whether one process is the only broker and the only controller. */
-export function isSingleNode(known: Known): boolean {
+export function isSingleNode(known: ViewAndHistory): boolean {
   return known.view.knownBrokers.size === 1 && combinedVoters(known)?.length === 1
 }
 
@@ -45,7 +45,7 @@ export function isSingleNode(known: Known): boolean {
  * controller.quorum.voters has that address, the host identifies the controller, provided that no other voter and no
  * other queried address has the same host.
  */
-export function controllerIdAt(known: Known, address: string): number | undefined {
+export function controllerIdAt(known: ViewAndHistory, address: string): number | undefined {
   const voters = kraftVoters(known) ?? []
   const listening = voters.find((voter) => voter.address === address)
   if (listening !== undefined) return listening.id
@@ -57,7 +57,11 @@ export function controllerIdAt(known: Known, address: string): number | undefine
 }
 
 /** Before Kafka 3.9, only controller.quorum.voters (`1@host:9093,...`) relates the voters' ids to their addresses. */
-function configuredVoterAt({ view }: Known, voters: readonly KraftVoter[], address: string): KraftVoter | undefined {
+function configuredVoterAt(
+  { view }: ViewAndHistory,
+  voters: readonly KraftVoter[],
+  address: string,
+): KraftVoter | undefined {
   const entries = [...(view.configs?.value.brokers.values() ?? [])].flatMap(({ values }) =>
     (values.get('controller.quorum.voters') ?? '').split(',').map((entry) => entry.trim()),
   )
@@ -65,7 +69,7 @@ function configuredVoterAt({ view }: Known, voters: readonly KraftVoter[], addre
 }
 
 /** Whether the controller at this address is known to run in the process of a broker. */
-export function isCombinedController(known: Known, address: string): boolean {
+export function isCombinedController(known: ViewAndHistory, address: string): boolean {
   const combined = (kraftVoters(known) ?? []).filter(({ isCombined }) => isCombined)
   if (combined.length === 0) return false
   if (combinedVoters(known) !== undefined) return true
@@ -76,7 +80,7 @@ export function isCombinedController(known: Known, address: string): boolean {
 /** What `kafka-storage.sh format` has to be given for a new disk. undefined with ZooKeeper, which needs no formatting. */
 export function storageFormat({
   history,
-}: Known): { readonly clusterId: string | undefined; readonly isDynamic: boolean } | undefined {
+}: ViewAndHistory): { readonly clusterId: string | undefined; readonly isDynamic: boolean } | undefined {
   if (history.mode !== 'kraft') return undefined
   return { clusterId: history.topology?.clusterId, isDynamic: history.quorums.kraft?.last?.isDynamic === true }
 }

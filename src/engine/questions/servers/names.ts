@@ -7,7 +7,7 @@ import { quorumServers } from './quorum-servers.ts'
 import { probedControllers } from '../../subjects/migration/memory.ts'
 import { parseAddressText } from '../../../model/helpers/address.ts'
 
-type Known = Situation & { readonly sources: ReadonlyMap<string, SourceStatus> }
+type SituationWithSources = Situation & { readonly sources: ReadonlyMap<string, SourceStatus> }
 
 /** `id` is a node id. A ZooKeeper server, or a controller that is known only by its address, has `host:port` instead. */
 export interface NamedServer extends Pick<Server, 'kind' | 'id' | 'host'> {
@@ -55,18 +55,18 @@ export function serverHosts(situation: Situation): readonly string[] {
   return [...new Set(servers.map(({ host }) => host))].filter((host) => host !== '')
 }
 
-function lacksZooKeeper({ view, sources }: Known): boolean {
+function lacksZooKeeper({ view, sources }: SituationWithSources): boolean {
   return sources.has('zookeeper') && view.zookeeper === undefined
 }
 
 /** The addresses of ZooKeeper servers and controllers are known only from a poll. */
-export function lacksQuorumAddresses(known: Known): boolean {
+export function lacksQuorumAddresses(known: SituationWithSources): boolean {
   const quorum = known.sources.get('quorum')
   return lacksZooKeeper(known) || (quorum !== undefined && quorum.up === undefined)
 }
 
 /** Whether the first polls have named the servers. Some hosts may never become known: see `areAllHostsKnown`. */
-export function hasFoundServers(known: Known): boolean {
+export function hasFoundServers(known: SituationWithSources): boolean {
   if (known.history.topology === undefined || lacksQuorumAddresses(known)) return false
   return areAllServersKnown(known) || !known.sources.has('quorum') || known.view.quorum !== undefined
 }
@@ -76,14 +76,14 @@ export function areBrokersCurrent({ view }: Situation): boolean {
   return view.topology !== undefined
 }
 
-function areAllServersKnown(known: Known): boolean {
+function areAllServersKnown(known: SituationWithSources): boolean {
   const { history } = known
   if (history.topology === undefined || lacksZooKeeper(known)) return false
   return history.mode !== 'kraft' || kraftVoters(known) !== undefined
 }
 
 /** `except` lists node ids whose hosts do not matter. */
-export function areAllHostsKnown(known: Known, except: readonly number[] = []): boolean {
+export function areAllHostsKnown(known: SituationWithSources, except: readonly number[] = []): boolean {
   if (!areAllServersKnown(known)) return false
   const servers = serverNames(known)
   const hidden = servers.filter(({ id, host }) => host === '' && !except.includes(Number(id)))
@@ -96,7 +96,7 @@ export function areAllHostsKnown(known: Known, except: readonly number[] = []): 
  * The brokers that have been down since the exporter started, so that it has never seen their hosts. Empty if any other
  * host is unknown, too.
  */
-export function brokersWithoutHost(known: Known): readonly number[] {
+export function brokersWithoutHost(known: SituationWithSources): readonly number[] {
   const ids = [...known.judgement.brokers].flatMap(([id, { address, presence }]) =>
     address === undefined && presence === 'down' ? [id] : [],
   )
@@ -104,7 +104,7 @@ export function brokersWithoutHost(known: Known): readonly number[] {
 }
 
 /** Whether no further name can appear. A server that is down may report its host, rack or id when it returns. */
-export function areNamesFinal(known: Known): boolean {
+export function areNamesFinal(known: SituationWithSources): boolean {
   const voters = [...quorumServers(known, 'zookeeper'), ...quorumServers(known, 'kraft')]
   return (
     areAllServersKnown(known) && [...known.judgement.brokers.values(), ...voters].every(({ state }) => state === 'up')

@@ -12,10 +12,10 @@ import { awaitedAt } from '../../subjects/partitions/partitions.ts'
 import { needsReplicas, type PartitionTable } from '../../subjects/partitions/table.ts'
 import type { Situation } from '../../situation.ts'
 
-type Known = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
+type JudgedFacts = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
 
 /** The ISRs stored in ZooKeeper, used only while no broker answers. They are outdated after a migration to KRaft. */
-export function storedIsrs({ view, history, judgement }: Known): StoredIsrs | undefined {
+export function storedIsrs({ view, history, judgement }: JudgedFacts): StoredIsrs | undefined {
   const isUsable = judgement.reachable === false && history.mode !== 'kraft' && !view.hasKraftTakenOver
   return isUsable ? view.znodes?.value.isrs : undefined
 }
@@ -50,7 +50,7 @@ export function outdatedIsrs(situation: Situation): OutdatedIsrs | undefined {
   }
 }
 
-function isrsAsOf(situation: Known): number | undefined {
+function isrsAsOf(situation: JudgedFacts): number | undefined {
   const { at, view, history, judgement } = situation
   const stored = storedIsrs(situation)
   if (stored?.isComplete === true) return stored.isFinal ? undefined : stored.readAt
@@ -221,7 +221,7 @@ export function firstToStart(situation: Situation, all: readonly number[]): read
   return all.every((id) => first.includes(id)) ? [] : first
 }
 
-function lastToAnswer({ history }: Known, ids: readonly number[]): readonly number[] {
+function lastToAnswer({ history }: JudgedFacts, ids: readonly number[]): readonly number[] {
   const answers = ids.flatMap((id) => {
     const answeredAt = history.sessions.responseTimes.get(id)?.answeredAt
     return answeredAt !== undefined && Number.isFinite(answeredAt) ? [{ id, answeredAt }] : []

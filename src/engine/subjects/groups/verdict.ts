@@ -117,7 +117,7 @@ export function judgeGroup(facts: GroupFacts, poll: PollFacts | undefined, nowMs
   const topics = isReported && poll !== undefined ? judgeTopics(facts, activity, poll) : []
   const counted = withoutAbandoned(topics)
   const totals = sumOf(counted.map((topic) => topic.totals))
-  const losses = use.skipped.length + totals.deleted === 0 ? [] : lossesOf(facts, counted, nowMs)
+  const losses = use.skipped.length + totals.deleted === 0 ? [] : recordLossesOf(facts, counted, nowMs)
   const limits = [...new Set((isReported ? counted : use.topics).map(({ topic }) => limitOf(topic)))]
   if (limits.length === 0) limits.push(expectedBy ?? limitOf(''))
   const isIgnored = limits.every((limit) => limit.isIgnored)
@@ -260,7 +260,7 @@ function diagnosePartitions(measure: TopicMeasure, judge: PartitionJudge): reado
 }
 
 /** What the group has skipped recently, and what it is bound to skip. A loss that has not grown for a day is old news. */
-function lossesOf(facts: GroupFacts, topics: readonly TopicVerdict[], nowMs: number): readonly Loss[] {
+function recordLossesOf(facts: GroupFacts, topics: readonly TopicVerdict[], nowMs: number): readonly Loss[] {
   const { use, group, expectedBy, limitOf } = facts
   // A group that was never seen in use starts no alert, so it need not get the benefit of the doubt.
   const isUnused = use.isIdle && use.usedAt === undefined && expectedBy === undefined

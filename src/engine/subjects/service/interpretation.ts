@@ -29,7 +29,7 @@ const minRefusedMs = 3_000
 /** A Raft leader without a majority steps down within this time. Offsets that are read later decide by themselves. */
 const stepDownMs = 5_000
 
-interface Known {
+interface ServiceEvidence {
   readonly changedAt: { readonly liveness: number }
   readonly topology: Topology | undefined
   readonly brokerStates: BrokerVerdicts
@@ -40,7 +40,7 @@ interface Known {
 export function interpret(
   reported: Topology,
   { service, offsets }: Pick<View, 'service' | 'offsets'>,
-  known: Known,
+  known: ServiceEvidence,
 ): Topology {
   if (service.replication === 'isr' && service.disklessTopics.size + service.placements.size === 0) return reported
   const refused = (minMs: number) => (offsets ? refusedRows(offsets, reported.partitions.layout, minMs) : noRows)

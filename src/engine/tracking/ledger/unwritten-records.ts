@@ -63,7 +63,7 @@ const maxOutageMs = 3_600_000
 /** Two produce rates count as equal if they differ by less than this fraction. */
 const tolerance = 0.1
 
-type Known = Pick<Situation, 'view' | 'history'>
+type ViewAndHistory = Pick<Situation, 'view' | 'history'>
 
 interface UnwritableTopics {
   /** The topics with an unwritable partition now, and at the previous judgement. */
@@ -76,8 +76,8 @@ interface UnwritableTopics {
 export function nextUnwritten(
   unwritten: Unwritten,
   { affected, affectedBefore, secondsOf }: UnwritableTopics,
-  last: Known,
-  now: Known,
+  last: ViewAndHistory,
+  now: ViewAndHistory,
 ): Unwritten {
   const sample = sampleOf(last, now)
   if (sample === undefined && affected === affectedBefore) return unwritten
@@ -136,7 +136,7 @@ function followInterruption(
 }
 
 /** Takes a sample. Returns undefined if the leaders have reported no new end offsets since `last`. */
-function sampleOf(last: Known, { view, history }: Known): Sample | undefined {
+function sampleOf(last: ViewAndHistory, { view, history }: ViewAndHistory): Sample | undefined {
   const { leaderEnds, partitions } = history
   const before = last.history.leaderEnds
   if (view.offsets === undefined || view.offsets === last.view.offsets) return undefined

@@ -87,6 +87,7 @@ it(
     await world.deletePod('kafka-1')
     await expectCause(/log\.retention\.hours/)
     const cause = /^"cannot start: .*log\.retention\.hours.*\(pod kafka-1, \d+ restarts/
+    await shown(world, cause)
     await world.plane.restartApiServer(() => sleep(5_000).then(() => shown(world, cause)))
     // The new exporter has no state file, and Kafka no longer lists the broker.
     const { name, namespace } = exporterOf(world).metadata
