@@ -51,11 +51,10 @@ async function bench(options: Options): Promise<boolean> {
     await untilLed(cluster, topics * partitions, electionDeadlineMs)
     for (const [i, records] of [1, 6, 3].entries()) if (i < topics) await cluster.produce(`bench-${i}`, 0, records)
     const servers = cluster.bootstrap.map((address) => `--kafka.server=${address}`)
-    const { node = process.execPath, beside } = options
+    const { node = process.execPath, beside = [] } = options
     const ours = await launchMeasured(servers, { command: [node, BUILT] })
     exporters.push(ours)
-    if (beside !== undefined)
-      exporters.push(await launchMeasured(servers, { name: beside, command: [node, mainOf(beside)] }))
+    for (const name of beside) exporters.push(await launchMeasured(servers, { name, command: [node, mainOf(name)] }))
     const peer = await launchMeasured(servers, { name: 'kafka_exporter', command: [options.peer] })
     exporters.push(peer)
     if (options.scrapes !== true) return await compare({ cluster, options, ours, peer })

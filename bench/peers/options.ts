@@ -12,8 +12,8 @@ requests, CPU and memory, healthy and with two of three brokers killed. Takes ab
   --topics N          default 500
   --partitions N      of each topic, default 8
   --rounds N          scrapes of each while healthy, one every 15 s, default 4; in the outage two less
-  --scrapes           measures only the scrapes, every 5 s in calm and for a minute from the kill; takes four minutes
-  --beside DIR        with --scrapes: another built checkout to compare with
+  --scrapes           measures only scrapes, CPU and memory: for a minute in calm, and for each of two minutes from the kill
+  --beside DIR        with --scrapes: another built checkout to compare with; may be repeated
   --json FILE         writes all figures as JSON
   --check             exit code 1 when a budget is missed
   --help              this text
@@ -28,7 +28,7 @@ export interface Options {
   readonly partitions: number
   readonly rounds: number
   readonly scrapes: boolean | undefined
-  readonly beside: string | undefined
+  readonly beside: readonly string[] | undefined
   readonly json: string | undefined
   readonly check: boolean
 }
@@ -73,7 +73,7 @@ function parseStrictly(argv: readonly string[]) {
         partitions: { type: 'string', default: '8' },
         rounds: { type: 'string', default: '4' },
         scrapes: { type: 'boolean' },
-        beside: { type: 'string' },
+        beside: { type: 'string', multiple: true },
         json: { type: 'string' },
         check: { type: 'boolean' },
         help: { type: 'boolean' },

@@ -1,36 +1,38 @@
-/** `--scrapes`: how much slower each exporter's scrapes become in the first minute of an outage. */
+/** `--scrapes`: each exporter's scrapes, CPU and memory, in calm and in an outage. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Exporter } from '../../testbed/exporter/exporter.ts'
 import type { Cluster } from '../../testbed/types.ts'
 import { timeRequests } from '../requests.ts'
+import { cpuSeconds, mebibyte, memoryOf } from '../usage.ts'
 import { killed } from './outage.ts'
 import { median } from '../figures.ts'
 
-const scrapeEveryMs = 5_000
-const calmSeconds = 30
-const outageSeconds = 60
+const everyMs = 5_000
+const seconds = 60
 const maxRatio = 2
 
-/** Prints a line for each exporter, and resolves with whether the first one kept the ratio. */
+/** Resolves with whether the first exporter's slowest scrape after the kill kept the ratio to its median in calm. */
 export async function compareScrapeTimes(cluster: Cluster, exporters: readonly Exporter[]): Promise<boolean> {
-  const scrapeAll = (seconds: number) =>
-    Promise.all(
-      exporters.map(async (exporter, i) => {
-        await sleep((i * scrapeEveryMs) / exporters.length)
-        return timeRequests(exporter, { path: '/metrics', everyMs: scrapeEveryMs, seconds, gzip: true })
-      }),
-    )
-  const calm = await scrapeAll(calmSeconds)
+  const calm = await measure('calm', exporters)
   await Promise.all(killed.map((id) => cluster.act('kill', `kafka${id}`)))
-  const outage = await scrapeAll(outageSeconds)
-  const [ours = Infinity] = exporters.map(({ name }, i) => {
-    const [usualMs, times = []] = [median(calm[i] ?? []), outage[i]]
-    const slowestMs = Math.max(...times)
-    console.log(
-      `${name}: calm median ${usualMs.toFixed(0)} ms; outage median ${median(times).toFixed(0)} ms, ` +
-        `slowest ${slowestMs.toFixed(0)} ms, which is ${(slowestMs / usualMs).toFixed(1)} times the median in calm`,
-    )
-    return slowestMs / usualMs
-  })
-  return ours <= maxRatio
+  const outage = await measure('the first minute of the outage', exporters)
+  await measure('the next minute', exporters)
+  return Math.max(...outage) / median(calm) <= maxRatio
+}
+
+/** Prints a line for each exporter, and resolves with the first one's scrape times. */
+async function measure(title: string, exporters: readonly Exporter[]): Promise<readonly number[]> {
+  const results = await Promise.all(
+    exporters.map(async (exporter, i) => {
+      await sleep((i * everyMs) / exporters.length)
+      const [from, cpu] = [performance.now(), cpuSeconds(exporter.pid)]
+      const times = await timeRequests(exporter, { path: '/metrics', everyMs, seconds, gzip: true })
+      const percent = (100_000 * (cpuSeconds(exporter.pid) - cpu)) / (performance.now() - from)
+      const peak = memoryOf(exporter.pid).peakBytes / mebibyte
+      const scrapes = `median ${median(times).toFixed(0)} ms, slowest ${Math.max(...times).toFixed(0)} ms`
+      return { times, line: `  ${exporter.name}: ${scrapes}, ${percent.toFixed(1)} % CPU, peak ${peak.toFixed(0)} MiB` }
+    }),
+  )
+  console.log([title, ...results.map(({ line }) => line)].join('\n'))
+  return results[0]?.times ?? []
 }

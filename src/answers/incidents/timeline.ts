@@ -1,4 +1,5 @@
 /** Keeps the lanes of the last day: the state of each server, of the quorum, of writes and of groups over time. */
+import { naturalOrder } from '../../model/text/natural-order.ts'
 import type { Lane, Segment } from '../../model/records/incident.ts'
 import { count } from '../../model/text/text.ts'
 import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
@@ -41,7 +42,6 @@ const clientLanes: Partial<Record<Severity, { name: string; phase: string; label
 const joined = 'joined'
 
 const kindOrder: readonly Lane['kind'][] = ['server', 'quorum', 'writes', 'groups']
-const byName = new Intl.Collator('en', { numeric: true }).compare
 
 export class Timeline {
   readonly #lanes: Map<string, { kind: Lane['kind']; name: string; segments: StoredSegment[] }>
@@ -97,7 +97,7 @@ export class Timeline {
     })
     return lanes
       .filter(({ kind, segments }) => segments.length > 0 || kind !== 'server')
-      .sort((a, b) => kindOrder.indexOf(a.kind) - kindOrder.indexOf(b.kind) || byName(a.name, b.name))
+      .sort((a, b) => kindOrder.indexOf(a.kind) - kindOrder.indexOf(b.kind) || naturalOrder(a.name, b.name))
   }
 
   save(): readonly StoredLane[] {

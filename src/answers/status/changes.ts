@@ -185,7 +185,7 @@ const maxLogEventsShown = 5
 
 /** The changes to show, newest first. */
 export function lastChanges(observed: readonly ObservedChange[], events: readonly LogEvent[]): readonly Change[] {
-  const byTime = (a: Change, b: Change): number => (b.at ?? '').localeCompare(a.at ?? '')
+  const byTime = ({ at: a = '' }: Change, { at: b = '' }: Change): number => Number(b > a) - Number(b < a)
   const logChanges = changesInLogs(events).toSorted(byTime)
   const critical = logChanges.filter(({ severity }) => severity === 'critical').slice(0, maxLogEventsShown)
   return [

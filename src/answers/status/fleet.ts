@@ -3,6 +3,7 @@
  * contract like status-json.ts: keys may be added, and values that are not known are absent. The `status` command
  * loads this file, so its imports stay light.
  */
+import { naturalOrder } from '../../model/text/natural-order.ts'
 import { count, list } from '../../model/text/text.ts'
 import type { BrokerTally } from './key-figures.ts'
 import type { QuorumStatus, Status } from './status-json.ts'
@@ -35,12 +36,10 @@ export interface ClusterSummary extends Pick<Status, 'level' | 'summary' | 'advi
 /** The worst first. */
 export const levelOrder: readonly Status['level'][] = ['critical', 'warning', 'unknown', 'ok']
 
-const byName = new Intl.Collator('en', { numeric: true }).compare
-
 /** `now` is Unix ms. */
 export function fleetStatusOf(summaries: readonly ClusterSummary[], version: string, now: number): FleetStatus {
   const clusters = summaries.toSorted(
-    (a, b) => levelOrder.indexOf(a.level) - levelOrder.indexOf(b.level) || byName(a.name, b.name),
+    (a, b) => levelOrder.indexOf(a.level) - levelOrder.indexOf(b.level) || naturalOrder(a.name, b.name),
   )
   return {
     level: clusters[0]?.level ?? 'unknown',

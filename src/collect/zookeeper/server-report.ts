@@ -77,7 +77,10 @@ const mntrKeysBySrvrLine: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** Returns undefined unless the text comes from a serving server. */
-export function parseSrvr(text: string): ServerReport | undefined {
+export function parseSrvr(
+  text: string,
+  { omitsMetrics = false }: Partial<NumbersOptions> = {},
+): ServerReport | undefined {
   const metrics = new Map<string, number>()
   let state: ServerReport['state'] | undefined
   let version: string | undefined
@@ -93,7 +96,7 @@ export function parseSrvr(text: string): ServerReport | undefined {
     const parts = value.split('/', 3)
     keys.forEach((key, i) => {
       const known = numberIn(parts[i] ?? '')
-      if (known !== undefined) metrics.set(key, known)
+      if (known !== undefined && !omitsMetrics) metrics.set(key, known)
     })
   }
   if (state === undefined) return undefined

@@ -1,28 +1,23 @@
 /**
- * Sizes V8's heap for the running exporter. By default the young generation grows to 64 MiB or more on Node 24, and the
+ * Sizes V8's heap for the running exporter. By default the young generation grows to 32 MiB, or more on Node 24, and the
  * old one to four times its live size, although a cluster of a few thousand partitions keeps only about 30 MiB alive.
  *
  * V8 reads its size limits before any script runs, but its growth rates at each collection. So setting the rates works
- * however the process is started.
+ * however the process is started. Before Node 24, a worker thread, as for passwords, resets the young generation's rate.
  */
 import { setFlagsFromString } from 'node:v8'
 
 /** A process that outgrows this despite a small heap has much to do, and frequent collections would slow it down. */
 const largeRssBytes = 150 * 2 ** 20
 const checkEveryMs = 2_000
-/** Older versions limit the young generation to 32 MiB, and reset its growth rate when a worker thread starts. */
-const minNodeMajor = 24
 
 const rates = {
   small: { young: 1, oldPercent: 20 },
-  /** V8's defaults. With 0, V8 chooses the percentage. */
-  large: { young: 2, oldPercent: 0 },
   /** V8's own percentage takes 170 MiB more for 100 clusters. */
-  fleet: { young: 2, oldPercent: 30 },
+  large: { young: 2, oldPercent: 30 },
 } as const
 
 export interface Runtime {
-  readonly nodeMajor: number
   /** Whether Maglev, V8's mid-tier compiler, is on by default. */
   readonly hasMaglev: boolean
   /** The flags that the user gave to Node. */
@@ -33,7 +28,6 @@ export interface Runtime {
 
 const nodeMajor = Number.parseInt(process.versions.node)
 const thisProcess: Runtime = {
-  nodeMajor,
   hasMaglev: nodeMajor >= 24 && Reflect.get(process.config.variables, 'v8_enable_maglev') === 1,
   nodeFlags: [...process.execArgv, process.env['NODE_OPTIONS'] ?? ''].join(' '),
   setFlag: setFlagsFromString,
@@ -42,16 +36,15 @@ const thisProcess: Runtime = {
 
 /** Call before the exporter's modules load, because loading them already grows the young generation. */
 export function startWithSmallHeap(runtime = thisProcess): void {
-  if (runtime.nodeMajor >= minNodeMajor) setRates('small', runtime)
+  setRates('small', runtime)
 }
 
 /** Lets the heap grow: at once for a fleet, and for a single cluster when it turns out to be large. */
 export function growHeapAsNeeded(isFleet: boolean, runtime = thisProcess): void {
   if (isFleet) {
-    setRates('fleet', runtime)
+    setRates('large', runtime)
     return
   }
-  if (runtime.nodeMajor < minNodeMajor) return
   const timer = setInterval(() => {
     if (!isLarge(runtime)) return
     setRates('large', runtime)

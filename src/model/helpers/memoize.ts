@@ -13,13 +13,17 @@ export function memoize<Key extends object, Value, Others extends readonly unkno
   const cache = new WeakMap<Key, { readonly others: Others; readonly value: Value }>()
   return (key, ...others) => {
     const cached = cache.get(key)
-    const isCurrent =
-      cached?.others.length === others.length && others.every((input, i) => isSameInput(input, cached.others[i]))
-    if (isCurrent) return cached.value
+    if (cached !== undefined && areSameInputs(others, cached.others)) return cached.value
     const value = compute(key, ...others)
     cache.set(key, { others, value })
     return value
   }
+}
+
+/** Some callers ask once for each partition, so identical inputs must cost no allocation. */
+function areSameInputs(a: readonly unknown[], b: readonly unknown[]): boolean {
+  for (let i = 0; i < a.length; i++) if (a[i] !== b[i] && !isSameInput(a[i], b[i])) return false
+  return a.length === b.length
 }
 
 /**

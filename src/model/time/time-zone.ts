@@ -72,7 +72,8 @@ export function chooseTimeZone(name: string | undefined): ZoneChoice {
  * for an unknown zone.
  */
 export function parseTimeZone(name: string | undefined): TimeZone | undefined {
-  if (name === undefined) return ianaZone(machineZone())
+  // Date knows the machine's zone without the 8 MiB of locale data that Intl loads.
+  if (name === undefined) return (at) => 0 - new Date(at).getTimezoneOffset()
   const fullName = abbreviations.get(name.toUpperCase()) ?? name
   if (!/^[+-]/.test(fullName)) return ianaZone(fullName)
   const minutes = zoneOffset.test(fullName) ? parseOffset(fullName) : undefined

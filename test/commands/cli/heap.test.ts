@@ -5,10 +5,9 @@ beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
 /** Returns a function that reads the growth rates of the young and the old generation ten seconds later. */
-function start({ nodeMajor = 24, nodeFlags = '', isFleet = false, mebibytes = (): number => 110 }) {
+function start({ nodeFlags = '', isFleet = false, mebibytes = (): number => 110 }) {
   const flags = new Map<string | undefined, number>()
   const runtime = {
-    nodeMajor,
     hasMaglev: false,
     nodeFlags,
     rssBytes: () => mebibytes() * 2 ** 20,
@@ -22,14 +21,14 @@ function start({ nodeMajor = 24, nodeFlags = '', isFleet = false, mebibytes = ()
   }
 }
 
-it("keeps the heap small until the process is large, and then keeps V8's defaults", () => {
+it('keeps the heap small until the process is large, and then lets it grow', () => {
   let size = 110
   const rates = start({ mebibytes: () => size })
   expect(rates()).toEqual([1, 20])
   size = 200
-  expect(rates()).toEqual([2, 0])
+  expect(rates()).toEqual([2, 30])
   size = 110
-  expect(rates()).toEqual([2, 0])
+  expect(rates()).toEqual([2, 30])
 })
 
 it("lets a fleet's young generation grow", () => {
@@ -45,11 +44,6 @@ it.each([
   expect(start({ nodeFlags })()).toEqual(expected)
 })
 
-it('changes only the rates of a fleet before Node 24', () => {
-  expect(start({ nodeMajor: 22 })()).toEqual([undefined, undefined])
-  expect(start({ nodeMajor: 22, isFleet: true })()).toEqual([2, 30])
-})
-
 it.each([
   ['', ['--no-maglev', '--maglev']],
   ['--no-maglev', []],
@@ -57,7 +51,7 @@ it.each([
 ])('turns Maglev off while small, unless the user chose the compilers: "%s"', (nodeFlags, expected) => {
   const flags: string[] = []
   const setFlag = (flag: string) => void flags.push(flag)
-  const runtime = { nodeMajor: 24, hasMaglev: true, nodeFlags, rssBytes: () => 0, setFlag }
+  const runtime = { hasMaglev: true, nodeFlags, rssBytes: () => 0, setFlag }
   startWithSmallHeap(runtime)
   growHeapAsNeeded(true, runtime)
   expect(flags.filter((flag) => flag.includes('maglev'))).toEqual(expected)

@@ -1,4 +1,5 @@
 /** Decides which cluster this is, and which version it runs. */
+import { naturalOrder } from '../../../model/text/natural-order.ts'
 import type { Configs } from '../../../model/facts/configs.ts'
 import { modeOf } from '../../../model/facts/liveness.ts'
 import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
@@ -29,6 +30,6 @@ function versionOf(configs: Configs | undefined): string {
   const versions = [...(configs?.brokers.values() ?? [])].flatMap(
     ({ values }) => values.get('inter.broker.protocol.version') ?? [],
   )
-  const [oldest = ''] = versions.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+  const [oldest = ''] = versions.sort(naturalOrder)
   return oldest
 }

@@ -194,7 +194,7 @@ export class PartitionJudge {
   readonly activity: Activity
   /** Without the abandoned ones. */
   readonly topics: readonly TopicMeasure[]
-  #owners: ReadonlyMap<string, Member> | undefined
+  #owners: Owners | undefined
   #workByRow: ReadonlyMap<number, Work> | undefined
 
   constructor(poll: PollFacts, group: Group, use: GroupUse, activity: Activity, topics: readonly TopicMeasure[]) {
@@ -209,7 +209,7 @@ export class PartitionJudge {
     const { commits } = this.poll
     const { partitions, partitionOf } = commits.layout
     this.#owners ??= ownersIn(this.group)
-    return this.#owners.get(`${topicNameAt(commits, row)} ${partitions.partition[partitionOf[row] ?? -1] ?? -1}`)
+    return this.#owners.get(topicNameAt(commits, row))?.get(partitions.partition[partitionOf[row] ?? -1] ?? -1)
   }
 
   workAt(row: number): Readonly<Work> {
@@ -235,11 +235,16 @@ export class PartitionJudge {
   }
 }
 
-function ownersIn(group: Group): ReadonlyMap<string, Member> {
-  const owners = new Map<string, Member>()
+/** By topic and partition. */
+type Owners = ReadonlyMap<string, ReadonlyMap<number, Member>>
+
+function ownersIn(group: Group): Owners {
+  const owners = new Map<string, Map<number, Member>>()
   for (const member of membersOf(group)) {
     for (const [topic, partitions] of member.assignment ?? []) {
-      for (const partition of partitions) owners.set(`${topic} ${partition}`, member)
+      const ofTopic = owners.get(topic) ?? new Map<number, Member>()
+      owners.set(topic, ofTopic)
+      for (const partition of partitions) ofTopic.set(partition, member)
     }
   }
   return owners

@@ -152,15 +152,20 @@ export function addingReplicas(
 
 /** A partition's replica count, without the replicas that are being added. */
 export function countedReplicas({ replicas }: Partitions, row: number, adding: Adding): number {
-  const list = listOf(replicas, row)
   const added = adding.get(row)
-  return added === undefined ? list.length : list.filter((id) => !added.includes(id)).length
+  return added === undefined ? listLength(replicas, row) : listCount(replicas, row, (id) => !added.includes(id))
 }
 
 /** Counts a partition's out-of-sync replicas, without those that are being added. */
 export function countMissing({ replicas, isr }: Partitions, row: number, adding: Adding): number {
   const added = adding.get(row)
-  return listCount(replicas, row, (id) => !listHas(isr, row, id) && added?.includes(id) !== true)
+  // In an outage, every update asks this for each partition. A callback here made over a third of all garbage.
+  let missing = 0
+  for (let i = replicas.starts[row] ?? 0; i < (replicas.starts[row + 1] ?? 0); i++) {
+    const id = replicas.values[i] ?? 0
+    if (!listHas(isr, row, id) && added?.includes(id) !== true) missing++
+  }
+  return missing
 }
 
 /**

@@ -2,6 +2,7 @@
  * The overview's card of nodes: a tile for each one, by rack. In a large cluster only the nodes with a problem get a
  * tile, and the others shrink to their ids.
  */
+import { naturalOrder } from '../../../../model/text/natural-order.ts'
 import { groupBy } from '../../../../model/helpers/group-by.ts'
 import { joinHtml, markup, type Html, type HtmlValue } from '../../../../model/text/html.ts'
 import { count } from '../../../../model/text/text.ts'
@@ -39,7 +40,7 @@ export function nodesCard(nodes: readonly NodeOverview[], steps: readonly StepSt
 }
 
 function byRack(brokers: readonly NodeOverview[]): readonly (readonly [string | undefined, readonly NodeOverview[]])[] {
-  return [...groupBy(brokers, ({ rack }) => rack)].sort(([a = ''], [b = '']) => a.localeCompare(b))
+  return [...groupBy(brokers, ({ rack }) => rack)].sort(([a = ''], [b = '']) => naturalOrder(a, b))
 }
 
 function rackName(rack: string | undefined): string {
