@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Exporter } from '../../testbed/exporter/exporter.ts'
 import type { Cluster } from '../../testbed/types.ts'
 import { timeRequests } from '../requests.ts'
-import { cpuSeconds, mebibyte, memoryOf } from '../usage.ts'
+import { cpuSeconds, mebibyte, usageOf } from '../usage.ts'
 import { killed } from './outage.ts'
 import { median } from '../figures.ts'
 
@@ -28,7 +28,7 @@ async function measure(title: string, exporters: readonly Exporter[]): Promise<r
       const [from, cpu] = [performance.now(), cpuSeconds(exporter.pid)]
       const times = await timeRequests(exporter, { path: '/metrics', everyMs, seconds, gzip: true })
       const percent = (100_000 * (cpuSeconds(exporter.pid) - cpu)) / (performance.now() - from)
-      const peak = memoryOf(exporter.pid).peakBytes / mebibyte
+      const peak = usageOf(exporter.pid).peakBytes / mebibyte
       const scrapes = `median ${median(times).toFixed(0)} ms, slowest ${Math.max(...times).toFixed(0)} ms`
       return { times, line: `  ${exporter.name}: ${scrapes}, ${percent.toFixed(1)} % CPU, peak ${peak.toFixed(0)} MiB` }
     }),

@@ -80,8 +80,8 @@ persistence:
   # Defaults to the cluster's default class.
   storageClassName: ''
 
-# Enough for 10,000 partitions (see docs/install.md). There is no CPU limit, because a throttled exporter can mistake
-# healthy brokers for unresponsive ones.
+# The CPU request is enough for 1,000 partitions, and the memory limit for 10,000 (see docs/install.md). There is no CPU
+# limit, because a throttled exporter can mistake healthy brokers for unresponsive ones.
 resources:
   requests: { cpu: 50m, memory: 128Mi }
   limits: { memory: 256Mi }
