@@ -47,9 +47,14 @@ export class ContainerOutput {
     response.flushHeaders()
     response.write(this.read(query))
     const end = (): void => void response.end()
-    if (this.#hasEnded || query.get('follow') !== 'true') return end()
-    const send = (text: string): void =>
-      void (response.writableLength > MAX_UNSENT_BYTES ? response.destroy() : response.write(text))
+    if (this.#hasEnded || query.get('follow') !== 'true') {
+      end()
+      return
+    }
+    const send = (text: string): void => {
+      if (response.writableLength > MAX_UNSENT_BYTES) response.destroy()
+      else response.write(text)
+    }
     this.#events.on('text', send).on('end', end)
     response.on('close', () => this.#events.off('text', send).off('end', end))
   }

@@ -8,15 +8,17 @@ import type { Feed } from './feed.ts'
 export function sidecarRoutes(feed: Feed, authenticate: () => Authenticate | undefined): RequestListener {
   async function route({ method, url = '', headers }: IncomingMessage, response: ServerResponse): Promise<void> {
     const [path, search] = url.split('?', 2)
+    const access = path === '/-/healthy' ? undefined : await authenticate()?.(headers.authorization)
     if (method !== 'GET' && method !== 'HEAD')
-      return send(response.setHeader('allow', 'GET, HEAD'), 405, 'A sidecar is read-only.')
-    if (path === '/-/healthy') return send(response, 200, 'OK')
-    const access = await authenticate()?.(headers.authorization)
-    if (access === 'busy') return send(response, 429, 'Too many passwords are being checked.')
-    if (access === 'denied') return send(response.setHeader('www-authenticate', 'Basic'), 401, 'Unauthorized')
-    if (path !== sidecarPath)
-      return send(response, 404, `This is a sidecar. It serves ${sidecarPath} to an exporter with --logs.sidecar.`)
-    const query = new URLSearchParams(search)
+      send(response.setHeader('allow', 'GET, HEAD'), 405, 'A sidecar is read-only.')
+    else if (path === '/-/healthy') send(response, 200, 'OK')
+    else if (access === 'busy') send(response, 429, 'Too many passwords are being checked.')
+    else if (access === 'denied') send(response.setHeader('www-authenticate', 'Basic'), 401, 'Unauthorized')
+    else if (path === sidecarPath) sendPage(new URLSearchParams(search), response)
+    else send(response, 404, `This is a sidecar. It serves ${sidecarPath} to an exporter with --logs.sidecar.`)
+  }
+
+  function sendPage(query: URLSearchParams, response: ServerResponse): void {
     const [run, after] = [query.get('run') ?? '', Number(query.get('after'))]
     const cancel = feed.whenNew(run, after, () => {
       const page = feed.page(run, after)

@@ -52,8 +52,10 @@ export async function runSidecar(argv: readonly string[], env: NodeJS.ProcessEnv
     const next = await loadSidecarOptions(argv, env)
     if (isSame(next.access, access)) return
     access = next.access
-    if (next.problems.length > 0)
-      return logger.warn({ detail: next.problems.join('; ') }, 'credentials are not renewed')
+    if (next.problems.length > 0) {
+      logger.warn({ detail: next.problems.join('; ') }, 'credentials are not renewed')
+      return
+    }
     if (access?.tls !== undefined) server.renew(serverTlsOf(access.tls))
     authenticate = passwordCheckOf(access?.users, comparer) ?? authenticate
   }
@@ -89,7 +91,7 @@ function follow(logs: LogsConfig, feed: Feed, logger: Logger): Runner<Logs> {
       failed: (file, { detail }) => logger.warn({ file, detail }, 'a file cannot be used'),
     },
   })
-  const runner: Runner<Logs> = new Runner(source, {
+  const runner: Runner<Logs> = new Runner<Logs>(source, {
     clock,
     view: () => emptyView,
     mode: () => 'calm',

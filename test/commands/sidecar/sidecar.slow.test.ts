@@ -12,7 +12,9 @@ import { Exporter, runSubcommand } from '../../../testbed/exporter/exporter.ts'
 
 async function launch(flags: readonly string[], port?: number): Promise<Exporter> {
   const started = await Exporter.launch(flags, { port })
-  onTestFinished(async () => void (await started.stop('SIGKILL')))
+  onTestFinished(async () => {
+    await started.stop('SIGKILL')
+  })
   await started.waitUntilReady(() => started.text('/-/healthy'), 60_000)
   return started
 }

@@ -10,7 +10,7 @@ import { firstLineEvents, shutdownEvents, startEvents } from './life-cycle-event
 import type { ResourceError } from './types.ts'
 
 /** Only a living process holds the lock of a log directory. A port may be held by any program. */
-const lockIsHeld = /Failed to acquire lock on file \.lock/
+const lockIsHeld = 'Failed to acquire lock on file .lock'
 const maxStartMs = 120_000
 /** After its first fatal line, a process logs its shutdown for up to this long. */
 const shutdownMs = 5_000
@@ -32,7 +32,7 @@ export function withoutSecondProcesses(all: readonly TimedEvent[]): {
   const failedStarts: ResourceError[] = []
   for (const lines of attempts) {
     const fatal = lines.find(isFatalEvent)
-    if (fatal === undefined || !lockIsHeld.test(fatal.fields.reason ?? '')) continue
+    if (fatal?.fields.reason?.includes(lockIsHeld) !== true) continue
     for (const line of lines) {
       const isNear = line.at >= fatal.at - maxStartMs && line.at <= fatal.at + shutdownMs
       if (isNear && line.event !== 'kafka_signal') dropped.add(line)

@@ -93,6 +93,8 @@ function isExplained(member: LostMember, situation: Situation): boolean {
 
 function causeFields(exit: BrokerExit | undefined, member: LostMember, situation: Situation): Partial<LostMember> {
   if (exit === undefined || (exit.cause === 'pod_waiting' && isExplained(member, situation))) return {}
+  // A completed start clears the log's cause a moment before the server responds, and leaves only the exit code.
+  if (exit.cause === 'container_exit' && member.reason !== undefined) return {}
   const { cause: reason, failedStartAt, detail } = exit
   if (failedStartAt === undefined)
     return {

@@ -63,48 +63,44 @@ async function start(context: TestContext, voters: Voters) {
   return { world, kafka, alerts, expectCause }
 }
 
-it(
-  "with Strimzi's layout: a quiet rolling restart, failed starts across restarts, and a pending pod",
-  options,
-  async (context) => {
-    const { world, kafka, alerts, expectCause } = await start(context, 'kafka')
-    for (const ordinal of [0, 1, 2]) {
-      const { name, uid } = podOf(world, `kafka-${ordinal}`).metadata
-      await world.deletePod(name)
-      await until('its successor', () => podOf(world, name).metadata.uid !== uid && isReady(podOf(world, name)))
-      await mayStopBroker(world, 1 + ((ordinal + 1) % 3))
-    }
-    await world.plane.restartApiServer(() => sleep(10_000).then(() => mayStopBroker(world, 1)))
-    await until(
-      'all logs are read again',
-      async () => (await read(exporterOf(world), '/metrics')).match(/^kafka_ha_log_origin_up.* 1$/gm)?.length === 4,
-    )
-    expect(alerts).toEqual([])
-    expect(await read(exporterOf(world), STATUS)).not.toMatch(/exited|exit code/)
-    expect(await read(exporterOf(world), '/metrics')).toMatch(/_events_total\{.*"kafka_signal"\} 3$/m)
+it("with Strimzi's layout: a quiet rolling restart, and failed starts", options, async (context) => {
+  const { world, kafka, alerts, expectCause } = await start(context, 'kafka')
+  for (const ordinal of [0, 1, 2]) {
+    const { name, uid } = podOf(world, `kafka-${ordinal}`).metadata
+    await world.deletePod(name)
+    await until('its successor', () => podOf(world, name).metadata.uid !== uid && isReady(podOf(world, name)))
+    await mayStopBroker(world, 1 + ((ordinal + 1) % 3))
+  }
+  await world.plane.restartApiServer(() => sleep(10_000).then(() => mayStopBroker(world, 1)))
+  await until(
+    'all logs are read again',
+    async () => (await read(exporterOf(world), '/metrics')).match(/^kafka_ha_log_origin_up.* 1$/gm)?.length === 4,
+  )
+  expect(alerts).toEqual([])
+  expect(await read(exporterOf(world), STATUS)).not.toMatch(/exited|exit code/)
+  expect(await read(exporterOf(world), '/metrics')).toMatch(/_events_total\{.*"kafka_signal"\} 3$/m)
 
-    kafka.settings.set('kafka-1', { 'log.retention.hours': 'many' })
-    await world.deletePod('kafka-1')
-    await expectCause(/log\.retention\.hours/)
-    const cause = /^"cannot start: .*log\.retention\.hours.*\(pod kafka-1, \d+ restarts/
-    await shown(world, cause)
-    await world.plane.restartApiServer(() => sleep(5_000).then(() => shown(world, cause)))
-    // The new exporter has no state file, and Kafka no longer lists the broker.
-    const { name, namespace } = exporterOf(world).metadata
-    await world.deletePod(name, namespace)
-    await until('a new exporter', () => exporterOf(world).metadata.name !== name)
-    await shown(world, cause)
+  kafka.settings.set('kafka-1', { 'log.retention.hours': 'many' })
+  await world.deletePod('kafka-1')
+  await expectCause(/log\.retention\.hours/)
+  const cause = /^"cannot start: .*log\.retention\.hours.*\(pod kafka-1, \d+ restarts/
+  await shown(world, cause)
+  await world.plane.restartApiServer(() => sleep(5_000).then(() => shown(world, cause)))
+  // The new exporter has no state file, and Kafka no longer lists the broker.
+  const { name, namespace } = exporterOf(world).metadata
+  await world.deletePod(name, namespace)
+  await until('a new exporter', () => exporterOf(world).metadata.name !== name)
+  await shown(world, cause)
+})
 
-    kafka.settings.clear()
-    await onNodes(world, [], async () => {
-      await world.deletePod('kafka-1')
-      await expectCause(/Unschedulable: 0\/\d+ nodes are available/)
-    })
-  },
-)
-
-it("with Bitnami's layout and ZooKeeper: a crash with an exception, and OOMKilled", options, async (context) => {
+it("with Bitnami's layout and ZooKeeper: a pending pod, a crash and OOMKilled", options, async (context) => {
   const { world, kafka, alerts, expectCause } = await start(context, 'zookeeper')
+  await onNodes(world, [], async () => {
+    await world.deletePod('kafka-1')
+    await expectCause(/Unschedulable: 0\/\d+ nodes are available/)
+  })
+  await mayStopBroker(world, 1)
+
   const data = join(kafka.directoryOf('kafka', 0), 'data')
   renameSync(data, `${data}-moved`)
   writeFileSync(data, '')
@@ -116,6 +112,7 @@ it("with Bitnami's layout and ZooKeeper: a crash with an exception, and OOMKille
   const { kubelet } = world.plane
   const killer = setInterval(() => kubelet.killForMemory(podOf(world, 'kafka-2')), 3_000)
   await expectCause(/OOMKilled/).finally(() => clearInterval(killer))
+  expect(await read(exporterOf(world), '/api/v1/incidents')).toContain('1 exited (log directory failed)')
   kubelet.signal(podOf(world, 'zookeeper-1'), 'SIGKILL')
   await shown(world, /exit code 137/)
   expect(alerts.join()).not.toMatch(/Start broker|LogsNotRead/)
