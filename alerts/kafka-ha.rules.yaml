@@ -700,21 +700,6 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahacanarynotworking
 
-      # The exporter fires this when a server responds, and its logs on another host have been unreadable for a minute.
-      # Default wait: 4 min.
-      - alert: KafkaHaRemoteLogsNotRead
-        expr: max by (job, namespace, cluster, kafka_cluster, address) (kafka_ha:alert:firing{alertname="KafkaHaRemoteLogsNotRead"})
-        labels: { severity: warning, component: exporter }
-        annotations:
-          summary: The logs of a running server do not reach the exporter.
-          description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The logs of a running server do not reach the exporter. (address={{ $labels.address }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
-          problem: *problem
-          ended: *ended
-          steps_at: *steps_at
-          status_url: *status_url
-          runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaharemotelogsnotread
-
       # The exporter fires this when a migration to KRaft has a dangerous fault, which the label "problem" names.
       # Default wait: 30 s.
       - alert: KafkaMigrationUnsafe
@@ -1246,6 +1231,21 @@ groups:
           summary: An exporter could not reload its configuration.
           description: The exporter at {{ $labels.instance }} ({{ $labels.job }}) rejected its new configuration{{ if lt $value 0.0 }}, and is down now{{ else }} and still uses the previous one{{ end }}. It may not start with this configuration. Its log has the error.
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaconfigreloadfailed
+
+      # The exporter fires this when a server responds, and its logs on another host have been unreadable for a minute.
+      # Default wait: 4 min.
+      - alert: KafkaHaRemoteLogsNotRead
+        expr: max by (job, namespace, cluster, kafka_cluster, address) (kafka_ha:alert:firing{alertname="KafkaHaRemoteLogsNotRead"})
+        labels: { severity: warning, component: exporter }
+        annotations:
+          summary: The logs of a running server do not reach the exporter.
+          description: |-
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The logs of a running server do not reach the exporter. (address={{ $labels.address }}) This may be out of date: no exporter has details now. The exporter's status page shows the cause and the fix.{{ end }}
+          problem: *problem
+          ended: *ended
+          steps_at: *steps_at
+          status_url: *status_url
+          runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkaharemotelogsnotread
 
   # No alert reads these series. They remain for your own rules and dashboards.
   - name: kafka-ha-deprecated

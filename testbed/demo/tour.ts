@@ -12,7 +12,7 @@ const STAGE_DEADLINE_MS = 120_000
 const KILLED = ['kafka2', 'kafka1'] as const
 const GROUP = 'checkout'
 
-export async function tour(session: Session): Promise<void> {
+export async function tour(session: Session, failStart = startWithWrongSetting): Promise<void> {
   const { cluster, applications, exporter, watch, say } = session
   const isUp = (id: number): boolean => cluster.isRunning(`node${id}`) && watch.sample?.get(brokerUp(id)) === 1
   await watch.settle()
@@ -21,7 +21,7 @@ export async function tour(session: Session): Promise<void> {
   watch.printsSeries = false
   watch.printsGroups = false
   try {
-    await showOutage(session)
+    await showOutage(session, failStart)
     const failure = applications.failure()
     if (failure === undefined) await showStuckGroup(session)
     else say(`\nThe tour skips the consumer groups. ${failure}`)
@@ -37,7 +37,7 @@ export async function tour(session: Session): Promise<void> {
   }
 }
 
-async function showOutage(session: Session): Promise<void> {
+async function showOutage(session: Session, failStart: typeof startWithWrongSetting): Promise<void> {
   const { cluster, watch } = session
   const is = (series: string, value: number): boolean => watch.sample?.get(series) === value
 
@@ -50,7 +50,7 @@ async function showOutage(session: Session): Promise<void> {
   )
 
   announce(session, "2/6 start kafka1 with a wrong setting: the node's sidecar reads the error in its log.")
-  await startWithWrongSetting(cluster, 1)
+  await failStart(cluster, 1)
   await until(session, 'the logged error', async () =>
     (await session.exporter.text('/api/v1/status')).includes('cannot start'),
   )

@@ -19,7 +19,7 @@ const endings: readonly (readonly [current: string | RegExp, released: string])[
     'brokers, topics and partitions are read every 5 s, and twice a second while they change',
   ],
   [
-    'it names none of the numeric configs in docs/reference/metrics.md',
+    'it names no topic config, such as retention.ms',
     "topics' settings are no series of their own; those that decide a failover are judged (kafka_ha_config_risk)",
   ],
   ['the exporter never creates topics automatically', 'the exporter never creates topics'],

@@ -11,6 +11,7 @@ import { canarySloRules, diskRules } from './trends.ts'
 
 /** Kafka still serves during these alerts, so they can wait for another group's evaluation. */
 const isOfMigration = (rule: Rule): boolean => 'alert' in rule && rule.alert.startsWith('KafkaMigration')
+const isOfLogs = (rule: Rule): boolean => 'alert' in rule && rule.alert === 'KafkaHaRemoteLogsNotRead'
 
 export const mainGroups: readonly Group[] = [
   {
@@ -27,7 +28,7 @@ export const mainGroups: readonly Group[] = [
     comment: 'The warnings that the exporter decides, the alerts about a migration to KRaft, and the follow-ups.',
     interval,
     rules: [
-      ...decidedRules('warning'),
+      ...decidedRules('warning').filter((rule) => !isOfLogs(rule)),
       ...decidedRules('critical').filter(isOfMigration),
       stepsChanged,
       outageWorsened,
@@ -57,7 +58,7 @@ export const mainGroups: readonly Group[] = [
   {
     name: 'kafka-ha-exporter',
     comment: 'Whether the monitoring itself works.',
-    rules: [...coverageRules, ...exporterRules],
+    rules: [...coverageRules, ...exporterRules, ...decidedRules('warning').filter(isOfLogs)],
   },
   {
     name: 'kafka-ha-deprecated',

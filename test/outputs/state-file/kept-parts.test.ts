@@ -101,8 +101,8 @@ describe('after a rollback, the file keeps', () => {
 
   it('a finished failover with an unknown exit cause, which no output gets to see', async () => {
     const text = JSON.stringify(base)
-      .replaceAll('"cause":"crash"', '$&,"reason":"evicted"')
-      .replace('"isDown":true', '$&,"ending":{"cause":"evicted","at":1,"detail":""}')
+      .replaceAll('"cause":"crash"', '$&,"reason":"overheated"')
+      .replace('"isDown":true', '$&,"ending":{"cause":"overheated","at":1,"detail":""}')
     const saved = JSON.parse(text) as Saved
     const { store, rewrite } = await opened(saved)
     expect((await rewrite()).failovers.records).toContainEqual(saved.failovers.records[0])

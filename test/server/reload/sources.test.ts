@@ -29,7 +29,7 @@ it.each<[option: string, value: string, restarted: readonly string[]]>([
   ['kafka.server', 'k:2', ['liveness', 'topology']],
   ['kafka.controller', 'c:1', ['quorum']],
   ['kafka.labels', 'dc=fra', []],
-  ['topic.filter', '\\pL', ['groups']],
+  ['topic.filter', '\\pL', ['groups', 'timestamps']],
   ['group.exclude', 'a', ['groups']],
   ['zookeeper.server', 'z:2', readingFrom('ZooKeeper')],
   ['canary.topic', 'canary', ['canary']],

@@ -30,7 +30,7 @@ function demo({ failing, down = [], applicationsFailure }: Scene = {}) {
       act: (verb: string, unit: string) => Promise.resolve().then(() => act(verb, unit)),
     },
     applications: { act, failure: () => applicationsFailure },
-    exporter: { url: 'http://127.0.0.1/metrics' },
+    exporter: { url: 'http://127.0.0.1/metrics', text: () => Promise.resolve('cannot start') },
     watch: {
       level: 'critical',
       get sample() {
@@ -52,10 +52,11 @@ function demo({ failing, down = [], applicationsFailure }: Scene = {}) {
     say: () => undefined,
     signal: new AbortController().signal,
   }
-  return { run: () => tour(session as unknown as Session), acts, broken }
+  const failStart = () => Promise.resolve().then(() => act('misconfigure', 'kafka1'))
+  return { run: () => tour(session as unknown as Session, failStart), acts, broken }
 }
 
-const outage = ['kill kafka1', 'kill kafka2', 'start kafka2', 'start kafka1']
+const outage = ['kill kafka1', 'misconfigure kafka1', 'kill kafka2', 'start kafka2', 'start kafka1']
 
 it("does not wait for the user's own topics and groups", async () => {
   const { run, acts } = demo()

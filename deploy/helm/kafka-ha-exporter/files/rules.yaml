@@ -80,7 +80,6 @@ alerts:
   - KafkaCertificateExpiresSoon
   - KafkaHaCannotConnect
   - KafkaHaCanaryNotWorking
-  - KafkaHaRemoteLogsNotRead
   - KafkaMigrationUnsafe
   - KafkaNextStepsChanged
   - KafkaOutageWorsened
@@ -100,6 +99,7 @@ alerts:
   - KafkaHaLogsBehind
   - KafkaHaStateFileUnusable
   - KafkaHaConfigReloadFailed
+  - KafkaHaRemoteLogsNotRead
   - KafkaErrorBudgetBurning
 groups:
   kafka-ha:
@@ -707,19 +707,6 @@ groups:
             steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
             status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
             runbook_url: '@runbookUrl@#kafkahacanarynotworking'
-        - alert: KafkaHaRemoteLogsNotRead
-          expr: max by (@cluster@, address) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaHaRemoteLogsNotRead"})
-          labels:
-            severity: warning
-            component: exporter
-          annotations:
-            summary: The logs of a running server do not reach the exporter.
-            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The logs of a running server do not reach the exporter. (address={{ $labels.address }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
-            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
-            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
-            runbook_url: '@runbookUrl@#kafkaharemotelogsnotread'
         - alert: KafkaMigrationUnsafe
           expr: max by (@cluster@, problem) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaMigrationUnsafe"})
           labels:
@@ -1190,6 +1177,19 @@ groups:
             summary: An exporter could not reload its configuration.
             description: The exporter at {{ $labels.instance }} ({{ $labels.job }}) rejected its new configuration{{ if lt $value 0.0 }}, and is down now{{ else }} and still uses the previous one{{ end }}. It may not start with this configuration. Its log has the error.
             runbook_url: '@runbookUrl@#kafkahaconfigreloadfailed'
+        - alert: KafkaHaRemoteLogsNotRead
+          expr: max by (@cluster@, address) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaHaRemoteLogsNotRead"})
+          labels:
+            severity: warning
+            component: exporter
+          annotations:
+            summary: The logs of a running server do not reach the exporter.
+            description: '{{ or @names@ }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}The logs of a running server do not reach the exporter. (address={{ $labels.address }}) This may be out of date: no exporter has details now. The exporter''s status page shows the cause and the fix.{{ end }}'
+            problem: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''problem''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            ended: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id=''%.0f'',annotation=''ended''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            steps_at: '{{ range printf "max(last_over_time(kafka_ha_alert_text_timestamp_seconds{text_id=''%.0f''}[10m]))" $value | query }}{{ .Value | humanizeTimestamp | printf "%.19s" }} UTC{{ end }}'
+            status_url: '{{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_link{text_id=''%.0f''}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}'
+            runbook_url: '@runbookUrl@#kafkaharemotelogsnotread'
     - name: kafka-ha-deprecated
       rules:
         - record: kafka_ha:runbooks:info
