@@ -221,7 +221,7 @@ export const OPTIONS = {
   'topic.exclude': names(pattern(), 'Topics to exclude. Unhealthy topics are still reported.', '^$'),
   'topic.config': names(
     topicConfigWords,
-    'Configs of each topic to export, such as retention.ms or cleanup.policy. Without a value, or with all: those in docs/reference/metrics.md.',
+    'Configs of each topic to export, such as retention.ms or cleanup.policy. Without a value, or with all: the twelve numeric ones in docs/reference/metrics.md.',
   ),
   'topic.record-times': names(toggle(), "Export the time of each topic's oldest and newest record."),
   'group.filter': names(pattern(), 'Consumer groups to export; same syntax.', '.*'),

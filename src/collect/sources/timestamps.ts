@@ -18,6 +18,7 @@ interface Setup extends TimedBrokerSetup {
 
 /** What is known about one end of a partition. `askedAt` and `confirmedAt` are in `mono` ms. */
 interface Reading {
+  /** -1 if the leader has none, as for the newest record once all segments are in remote storage. */
   time: number
   /** The log start offset or the high watermark to which `time` belongs. */
   offset: number
@@ -40,6 +41,7 @@ const ends = {
 const maxAgeMs = 900_000
 /** Compaction removes records without moving an offset. A tiered topic is never compacted. */
 const compactionMs = 3_600_000
+const remotePauseMs = 600_000
 /** For each leader, end and poll. */
 const maxLookups = { local: 250, remote: 5 }
 
@@ -50,6 +52,9 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
     oldest: new Map(),
     newest: new Map(),
   }
+
+  /** Broker id -> until when (`mono` ms). A hanging remote read can hold one of the broker's request threads. */
+  readonly #remotePauses = new Map<number, number>()
 
   async observe({ view }: Poll): Promise<Timestamps | undefined> {
     const offsets = view.offsets?.value
@@ -65,7 +70,10 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
       .filter(({ name }) => this.setup.wantsTopic(name))
       .map((topic) => ({ topic, readings: readingsOf(topic, this.#readings[end].get(topic.id ?? topic.name)) }))
     this.#readings[end] = new Map(topics.map(({ topic, readings }) => [topic.id ?? topic.name, readings]))
-    const isEmpty = (row: number): boolean => offsets.earliest[row] === offsets.latest[row]
+    // The offsets of a leader that does not respond are the last known ones.
+    const readAt = (row: number): number => offsets.observedAt[row] ?? -Infinity
+    const isEmpty = (row: number): boolean =>
+      offsets.earliest[row] === offsets.latest[row] && now - readAt(row) <= maxAgeMs
 
     const due: Lookup[] = []
     for (const { topic, readings } of topics) {
@@ -74,13 +82,16 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
         const row = topic.first + index
         const offset = offsets[ends[end].column][row] ?? Number.NaN
         if (Number.isNaN(offset) || isEmpty(row)) continue
-        if (offset === reading.offset) reading.confirmedAt = now
+        if (offset === reading.offset) reading.confirmedAt = Math.max(reading.confirmedAt, readAt(row))
         const unmovedMs = view.service.tieredTopics.has(topic.name) ? Infinity : compactionMs
         if (now - reading.askedAt >= (offset === reading.offset ? unmovedMs : ends[end].everyMs))
           due.push({ row, reading, offset, mayBeRemote })
       }
     }
-    const byLeader = groupBy(due, ({ row }) => offsets.answeredBy[row])
+    const allowed = due.filter(
+      ({ row, mayBeRemote }) => !mayBeRemote || now >= (this.#remotePauses.get(offsets.answeredBy[row] ?? -1) ?? now),
+    )
+    const byLeader = groupBy(allowed, ({ row }) => offsets.answeredBy[row])
     await Promise.all(
       answeringBrokers(view).map((broker) =>
         this.#lookUp(end, broker, rationed(byLeader.get(broker.id) ?? []), offsets.layout),
@@ -90,16 +101,16 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
     return new Map(
       topics.flatMap(({ topic, readings }) => {
         const used = readings.filter((_, index) => !isEmpty(topic.first + index))
-        if (used.length === 0 || used.some(({ time, confirmedAt }) => time < 0 || now - confirmedAt > maxAgeMs))
-          return []
-        return [[topic.name, used.map(({ time }) => time).reduce((a, b) => ends[end].pick(a, b))]]
+        const times = used.flatMap(({ time }) => (time < 0 ? [] : time))
+        if (times.length === 0 || used.some(({ confirmedAt }) => now - confirmedAt > maxAgeMs)) return []
+        return [[topic.name, times.reduce((a, b) => ends[end].pick(a, b))]]
       }),
     )
   }
 
   async #lookUp(
     end: RecordEnd,
-    { address }: AnsweringBroker,
+    { id, address, text }: AnsweringBroker,
     lookups: readonly Lookup[],
     layout: Layout,
   ): Promise<void> {
@@ -113,10 +124,21 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
       'optional',
     )
     const times = answer.ok ? offsetsByRow(answer.value, layout) : undefined
+    const missing = lookups.filter(({ row }) => times?.has(row) !== true)
+    if (missing.some(({ mayBeRemote }) => mayBeRemote)) this.#remotePauses.set(id, now + remotePauseMs)
+    if (answer.ok && missing.length > 0) {
+      const detail = `ListOffsets: no time of the ${end} record for ${missing.length} of ${lookups.length} partitions`
+      this.setup.counters.failed(text, { reason: 'protocol', detail })
+    }
     for (const { row, reading, offset } of lookups) {
       const time = times?.get(row)
       reading.askedAt = now
-      if (time !== undefined) Object.assign(reading, { time, offset, confirmedAt: now })
+      if (time !== undefined)
+        Object.assign(reading, {
+          time: time < 0 && offset === reading.offset ? reading.time : time,
+          offset,
+          confirmedAt: now,
+        })
     }
   }
 }

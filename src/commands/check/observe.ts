@@ -48,7 +48,7 @@ const minRoundTrips = 5
 const closeMs = 200
 
 /** The canary writes. Logs and leader epochs tell only what happens next. Consumer lag is expensive, and no verdict. */
-const unusedSources = { canary: false, logs: false, epochs: false, groups: false } as const
+const unusedSources = { timestamps: false, canary: false, logs: false, epochs: false, groups: false } as const
 
 export interface ObserveOptions {
   /** The end of --timeout, on the clock of `performance.now`. Without it, the check ends when facts stop arriving. */

@@ -22,6 +22,7 @@ it('rations lookups in a tiered topic, repeats them only after an offset has mov
   const setup = {
     pace: sources.timestamps.pace,
     connection: {},
+    counters: { failed: () => undefined },
     clock: () => ({ mono, wall: mono }),
     wantsTopic: () => true,
   }
@@ -37,7 +38,8 @@ it('rations lookups in a tiered topic, repeats them only after an offset has mov
     liveness: seen(liveness({ 1: up() })),
     service,
   })
-  const pollAt = async (minute: number) => {
+  const pollAt = async (minute: number, offsetsMinute = minute) => {
+    read.observedAt.fill(offsetsMinute * 60_000)
     ;[mono, lookups] = [minute * 60_000, 0]
     const times = await source.observe({ view, signal: new AbortController().signal })
     return [lookups, times?.oldest.get('t'), times?.newest.get('t')]
@@ -51,4 +53,5 @@ it('rations lookups in a tiered topic, repeats them only after an offset has mov
   read.latest[0] = 600
   error = 6
   expect(await pollAt(120)).toEqual([1, 1_000, undefined])
+  expect((await pollAt(140, 120))[1], 'outdated offsets confirm nothing').toBeUndefined()
 })

@@ -284,7 +284,6 @@ export function withoutConfigs(name: string): DescribedResource {
   return { name, errorCode: 0, values: new Map(), ...keys }
 }
 
-/** A key that this Kafka version lacks, or whose value is no number, is left out. */
 /** A list of throttled replicas can have any length. */
 const maxExportedLength = 1_000
 
