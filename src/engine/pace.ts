@@ -34,6 +34,8 @@ export function triggered(before: History, after: History): ReadonlySet<FactName
   // After a start, scrapes wait for the groups of the brokers that have only just been probed.
   const hasProbedMore = (after.liveness?.targets.size ?? 0) > (before.liveness?.targets.size ?? 0)
   if (hasProbedMore && after.topology !== undefined) byTable.push('groups')
+  for (const [id, { isDue }] of after.unsettled)
+    if (isDue === true && before.unsettled.get(id)?.isDue !== true) byTable.push('topology')
   return new Set([...byTable, ...triggeredByStalls(before, after)])
 }
 

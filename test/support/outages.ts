@@ -51,8 +51,9 @@ export function onlyAnswering(
   listed = ids,
 ): TestStore {
   return store
-    .pass(1_000)
+    .pass(750)
     .receives('liveness', answering(ids))
+    .pass(250)
     .receives('topology', topology({ topics: { t }, brokers: listed }))
 }
 

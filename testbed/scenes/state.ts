@@ -1,3 +1,4 @@
+import { handoverDelayMs } from '../../src/engine/subjects/brokers/unsettled.ts'
 import type { Instant } from '../../src/model/time/instant.ts'
 import type { FactName, Facts } from '../../src/model/view.ts'
 import { sources } from '../../src/model/sources.ts'
@@ -61,7 +62,7 @@ export class TestStore {
 
   /** Kafka sends the same metadata again. After a port has closed, that shows a crash. */
   repeatsMetadata(): this {
-    return this.receives('topology', this.state.history.topology)
+    return this.pass(handoverDelayMs).receives('topology', this.state.history.topology)
   }
 
   fails(name: FactName, failure: PollFailure = { reason: 'deadline', detail: 'no result within 3000 ms' }): this {

@@ -81,8 +81,8 @@ describe('the journal', () => {
     const dead = liveness({ 1: up(), 2: down('refused', 'connect ECONNREFUSED') })
     for (let i = 0; i < 5; i++) log.store.receives('liveness', dead).tick(500)
     expect(log.lines()).toEqual([
-      'warn: partitions are unavailable leaderless=0 unreachable_leader=1 topics=t (1)',
       'warn: broker does not answer address=kafka2:9092 broker=2 reason=refused detail=connect ECONNREFUSED',
+      'warn: partitions are unavailable leaderless=0 unreachable_leader=1 topics=t (1)',
     ])
     for (let i = 0; i < 5; i++) log.store.receives('liveness', allUp).receives('topology', cluster)
     expect(log.lines().filter((line) => !line.includes('a server '))).toEqual([
@@ -157,7 +157,7 @@ describe('the journal', () => {
     ['no duplicate', liveness({ 1: up(), 2: down() }), []],
   ])('logs %s after availability was unknown because an unprobed broker led', (_, then, expected) => {
     const log = started()
-    log.store.receives('liveness', liveness({ 1: up(), 2: down() }))
+    log.store.receives('liveness', liveness({ 1: up(), 2: down() })).repeatsMetadata()
     log.store.receives('topology', topology({ brokers: [1, 2, 3], topics: { t: [ledBy(3), ledBy(2)] } }))
     log.lines()
     log.store.receives('topology', cluster).receives('liveness', then)

@@ -11,8 +11,8 @@ it('partitions count as broken from when their leader stopped answering, not fro
     .receives('topology', led(2, [1, 2]))
   const broken = () => statusOf(store.state, { version: '1', changes: [] }).broken
   store.pass(10_000)
-  const since = new Date(store.now.wall).toISOString()
   store.receives('liveness', liveness({ 1: up(), 2: down() })).repeatsMetadata()
+  const since = new Date(store.now.wall).toISOString()
   expect(broken()).toMatchObject([{ state: 'unreachable_leader', since }])
   store.pass(32_000).receives('topology', led(-1, [1]))
   expect(broken()).toMatchObject([{ state: 'leaderless', since }])

@@ -218,7 +218,9 @@ describe('consumer groups', () => {
   it('are stalled while their partition of __consumer_offsets has no responding leader, even long after the last poll', () => {
     expect(value(exposition(storeWithGroups().state), 'kafka_ha_stalled_consumergroups')).toBe(0)
     // Both groups hash to partition 1 of the two partitions of __consumer_offsets.
-    const store = storeWithGroups().receives('liveness', liveness({ 1: up(), 2: down() }))
+    const store = storeWithGroups()
+      .receives('liveness', liveness({ 1: up(), 2: down() }))
+      .repeatsMetadata()
     expect(value(exposition(store.state), 'kafka_ha_stalled_consumergroups')).toBe(2)
     const later = store.tick(600_000)
     expect(Object.keys(shown(later, 'kafka_ha_consumergroup_stalled_since_timestamp_seconds') ?? {})).toEqual([
@@ -232,7 +234,10 @@ describe('consumer groups', () => {
       shown(store, 'kafka_ha_trouble_seconds')?.['trouble=stalled_groups,broker=,kind=']
     const store = storeWithGroups()
     expect(stalledSeconds(store)).toBe(0)
-    store.receives('liveness', liveness({ 1: up(), 2: down() })).tick(20_000)
+    store
+      .receives('liveness', liveness({ 1: up(), 2: down() }))
+      .repeatsMetadata()
+      .tick(20_000)
     expect(stalledSeconds(store)).toBe(20)
     store.receives('liveness', liveness({ 1: up(), 2: up() }))
     expect(stalledSeconds(store)).toBe(0)

@@ -52,7 +52,7 @@ describe('a leader whose port has closed', () => {
     const store = healthyStore([led(2)]).receives('liveness', liveness({ 1: up(), 2: down(), 3: up() }))
     const forWrites = () => shown(store).all(margin)?.['guarantee=acks_all,scope=all']
     expect(forWrites()).toBe(0)
-    store.pass(20).receives('topology', topologyOf([led(2)]))
+    store.repeatsMetadata()
     expect(forWrites()).toBe(-1)
     store.pass(250).receives('topology', topologyOf([led(1, [1, 3], 1)]))
     expect(forWrites()).toBe(0)

@@ -14,6 +14,8 @@ interface Wait {
   readonly awaits: 'metadata' | 'probe'
   /** `mono` ms. */
   readonly since: number
+  /** Metadata that is requested from now on decides. */
+  readonly isDue?: boolean
 }
 
 /** By broker id. */
@@ -21,6 +23,9 @@ export type UnsettledBrokers = ReadonlyMap<number, Wait>
 
 /** A crash must show within a second. A probe is due within 0.5 s, and may take 1.5 s. */
 const maxWaitMs = { metadata: 1_000, probe: 2_000 } as const
+
+/** With ZooKeeper, the port closes before the other brokers have applied the handover. On a busy host, 140 ms were seen. */
+export const handoverDelayMs = 250
 
 const isOver = ({ awaits, since }: Wait, now: number): boolean => now - since >= maxWaitMs[awaits]
 
@@ -52,14 +57,15 @@ export function nextUnsettled(
   for (const [id, broker] of brokers) {
     if (broker.state !== 'down') continue
     const isInSync = sharingAnIsr(partitions).has(id)
+    const isNamed = isInSync || partitions.leader.includes(id)
     const stateBefore = last.brokers.get(id)?.state
     let wait = before.get(id)
-    if (stateBefore === 'up' && hasClosedPort(broker) && (isInSync || partitions.leader.includes(id)))
-      wait = { awaits: 'metadata', since: now }
+    if (stateBefore === 'up' && hasClosedPort(broker) && isNamed) wait = { awaits: 'metadata', since: now }
     if (stateBefore === 'down' && isInSync && hasJoinedAndLeads(id, last, partitions))
       wait = { awaits: 'probe', since: now }
     if (wait === undefined || isOver(wait, now)) continue
-    if (wait.awaits === 'probe' || metadataAt < wait.since) next.set(id, wait)
+    if (wait.awaits === 'probe' || metadataAt < wait.since + (isInSync ? handoverDelayMs : 0))
+      next.set(id, { ...wait, isDue: wait.awaits === 'metadata' && now - wait.since >= handoverDelayMs })
   }
   return next
 }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { stoppableBrokers } from '../../../../src/answers/may-stop/may-stop.ts'
+import { triggered } from '../../../../src/engine/pace.ts'
 import { exposition } from '../../../../testbed/scenes/exposition.ts'
 import { topology, type PartitionSpec } from '../../../../testbed/scenes/facts.ts'
 import type { TestStore } from '../../../../testbed/scenes/state.ts'
@@ -31,8 +32,11 @@ describe.each([
     expect(store.state.ledger.partitionSeconds).toEqual({ unwritable: 0, unavailable: 0 })
   })
 
-  it('is an outage if the next metadata still names the broker', () => {
-    expect(levelOf(listed(closed(), partition))).toBe('critical')
+  it('is an outage if the metadata still names the broker once a handover would have arrived', () => {
+    const store = listed(closed(), partition)
+    expect(levelOf(store)).toBe('unknown')
+    expect(triggered(store.state.history, probed(store, 150).state.history)).toContain('topology')
+    expect(levelOf(listed(store, partition))).toBe('critical')
   })
 
   it('is an outage after a second without metadata', () => {

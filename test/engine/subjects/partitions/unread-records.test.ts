@@ -53,6 +53,7 @@ it.each<
     .receives('configs', configs({ t: 2 }))
     .receives('liveness', liveness({ 1: up(), 2: up() }))
     .receives('liveness', liveness({ 1: up(), 2: isDead ? down() : up() }))
+    .repeatsMetadata()
   if (reported) store.receives('replicas', { layout: answer.partitions.layout, byBroker: new Map([[1, reported]]) })
   expect(store.state.judgement.unreadable).toBe(expected)
 })

@@ -22,8 +22,9 @@ function played(seconds: readonly Second[], { kraft = false, hasOffsets = true, 
     const probe = (id: number) => (silent.includes(id) ? down() : up({ kraft, brokerIds: listed, controllerId }))
     const partitions = [{ leader: 1, replicas: all, isr }]
     store
-      .pass(1_000)
+      .pass(750)
       .receives('liveness', liveness({ 1: probe(1), 2: probe(2), 3: probe(3) }))
+      .pass(250)
       .receives(
         'topology',
         topology({ brokers: listed, topics: { __transaction_state: partitions, orders: partitions } }),

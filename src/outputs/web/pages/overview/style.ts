@@ -28,6 +28,7 @@ const verdict = `
 #steps ::marker { font-weight: 700 }
 .advice { font-size: 1.02rem; font-weight: 600 }
 .lines { margin-top: .5rem; padding-top: .3rem; border-top: 1px solid var(--line); font-size: .88rem }
+#lost-quorum { margin-top: 0; padding-top: 0; border-top: 0 }
 .lines ul { margin: 0; padding: 0 0 0 1.1rem; list-style: none }
 .lines li { margin: .1rem 0 }
 .lines .symbol { display: inline-block; width: .85rem; margin-left: -1.1rem }
