@@ -120,7 +120,9 @@ function withReports(before: DiskHistory, { disks, logs, knownBrokers }: View): 
 
 function nextDirectory(before: Directory | undefined, newest: LogDir, at: number): Directory {
   const { usableBytes: free, totalBytes = before?.totalBytes } = newest
-  const known = before?.levels ?? []
+  // A move to a smaller volume is no growth. The size of a ZFS dataset changes too, but gradually.
+  const hasMoved = totalBytes !== undefined && totalBytes < (before?.totalBytes ?? 0) / 2
+  const known = hasMoved ? [] : (before?.levels ?? [])
   if (!newest.isOnline || free === undefined) return { newest, levels: known, totalBytes, fullInMs: undefined }
   const [secondLast, last] = [known.at(-2), known.at(-1)]
   const isClose = last !== undefined && secondLast !== undefined && last.at - secondLast.at < minSampleGapMs

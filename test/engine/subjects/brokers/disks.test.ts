@@ -17,7 +17,14 @@ type Poll = number | 'off' | undefined
 
 function after(
   polls: readonly Poll[],
-  { total = tib, gap = minute, brokers = up, events = [] as readonly LogEvent[], others = [] as readonly LogDir[] },
+  {
+    total = tib,
+    firstTotal = 0,
+    gap = minute,
+    brokers = up,
+    events = [] as readonly LogEvent[],
+    others = [] as readonly LogDir[],
+  },
 ): readonly DiskProblem[] {
   const knownBrokers = new Map([[2, { address: undefined, lastListedAt: 0 }]])
   let history = noDisks
@@ -30,7 +37,7 @@ function after(
       path: '/data',
       isOnline,
       sizeBytes: isOnline ? gib : undefined,
-      totalBytes: known ? total : undefined,
+      totalBytes: known ? (mono === gap && firstTotal > 0 ? firstTotal : total) : undefined,
       usableBytes: known ? free : undefined,
     }
     const disks = { value: { brokers: new Map([[2, [directory, ...others]]]) }, at: { mono, wall: 1e12 + mono } }
@@ -140,4 +147,9 @@ it('forgets brokers that are no longer expected, and stale reports of running br
   expect(judgeDisks(history, new Map(), { mono: 1_000, wall: 0 })).toEqual([])
   const next = { value: { brokers: new Map() }, at: { mono: 60_000, wall: 0 } }
   expect(nextDisks(history, viewOf({ knownBrokers: new Map(), disks: next })).brokers.size).toBe(0)
+})
+
+it('takes a move to a smaller volume for no growth', () => {
+  const polls = [500 * gib, ...falling(10 * gib, mib, 6)]
+  expect(after(polls, { total: 10 * gib, firstTotal: tib })).toEqual([])
 })
