@@ -166,12 +166,12 @@ const cases: readonly Case[] = [
   ],
   [
     'a leader was killed, and Kafka has not noticed',
-    () => cluster([rf3(1), rf3(2), rf3(2)], { 2: down('closed') }),
+    () => cluster([rf3(1), rf3(2), rf3(2)], { 2: down('closed') }).repeatsMetadata(),
     'critical KafkaPartitionLeadersUnreachable; wait 2 (failover)',
   ],
   [
     'a leader was killed that has the only replica',
-    () => cluster([rf3(1), { leader: 2, replicas: [2] }], { 2: down('closed') }),
+    () => cluster([rf3(1), { leader: 2, replicas: [2] }], { 2: down('closed') }).repeatsMetadata(),
     'critical KafkaPartitionLeadersUnreachable; start 2 (only_copy)',
   ],
   [
@@ -765,6 +765,7 @@ describe('what explains the verdict', () => {
       )
       .receives('liveness', liveness({ 1: up(), 2: up() }))
       .receives('liveness', liveness({ 1: up(), 2: down() }))
+      .repeatsMetadata()
     expect(statusIn(store).findings.map(({ text }) => text)).toContain(
       'About 50 % of all transactions are stalled: 1 of 2 partitions of __transaction_state cannot be written.',
     )

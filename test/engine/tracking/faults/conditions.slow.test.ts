@@ -58,16 +58,17 @@ function firstOverdue(scenario: (second: number) => Found): Readonly<Record<stri
       store
         .receives('liveness', liveness({ 1: state(1), 2: state(2), 3: state(3) }))
         .receives('zookeeper', found.zookeeper ?? ensemble(leads(2), follows(), follows()))
+        .tick(250)
       if (gone.length < 3)
         store.receives(
           'topology',
           topology({ topics: { orders: [orders], __consumer_offsets: [offsets] }, controllerId }),
         )
-    } else store.tick()
+    } else store.tick(250)
     last = found
     for (const { condition, broker, isOverdue } of store.state.conditions)
       if (isOverdue === true && !urgentParts.has(condition)) overdue[`${condition}${broker && ` ${broker}`}`] ??= second
-    store.pass(1_000)
+    store.pass(750)
   }
   return overdue
 }
