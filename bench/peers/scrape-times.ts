@@ -7,7 +7,9 @@ import { cpuSeconds, mebibyte, usageOf } from '../usage.ts'
 import { killed } from './outage.ts'
 import { median } from '../figures.ts'
 
-const everyMs = 5_000
+const everyMs = 10_000
+/** kafka_exporter comes last, because its scrape keeps the machine busy for seconds. */
+const apartMs = 1_000
 const seconds = 60
 const maxRatio = 2
 
@@ -24,7 +26,7 @@ export async function compareScrapeTimes(cluster: Cluster, exporters: readonly E
 async function measure(title: string, exporters: readonly Exporter[]): Promise<readonly number[]> {
   const results = await Promise.all(
     exporters.map(async (exporter, i) => {
-      await sleep((i * everyMs) / exporters.length)
+      await sleep(i * apartMs)
       const [from, cpu] = [performance.now(), cpuSeconds(exporter.pid)]
       const times = await timeRequests(exporter, { path: '/metrics', everyMs, seconds, gzip: true })
       const percent = (100_000 * (cpuSeconds(exporter.pid) - cpu)) / (performance.now() - from)

@@ -7,8 +7,11 @@
  */
 import { setFlagsFromString } from 'node:v8'
 
-/** A process that outgrows this despite a small heap has much to do, and frequent collections would slow it down. */
-const largeRssBytes = 150 * 2 ** 20
+/**
+ * A process that outgrows this despite a small heap has much to do, and frequent collections would slow it down. With
+ * 2,000 groups, the small heap still saves a third of the memory for a tenth more CPU.
+ */
+const largeRssBytes = 240 * 2 ** 20
 const checkEveryMs = 2_000
 
 const rates = {

@@ -25,7 +25,7 @@ it('keeps the heap small until the process is large, and then lets it grow', () 
   let size = 110
   const rates = start({ mebibytes: () => size })
   expect(rates()).toEqual([1, 20])
-  size = 200
+  size = 300
   expect(rates()).toEqual([2, 30])
   size = 110
   expect(rates()).toEqual([2, 30])
