@@ -12,6 +12,7 @@ import { systemClock, type Clock, type Instant } from '../../model/time/instant.
 import { truncate, withoutControlCharacters } from '../../model/text/text.ts'
 import { hasMoreValues } from '../../model/helpers/json-size.ts'
 import { deadline } from '../net/deadline.ts'
+import { runInSlice } from '../net/event-loop.ts'
 import { httpsRequest } from '../net/trust.ts'
 
 export interface ApiFailure {
@@ -132,7 +133,9 @@ class Client implements KubernetesClient {
 
   text(path: string, options: RequestOptions, onText: (text: string) => boolean) {
     return this.#exchange('GET', path, options, async (response) => {
-      for await (const chunk of response as AsyncIterable<string>) if (!onText(chunk)) break
+      // Without slices, a flood's chunks would be parsed back to back while a scrape waits.
+      for await (const chunk of response as AsyncIterable<string>)
+        if (!(await runInSlice(() => onText(chunk), this))) break
       return { ok: true, value: undefined }
     })
   }
