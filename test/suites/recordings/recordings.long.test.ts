@@ -20,11 +20,15 @@ beforeAll(async () => {
   return () => rmSync(directory, { recursive: true, force: true })
 })
 
+/** A line of a text family has the pieces of several alerts, as `ID/PIECE/TEXT`. Returns a line for each alert. */
+const joinPieces = (line: string): string => line.replaceAll(/ \d+\/000\//g, '\n').replaceAll(/ \d+\/\d{3}\//g, '')
+
 it.each(recordingNames())('gives the expected outputs for %s', async (name) => {
   const { timeline } = await replay(name, startExporter)
   expect.soft(wrongVerdicts(name, timeline)).toEqual([])
-  // A line of this family has the pieces of several alerts' texts.
-  const whole = timeline.replaceAll(/^kafka_ha_alert_brief.*/gm, '')
+  const whole = timeline
+    .replaceAll(/^kafka_ha_alert_brief.*/gm, '')
+    .replaceAll(/^kafka_ha_alert_description.*/gm, joinPieces)
   const advice = whole.match(/(?<=^status\.advice = ).*|(?<=To do: (?=\S)|"steps":")(?:\\"|[^"\\\n])*/gm) ?? []
   expect(advice.flatMap(cautionFlaws)).toEqual([])
   expect.soft(faultsOf(directMessagesIn(timeline), 'Kafka')).toEqual([])
