@@ -93,6 +93,7 @@ export interface ZooKeeperConfig {
   readonly adminServers: readonly string[]
   /** Whether to export `zk_*_per_namespace`. */
   readonly perNamespace: boolean
+  /** Leaves the values of `mntr` out of the exposition. They are still read, because the quorum's verdict needs some. */
   readonly omitsMetrics?: boolean
   /** undefined if the ZooKeeper session does not authenticate. */
   readonly kerberosService: string | undefined

@@ -459,8 +459,9 @@ export function viewOf(
     render(options) {
       if (options?.scraper !== undefined) effects.noteScrape?.(options.scraper)
       const state = trustedState()
-      const { labels, kafkaExporterLabels } = currentConfig()
-      const families = [...currentFamilies(), ...withoutCollisions(mntrFamilies(state), labels)]
+      const { labels, kafkaExporterLabels, zookeeper } = currentConfig()
+      const ofMntr = zookeeper.omitsMetrics === true ? [] : mntrFamilies(state)
+      const families = [...currentFamilies(), ...withoutCollisions(ofMntr, labels)]
       const shown = Object.entries(labels).filter(([name]) => name !== 'kafka_cluster' || !options?.omitsClusterLabel)
       const common = Object.fromEntries(shown)
       return render(families, state, labelText(common), labelText({ ...common, ...kafkaExporterLabels }))

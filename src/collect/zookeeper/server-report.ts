@@ -77,10 +77,7 @@ const mntrKeysBySrvrLine: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** Returns undefined unless the text comes from a serving server. */
-export function parseSrvr(
-  text: string,
-  { omitsMetrics = false }: Partial<NumbersOptions> = {},
-): ServerReport | undefined {
+export function parseSrvr(text: string): ServerReport | undefined {
   const metrics = new Map<string, number>()
   let state: ServerReport['state'] | undefined
   let version: string | undefined
@@ -96,7 +93,7 @@ export function parseSrvr(
     const parts = value.split('/', 3)
     keys.forEach((key, i) => {
       const known = numberIn(parts[i] ?? '')
-      if (known !== undefined && !omitsMetrics) metrics.set(key, known)
+      if (known !== undefined) metrics.set(key, known)
     })
   }
   if (state === undefined) return undefined
@@ -109,7 +106,6 @@ const maxMetrics = 1_500
 export interface NumbersOptions {
   /** Whether to keep the metrics for each top-level znode, such as `avg_brokers_read_per_namespace`. */
   readonly perNamespace: boolean
-  readonly omitsMetrics?: boolean | undefined
 }
 
 const perNamespaceKey = /_per_namespace(_count|_sum)?(\{|$)/
@@ -121,11 +117,11 @@ const perNamespaceKey = /_per_namespace(_count|_sum)?(\{|$)/
  */
 function metricsIn(
   pairs: Iterable<readonly [string, string]>,
-  { perNamespace, omitsMetrics = false }: NumbersOptions,
+  { perNamespace }: NumbersOptions,
 ): { readonly metrics: ReadonlyMap<string, number>; readonly omitted: number } {
   const metrics = new Map<string, number>()
   let omitted = 0
-  for (const [key, text] of omitsMetrics ? [] : pairs) {
+  for (const [key, text] of pairs) {
     if (!perNamespace && perNamespaceKey.test(key)) continue
     const value = numberIn(text)
     if (value === undefined || key === '') continue

@@ -19,11 +19,6 @@ describe('parseMntr', () => {
     expect(parseMntr(recorded(file), withoutNamespaces)).toMatchObject({ state, syncedFollowers, peerState })
   })
 
-  it('keeps the state and no number with --no-zookeeper.all-metrics', () => {
-    const report = parseMntr(recorded('3.8-leader-mntr.txt'), { perNamespace: true, omitsMetrics: true })
-    expect([report?.state, report?.syncedFollowers, report?.metrics.size, report?.omitted]).toEqual(['leader', 2, 0, 0])
-  })
-
   it('keeps every number with its decimals, and only the known text fields', () => {
     const report = parseMntr(recorded('3.8-leader-mntr.txt'), withoutNamespaces)
     expect(report?.version).toBe(version38)

@@ -1,9 +1,14 @@
+import { Readable } from 'node:stream'
+import { text } from 'node:stream/consumers'
 import { describe, expect, it } from 'vitest'
+import type { Logger } from '../../../src/answers/journal/logger.ts'
+import { loadConfig } from '../../../src/config/load.ts'
+import { viewOf } from '../../../src/server/cluster.ts'
 import { serverStates, type Ensemble, type EnsembleServer } from '../../../src/model/facts/zookeeper.ts'
 import { parseMntr } from '../../../src/collect/zookeeper/server-report.ts'
 import { parseExposition } from '../../../testbed/drills/exposition.ts'
 import { server } from '../../../testbed/scenes/coordinators.ts'
-import { exposition, series } from '../../../testbed/scenes/exposition.ts'
+import { build, exposition, series } from '../../../testbed/scenes/exposition.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 import { recorded } from '../../fixtures/zookeeper/texts.ts'
 
@@ -30,6 +35,19 @@ describe('without --zookeeper.server', () => {
   it('there are no ZooKeeper families', () => {
     expect(exposition(new TestStore().state)).not.toMatch(/^(zk_|kafka_ha_zookeeper)/m)
   })
+})
+
+it('--no-zookeeper.all-metrics leaves out the values of mntr, and changes no other series', async () => {
+  const servers = new Map([['zk1:2181', serving({ state: 'leader', ...numbers({ quorum_size: 5 }) })]])
+  const { store } = new TestStore().receives('zookeeper', { addresses: ['zk1:2181'], servers, memberships: new Map() })
+  const linesWith = async (...flags: string[]): Promise<readonly string[]> => {
+    const loaded = loadConfig(['--zookeeper.server=zk1:2181', ...flags], {})
+    if (!loaded.ok) throw new Error(loaded.message)
+    const { render } = viewOf(loaded.config, store, { warn: () => undefined } as unknown as Logger, build)
+    return (await text(Readable.from(render()))).split('\n').filter((line) => /^(?:zk|kafka)_/.test(line))
+  }
+  const [all, fewer] = [await linesWith(), await linesWith('--no-zookeeper.all-metrics')]
+  expect(all.filter((line) => !fewer.includes(line))).toEqual(['zk_quorum_size{zk_host="zk1:2181"} 5'])
 })
 
 describe('kafka_ha_zookeeper_server_state', () => {

@@ -54,7 +54,7 @@ async function stateByWord(client: ServerClient, word: FourLetterWord): Promise<
   const kind = replyKind(word, reply.value)
   if (kind === 'not_serving') return { kind }
   if (kind === 'refused') return { kind: 'unknown' }
-  const report = word === 'mntr' ? parseMntr(reply.value, client.setup) : parseSrvr(reply.value, client.setup)
+  const report = word === 'mntr' ? parseMntr(reply.value, client.setup) : parseSrvr(reply.value)
   if (report !== undefined) return { kind: 'serving', report, by: word }
   const start = JSON.stringify(reply.value.slice(0, 60))
   return { kind: 'failed', failure: failed('protocol', `${word}: not a ZooKeeper response: ${start}`).failure }

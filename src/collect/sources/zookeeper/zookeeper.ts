@@ -22,7 +22,6 @@ import { usualTimeouts, type Timeouts, ServerWatch } from './server.ts'
 
 interface ZooKeeperSetup extends EnsembleSetup {
   readonly perNamespace: boolean
-  readonly omitsMetrics?: boolean
   readonly timeouts?: Timeouts
 }
 
@@ -63,7 +62,7 @@ export class ZooKeeperSource implements Source<Ensemble> {
       const name = addressText(server)
       // An address that is only being tested must not switch the exporter to alert pace.
       const alert = (): void => (this.#watches.has(name) ? this.#trigger(options.alert) : undefined)
-      const setup = { tls, perNamespace, omitsMetrics: options.omitsMetrics, clock, counters, timeouts, alert, trigger }
+      const setup = { tls, perNamespace, clock, counters, timeouts, alert, trigger }
       return new ServerWatch(server, adminServerOf(server, all, adminServers), setup)
     }
     this.#watches = new Map(servers.map((server) => [addressText(server), this.#watchOf(server, servers)]))
