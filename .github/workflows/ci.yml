@@ -167,7 +167,7 @@ jobs:
         run: |
           image="ghcr.io/${GITHUB_REPOSITORY,,}@$DIGEST"
           docker run --rm --network=none "$image" --config.check
-          docker run --rm --network=none --entrypoint=/nodejs/bin/node "$image" -e 'require("kerberos")'
+          docker run --rm --network=none --entrypoint=/nodejs/bin/node "$image" -e 'require("/app/node_modules/kerberos")'
       # The digest is that of the image index, so the signature also covers the provenance and the SBOM.
       - name: Sign the image with the identity of this workflow
         env:

@@ -66,7 +66,7 @@ jobs:
         run: |
           image="ghcr.io/${GITHUB_REPOSITORY,,}" version="${TAG#v}"
           docker run --rm --network=none "$image@$DIGEST" --config.check
-          docker run --rm --network=none --entrypoint=/nodejs/bin/node "$image@$DIGEST" -e 'require("kerberos")'
+          docker run --rm --network=none --entrypoint=/nodejs/bin/node "$image@$DIGEST" -e 'require("/app/node_modules/kerberos")'
           cosign sign --yes "$image@$DIGEST"
           # A release that appeared during the build keeps these tags.
           test "$(gh release view --json tagName --jq .tagName)" = "$TAG"
