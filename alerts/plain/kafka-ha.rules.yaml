@@ -603,8 +603,9 @@ groups:
         The exporter at {{ $labels.instance }} ({{ $labels.job }}) does not respond.{{ with printf "topk(5, group by (kafka_cluster) (present_over_time(kafka_ha_cluster_reachable{job=%q,namespace=%q,instance=%q,kafka_cluster!=''}[6h])))" $labels.job (or $labels.namespace "") $labels.instance | query | sortByLabel "kafka_cluster" }} It watched{{ range $i, $_ := . }}{{ if $i }},{{ end }} {{ .Labels.kafka_cluster }}{{ end }}.{{ end }} Check its process, host and network.
 
   # Fires before the other alerts lose their last sample, also if a remote write sends no staleness markers.
-  # The first two "unless" leave out a cluster that has been given a kafka_cluster: on the same target, or on a new one with
-  # the same cluster id. The last line leaves out a cluster that was removed from a running fleet.
+  # The first three "unless" leave out an exporter that has been given a kafka_cluster: on the same target, on a new one with
+  # the same cluster id, or before it had ever read a cluster id. The last line leaves out a cluster that was removed from a
+  # running fleet.
   - alert: KafkaHaNoExporter
     expr: |-
       group by (job, namespace, cluster, kafka_cluster) (
@@ -613,6 +614,11 @@ groups:
         unless on (job, namespace, cluster, kafka_cluster, instance) (
           present_over_time(kafka_ha_cluster_info{kafka_cluster="",cluster_id!=""}[6h]) and on (job, namespace, cluster_id)
           (present_over_time(kafka_ha_cluster_info{kafka_cluster!=""}[6h]) and on (job, namespace, cluster, kafka_cluster) present_over_time(kafka_ha_cluster_reachable[2m]))
+        )
+        unless (
+          present_over_time(kafka_ha_cluster_reachable{kafka_cluster=""}[6h])
+          unless on (job, namespace, cluster, kafka_cluster, instance) present_over_time(kafka_ha_cluster_info{kafka_cluster="",cluster_id!=""}[6h])
+          and on (job, namespace) present_over_time(kafka_ha_cluster_reachable{kafka_cluster!=""}[2m])
         )
       )
       unless on (job, namespace, cluster, kafka_cluster) (present_over_time(kafka_ha_cluster_reachable[2m])

@@ -298,6 +298,7 @@ tests:
     input_series:
       - { series: 'kafka_ha_cluster_reachable{job="same",instance="a"}', values: '1x4 stale' }
       - { series: 'kafka_ha_cluster_reachable{job="same",instance="a",kafka_cluster="shop"}', values: '_x6 1x30' }
+      - { series: 'kafka_ha_cluster_reachable{job="pod",instance="wrong-password"}', values: '0 stale' }
       - { series: 'kafka_ha_cluster_reachable{job="pod",instance="a"}', values: '1x4 stale' }
       - { series: 'kafka_ha_cluster_info{job="pod",instance="a",cluster_id="x"}', values: '1x4 stale' }
       - { series: 'kafka_ha_cluster_reachable{job="pod",instance="b",kafka_cluster="shop"}', values: '_x6 1x30' }

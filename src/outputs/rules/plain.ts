@@ -61,8 +61,9 @@ const aboutExporters: Readonly<Record<string, Pick<Alerting, 'comment' | 'expr' 
   KafkaHaNoExporter: {
     comment: `
       Fires before the other alerts lose their last sample, also if a remote write sends no staleness markers.
-      The first two "unless" leave out a cluster that has been given a kafka_cluster: on the same target, or on a new one with
-      the same cluster id. The last line leaves out a cluster that was removed from a running fleet.`,
+      The first three "unless" leave out an exporter that has been given a kafka_cluster: on the same target, on a new one with
+      the same cluster id, or before it had ever read a cluster id. The last line leaves out a cluster that was removed from a
+      running fleet.`,
     expr: `
       group by (${cluster}) (
         ${seen('6h')}
@@ -70,6 +71,11 @@ const aboutExporters: Readonly<Record<string, Pick<Alerting, 'comment' | 'expr' 
         unless on (${cluster}, instance) (
           ${unnamed('kafka_ha_cluster_info', ',cluster_id!=""')} and on (${exporter}, cluster_id)
           (present_over_time(kafka_ha_cluster_info{kafka_cluster!=""}[6h]) and on (${cluster}) ${seen('2m')})
+        )
+        unless (
+          ${unnamed('kafka_ha_cluster_reachable')}
+          unless on (${cluster}, instance) ${unnamed('kafka_ha_cluster_info', ',cluster_id!=""')}
+          and on (${exporter}) present_over_time(kafka_ha_cluster_reachable{kafka_cluster!=""}[2m])
         )
       )
       unless on (${cluster}) (${seen('2m')}

@@ -2124,6 +2124,11 @@ groups:
                 present_over_time(kafka_ha_cluster_info{@selector,@kafka_cluster="",cluster_id!=""}[6h]) and on (@exporter@, cluster_id)
                 (present_over_time(kafka_ha_cluster_info{@selector,@kafka_cluster!=""}[6h]) and on (@cluster@) present_over_time(kafka_ha_cluster_reachable@{selector}@[2m]))
               )
+              unless (
+                present_over_time(kafka_ha_cluster_reachable{@selector,@kafka_cluster=""}[6h])
+                unless on (@cluster@, instance) present_over_time(kafka_ha_cluster_info{@selector,@kafka_cluster="",cluster_id!=""}[6h])
+                and on (@exporter@) present_over_time(kafka_ha_cluster_reachable{@selector,@kafka_cluster!=""}[2m])
+              )
             )
             unless on (@cluster@) (present_over_time(kafka_ha_cluster_reachable@{selector}@[2m])
             or (present_over_time(kafka_ha_cluster_reachable@{selector}@[6h]) and on (@exporter@, instance) kafka_ha_clusters@{selector}@ unless on (@target@) kafka_ha_cluster_configured@{selector}@))
