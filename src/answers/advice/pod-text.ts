@@ -16,8 +16,9 @@ export function podClause({ name, restarts, isBackingOff }: PodState): string {
     .join(', ')
 }
 
-function podSentence({ namespace, name }: PodState, reports: readonly PodReport[]): Sentence {
-  const details = reports.map(({ detail }) => detail).join('; then ')
+function podSentence({ namespace, name, isBackingOff }: PodState, reports: readonly PodReport[]): Sentence {
+  // A container that a failing liveness probe keeps stopping exits cleanly, so it has a back-off and no report.
+  const details = reports.map(({ detail }) => detail).join('; then ') || (isBackingOff ? 'CrashLoopBackOff' : '')
   const reported = details === '' ? '' : `Kubernetes reports for pod ${name}: ${details}. `
   return {
     text: `${reported}See ${code(`kubectl -n ${namespace} describe pod ${name}`)}.`,

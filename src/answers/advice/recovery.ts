@@ -333,13 +333,15 @@ export function repairBeforeStart(situation: Situation, id: number): Step | unde
   const { disks, degradation } = situation.judgement
   if (unusableAtStart(situation, id) !== undefined) return brokerStep('renew_certificate', [id], 'certificate_expired')
   const exit = exitOfBroker(situation, id)
-  if (exit !== undefined && !isCuredByOtherSteps(situation, id, exit)) {
+  const disk = disks.find(({ broker, state }) => broker === id && state !== 'failed')
+  const fault = degradation?.stopped?.get(id)
+  // An exit code names no repair, so it must not displace one.
+  const isVaguer = exit?.cause === 'container_exit' && (disk ?? fault) !== undefined
+  if (exit !== undefined && !isVaguer && !isCuredByOtherSteps(situation, id, exit)) {
     const action = exit.cause === 'disk_failed' ? failedDirAction(situation, id, exit.error) : repairOf(exit.cause)
     return { ...brokerStep(action, [id], exit.cause), ...factsOf(exit) }
   }
-  const disk = disks.find(({ broker, state }) => broker === id && state !== 'failed')
   if (disk === undefined) {
-    const fault = degradation?.stopped?.get(id)
     // A paused process writes nothing either. The step that resumes it says what to do if it is not paused.
     if (downReasonOf(situation.judgement, id) === 'hung') return undefined
     if (fault !== undefined) return brokerStep('repair', [id], fault)

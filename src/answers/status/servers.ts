@@ -180,15 +180,24 @@ function exitText(exit: BrokerExit, state: State, id: string): string {
   return `${isFailedStart(exit.cause, exit) ? 'cannot start' : 'exited'}: ${exitCauseText[exit.cause](exit.detail)}${where}`
 }
 
+function backOffText(state: State, id: string): string {
+  const pod = podOfServer(state, id)
+  return pod?.isBackingOff === true ? `; ${podClause(pod)}` : ''
+}
+
 function quorumFailureText(state: State, kind: ServerStatus['kind'], address: string, failure: Failure): string {
   const exit = exitOfServer(state, kind, address)
-  return exit === undefined ? failureText(failure) : exitText(exit, state, address)
+  return exit === undefined ? `${failureText(failure)}${backOffText(state, address)}` : exitText(exit, state, address)
 }
 
 function downReasonText(state: State, id: number, omitsState: boolean): string {
-  const { brokers, mode, quorums } = state.judgement
   const exit = exitOfBroker(state, id)
   if (exit !== undefined) return exitText(exit, state, String(id))
+  return `${symptomText(state, id, omitsState)}${backOffText(state, String(id))}`
+}
+
+function symptomText(state: State, id: number, omitsState: boolean): string {
+  const { brokers, mode, quorums } = state.judgement
   const withState = (word: string, cause: string): string => (omitsState ? cause : `${word} (${cause})`)
   const reason = downReasonOf(state.judgement, id)
   if (reason === undefined) return withState('down', 'address not known')

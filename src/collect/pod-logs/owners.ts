@@ -34,7 +34,10 @@ export function homesOf(
   const homes = new Map<string, Home>()
   for (const server of servers) {
     const last = before.get(server.id)
-    const home = homeAt(server, pods) ?? (last?.isInferred && server.ownsAddress ? undefined : last)
+    const home =
+      homeByName(server, pods) ??
+      homeByAddress(server, pods, last) ??
+      (last?.isInferred && server.ownsAddress ? undefined : last)
     if (home !== undefined) homes.set(server.id, home)
   }
   for (const { id, ownsAddress } of servers) {
@@ -44,16 +47,38 @@ export function homesOf(
   return homes
 }
 
-function homeAt({ address, program, ownsAddress }: WantedServer, pods: Pods): Home | undefined {
+function homeByName({ address, program }: WantedServer, pods: Pods): Home | undefined {
   if (address === undefined) return undefined
   const [, service] = address.host.toLowerCase().split('.')
   // kafka-1.example.com may be a server of another cluster than the pod kafka-1.
-  const named = podsNamed(address.host, pods).filter(
-    ({ subdomain }) => service === undefined || service === subdomain || namespaceIn(address.host) !== undefined,
+  const pod = onlyOne(
+    podsNamed(address.host, pods).filter(
+      ({ subdomain }) => service === undefined || service === subdomain || namespaceIn(address.host) !== undefined,
+    ),
   )
-  const pod = onlyOne(named.length === 0 && ownsAddress ? podsAt(address, pods) : named)
   const container = pod && ownContainer(pod.containers, program, address.port)
   return pod && container && { namespace: pod.namespace, name: pod.name, container: container.name, program }
+}
+
+/** Kafka lists a crashed broker until its session expires, and any new pod can get its IP address before that. */
+function homeByAddress(
+  { address, program, ownsAddress }: WantedServer,
+  pods: Pods,
+  last: Home | undefined,
+): Home | undefined {
+  if (address === undefined || !ownsAddress) return undefined
+  const pod = onlyOne(podsAt(address, pods))
+  const container = pod && ownContainer(pod.containers, program, address.port)
+  if (pod === undefined || container === undefined) return undefined
+  const isServer = container.name.includes(program) || container.ports.includes(address.port)
+  const isLastRestarting = last !== undefined && !last.isInferred && last.name !== pod.name && isUnready(last, pods)
+  return isServer && !isLastRestarting
+    ? { namespace: pod.namespace, name: pod.name, container: container.name, program }
+    : undefined
+}
+
+function isUnready({ namespace, name }: PodName, pods: Pods): boolean {
+  return pods.find(name).some((pod) => pod.namespace === namespace && !pod.isReady)
 }
 
 /** The name comes first, because a proxy's container may declare the server's port. */
@@ -82,7 +107,7 @@ function homeByOrdinal(id: number, homes: ReadonlyMap<string, Home>, pods: Pods)
   const possible = guesses.filter(
     ({ set, home }) =>
       guesses.every((other) => other.set !== set || other.home.name === home.name) &&
-      pods.find(home.name).some(({ namespace, isReady }) => namespace === home.namespace && !isReady) &&
+      isUnready(home, pods) &&
       !guesses.some(({ witness }) => witness === home.name) &&
       (home.name === `${set}-${id}` || guesses.filter((other) => other.set === set).length > 1),
   )

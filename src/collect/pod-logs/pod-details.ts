@@ -26,7 +26,7 @@ const time = z
   .nullish()
   .transform((given) => Date.parse(given ?? '') || undefined)
 const explained = z.object({ reason: text, message: text })
-const terminated = z.object({ reason: text, exitCode: z.int(), finishedAt: time, containerID: text })
+const terminated = explained.extend({ exitCode: z.int(), startedAt: time, finishedAt: time, containerID: text })
 const phase = z.object({
   running: z.object({}).optional(),
   waiting: explained.optional(),
@@ -138,14 +138,15 @@ function evictionOf(status: Details['status'], exitedAt: number | undefined, unr
 /** Any SIGKILL gives exit code 137, so only the reason shows a lack of memory. */
 function exitOf(last: z.infer<typeof terminated> | undefined, limit: string | undefined): PodReport | undefined {
   if (last?.finishedAt === undefined) return undefined
-  const { reason, exitCode, finishedAt: at } = last
+  const { reason, exitCode, startedAt, finishedAt: at } = last
   if (reason === 'OOMKilled') {
     const detail =
       limit === undefined ? 'OOMKilled without a memory limit' : `OOMKilled with a memory limit of ${limit}`
     return { cause: 'oom_killed', at, detail }
   }
-  const named = reason === undefined || reason === 'Error' ? '' : `${quote({ reason })}, `
+  // With the reason Error, the message is the container's own output.
+  const named = reason === undefined || reason === 'Error' ? '' : `${quote(last)}, `
   return cleanCodes.includes(exitCode)
     ? undefined
-    : { cause: 'container_exit', at, detail: `${named}exit code ${exitCode}` }
+    : { cause: 'container_exit', at, startedAt, detail: `${named}exit code ${exitCode}` }
 }

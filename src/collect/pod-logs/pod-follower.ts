@@ -40,7 +40,7 @@ export class PodFollower {
   #isStopped = false
   /** True until the log has been read once. */
   #isPast = true
-  /** The last instance that was read to its exit, and the last that was read at all. */
+  /** The last instance that was read to its exit or is too old for that, and the last that was read at all. */
   #finished: string | undefined
   #begun: string | undefined
   #floodedAt = -Infinity
@@ -91,7 +91,8 @@ export class PodFollower {
   async #read({ instance, previous, state }: Container, signal: AbortSignal): Promise<ApiFailure | undefined> {
     const { termination, unreadySince = Infinity, isRunning } = state
     const isOld = this.#isPast && (termination?.at ?? 0) < unreadySince - terminationSlackMs
-    if (previous !== undefined && previous !== this.#finished && instance !== this.#begun && !isOld) {
+    if (isOld) this.#finished = previous
+    if (previous !== undefined && previous !== this.#finished && instance !== this.#begun) {
       const failure = await this.#request(previous, 'previous', signal)
       // 400 means that the kubelet has removed that container.
       if (failure !== undefined && failure.status !== 400) return failure

@@ -15,6 +15,11 @@ export class StampedLines {
   #newest = { secondMs: 0, fraction: 0, lines: 0 }
   /** How many lines of that time this response has yet to repeat. */
   #repeats = 0
+  /**
+   * Standard output and standard error are stamped separately, so slightly older lines can follow the newest. These are
+   * their number, and how many of them this response may yet repeat.
+   */
+  #stragglers = { lines: 0, repeats: 0 }
   #rest = ''
   #lastLine = ''
 
@@ -27,6 +32,7 @@ export class StampedLines {
     const { secondMs, lines } = this.#newest
     this.#rest = this.#lastLine = ''
     this.#repeats = lines
+    this.#stragglers.repeats = this.#stragglers.lines
     this.hasGap = false
     return lines === 0 ? {} : { sinceTime: new Date(secondMs).toISOString().replace('.000', '') }
   }
@@ -53,9 +59,13 @@ export class StampedLines {
       if (order === 0) this.#repeats--
       return
     }
+    if (this.#stragglers.repeats > 0 && order < 0) {
+      this.#stragglers.repeats--
+      return
+    }
     this.hasGap ||= this.#repeats > 0
     this.#repeats = 0
-    // Standard output and standard error are stamped separately, so a new line may be slightly older than the newest.
+    this.#stragglers = { lines: order < 0 ? this.#stragglers.lines + 1 : 0, repeats: 0 }
     if (order >= 0) this.#newest = { secondMs, fraction, lines: order === 0 ? this.#newest.lines + 1 : 1 }
     if (line.length >= maxLineLength) this.cutLines++
     this.#onLine(line.slice(prefix.length, maxLineLength), secondMs + Math.floor(fraction * 1_000))

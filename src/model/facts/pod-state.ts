@@ -9,6 +9,8 @@ export interface PodReport {
   readonly cause: PodCause
   readonly at: number
   readonly detail: string
+  /** When the container that exited had started. */
+  readonly startedAt?: number | undefined
 }
 
 export interface PodState extends PodName {

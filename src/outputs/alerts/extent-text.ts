@@ -2,6 +2,7 @@
 import { downBrokerIds } from '../../answers/advice/recovery.ts'
 import type { Labels } from '../../engine/tracking/alert-lifecycle/conditions.ts'
 import { exitCauseText } from '../../answers/incidents/exit-cause-text.ts'
+import { isPodCause } from '../../model/facts/pod-state.ts'
 import type { FailureReason } from '../../model/helpers/result.ts'
 import { brokers, count, fullList } from '../../model/text/text.ts'
 import { partitionsIn } from '../../answers/status/problem-text.ts'
@@ -31,7 +32,7 @@ function whyDown(situation: Situation, id: number): string | undefined {
   if (judgement.brokers.get(id)?.session.isStarting === true) return 'starting'
   const exit = exitOfBroker(situation, id)
   if (exit?.failedStartAt !== undefined) return `cannot start: ${exitCauseText[exit.cause](exit.detail)}`
-  if (exit !== undefined) return exitCauseText[exit.cause]()
+  if (exit !== undefined) return exitCauseText[exit.cause](isPodCause(exit.cause) ? exit.detail : undefined)
   const reason = downReasonOf(judgement, id)
   return reason && symptoms[reason]
 }

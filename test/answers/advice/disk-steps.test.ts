@@ -3,7 +3,8 @@ import type { LogDir } from '../../../src/model/facts/disks.ts'
 import { dead, ensemble, follows, notServing, leads } from '../../../testbed/scenes/coordinators.ts'
 import type { PartitionSpec } from '../../../testbed/scenes/facts.ts'
 import { all, onlyAnswering, offlineDir, rf3, running, statusIn, stepsIn } from '../../support/outages.ts'
-import type { TestStore } from '../../../testbed/scenes/state.ts'
+import { logsOf } from '../../../testbed/scenes/logs.ts'
+import { startedAt, type TestStore } from '../../../testbed/scenes/state.ts'
 
 function withOfflineDirs(ids: readonly number[], t: readonly PartitionSpec[], minIsr = 1): TestStore {
   return running(t, { minIsr }).receives('disks', { brokers: new Map(ids.map((id) => [id, [offlineDir]])) })
@@ -83,6 +84,20 @@ describe('a broker that goes down', () => {
       `"Make room on broker 3, whose disk had 4 MiB left (/data), then start it."`,
     )
     expect(store.state.judgement.exitCauses.size).toBe(0)
+  })
+
+  it("needs that room also if its container's exit code is known", () => {
+    const termination = { cause: 'container_exit', at: startedAt.wall, detail: 'exit code 1' } as const
+    const state = {
+      restarts: 1,
+      isRunning: false,
+      isBackingOff: false,
+      unreadySince: startedAt.wall,
+      obstacle: undefined,
+    }
+    const pod = { ...state, namespace: 'shop', name: 'kafka-3', servers: ['3'], termination }
+    const logs = logsOf({ origins: [{ name: 'shop/kafka-3', host: 'shop/kafka-3', isListed: false, up: true, pod }] })
+    expect(statusIn(downWith(4 * mib).receives('logs', logs)).advice).toMatch(/^Make room on broker 3.*exit code 1/)
   })
 
   it('with room on its disk is only started', () => {

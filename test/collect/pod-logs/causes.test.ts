@@ -19,12 +19,12 @@ function statusWith(object: object, newest: readonly LogEvent[] = [], ids = [1, 
     text: status.nodes.flatMap(({ servers }) => servers).find(({ name }) => name === 'broker 3')?.text,
   }
 }
-const exited = (reason: string, exitCode: number, seconds = 0, metadata = {}) =>
+const exited = (reason: string, exitCode: number, seconds = 0, metadata = {}, more = {}) =>
   podObject(
     'kafka-3',
     {
       state: { waiting: { reason: 'CrashLoopBackOff' } },
-      lastState: { terminated: { reason, exitCode, finishedAt: ago(seconds) } },
+      lastState: { terminated: { reason, exitCode, finishedAt: ago(seconds), ...more } },
     },
     {},
     metadata,
@@ -43,6 +43,7 @@ it.each([
     exited('OOMKilled', 137),
   ],
   ['exited: exit code 137 (', exited('Error', 137)],
+  ['exited: StartError: no such file, exit code 128', exited('StartError', 128, 0, {}, { message: 'no such file' })],
   ['cannot start: Unschedulable: Why (pod kafka-3)', withCondition('PodScheduled', 'False', 'Unschedulable')],
   [
     'exited: Evicted: Low on disk',
@@ -72,7 +73,9 @@ it.each([
   ['a pod that was just created', withCondition('PodScheduled', 'False', 'Unschedulable', 1)],
 ])('takes %s for no cause', (_, object) => {
   const status = statusWith(object)
-  expect(JSON.stringify(status)).not.toMatch(/exited|cannot start|Kubernetes reports|OOM/)
+  expect(JSON.stringify(status)).not.toMatch(
+    /exited|cannot start|Kubernetes reports(?! for pod kafka-3: CrashLoopBackOff)|OOM/,
+  )
   expect(status.advice).toMatch(/^Make sure that Kubernetes starts broker 3\./)
 })
 
@@ -80,6 +83,20 @@ it('prefers the log to an exit code, and OOMKilled to the log', () => {
   const fatal = [logEvent('kafka_fatal', { class: 'fatal', at: startedAt.wall, host, text: 'It broke' })]
   expect(statusWith(exited('Error', 1), fatal).text).toContain('exited: It broke')
   expect(statusWith(exited('OOMKilled', 137), fatal).text).toContain('exited: OOMKilled')
+})
+
+it("takes an earlier container's failed start for no cause", () => {
+  const text = 'Exiting Kafka due to fatal exception'
+  const failed = [logEvent('kafka_fatal', { class: 'fatal', at: startedAt.wall - 5_000, host, text })]
+  const textIf = (started: number) => statusWith(exited('Error', 1, 0, {}, { startedAt: ago(started) }), failed).text
+  expect(textIf(9)).toContain(`cannot start: ${text}`)
+  expect(textIf(2)).toContain('exited: exit code 1')
+})
+
+it('shows the back-off of a container that keeps exiting cleanly', () => {
+  const { text, advice } = statusWith(exited('Completed', 0))
+  expect(text).toContain('pod kafka-3, 4 restarts, CrashLoopBackOff')
+  expect(advice).toContain('Kubernetes reports for pod kafka-3: CrashLoopBackOff.')
 })
 
 it('lets no pod decide on a broker that responds', () => {
@@ -103,4 +120,16 @@ it.each([
   const homes = homesOf(servers, new PodTable(pods), new Map())
   expect(servers.map(({ id }) => homes.get(id)?.name)).toEqual(expected)
   expect([...homes.values()].filter(({ container }) => container !== 'kafka')).toEqual([])
+})
+
+it('does not move a server to the pod that has got its IP address', () => {
+  const withAddress = (object: object) => ({ ...object, status: { podIPs: [{ ip: '10.0.0.1' }] } })
+  const stranger = withAddress({ ...podObject('payments'), spec: { containers: [{ name: 'app' }] } })
+  const server = { id: '1', program: 'kafka', address: { host: '10.0.0.1', port: 9092 }, ownsAddress: true } as const
+  const homesIn = (objects: readonly object[], before = new Map()) =>
+    homesOf([server], new PodTable(objects.flatMap((each) => detailedPodOf(each) ?? [])), before)
+  const before = new Map(homesIn([withAddress(podObject('kafka-1'))]))
+  expect(before.get('1')?.name).toBe('kafka-1')
+  expect(homesIn([stranger], before)).toEqual(before)
+  expect(homesIn([podObject('kafka-1'), withAddress(podObject('kafka-2'))], before)).toEqual(before)
 })

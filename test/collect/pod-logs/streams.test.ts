@@ -34,6 +34,17 @@ it('passes on each line once, wherever the streams break', () => {
   fc.assert(property, runs(200))
 })
 
+it('does not repeat a line that is stamped before the one that it follows', () => {
+  const seen: string[] = []
+  const lines = new StampedLines((text) => seen.push(text))
+  const log = '2026-01-01T00:00:00.5Z a\n2026-01-01T00:00:00.4Z b\n'
+  for (const body of [log, log, `${log}2026-01-01T00:00:00.45Z c\n`]) {
+    lines.begin()
+    lines.take(body)
+  }
+  expect(seen).toEqual(['a', 'b', 'c'])
+})
+
 /** Each response ends at once. */
 async function follow(container: object, respond: (query: string) => string | number, forMs: number) {
   vi.useFakeTimers()
@@ -68,9 +79,16 @@ it.each([
   const { updates } = await follow(
     { lastState: { terminated } },
     (query) => (query.includes('previous') ? fatal : ''),
-    9_000,
+    300_000,
   )
   expect(updates.flatMap(({ newest, isPast }) => newest.map((event) => ({ ...event, isPast })))).toMatchObject(events)
+})
+
+it('hides a secret in the quote from a log that it cannot read', async () => {
+  const banner = `${ago(0)} + export KAFKA_SSL_KEYSTORE_PASSWORD=hunter2\n`.repeat(1_100)
+  const { updates } = await follow({}, () => banner, 2_000)
+  expect(updates.at(-1)?.files[0]?.failure).toContain('KAFKA_SSL_KEYSTORE_PASSWORD')
+  expect(JSON.stringify(updates)).not.toContain('hunter2')
 })
 
 it('backs off after a refusal, and names the remedy', async () => {

@@ -3,7 +3,7 @@
  * Without this, a log in an unknown format would look like a healthy one.
  */
 import { originOf } from './logger-name.ts'
-import { owned, printable } from './owned.ts'
+import { owned, quotable } from './owned.ts'
 import type { Coverage } from './parser.ts'
 
 /** A file with this many lines and no timestamp is unreadable. The limit is longer than any stack trace. */
@@ -162,7 +162,7 @@ export class CoverageCounter {
   unreadableReason(isWhole: boolean, lines: number, hasAmbiguousDates: boolean): string | undefined {
     if (this.#firstText === '') return undefined
     const cause = this.#timeCause(isWhole, lines, hasAmbiguousDates) ?? (isWhole ? undefined : this.#contentCause())
-    return cause === undefined ? undefined : `${cause}: ${JSON.stringify(printable(this.#firstText, 160))}`
+    return cause === undefined ? undefined : `${cause}: ${JSON.stringify(quotable(this.#firstText, 160))}`
   }
 
   #timeCause(isWhole: boolean, lines: number, hasAmbiguousDates: boolean): string | undefined {

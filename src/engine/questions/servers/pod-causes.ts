@@ -1,7 +1,7 @@
 /** Decides which of Kubernetes' reports explains a server's failure. A report never decides whether a server is up. */
 import { obstacleGraceMs, terminationSlackMs, type PodReport, type PodState } from '../../../model/facts/pod-state.ts'
 import type { Situation } from '../../situation.ts'
-import type { BrokerExit } from '../../subjects/brokers/exit-causes.ts'
+import { isFailedStart, type BrokerExit } from '../../subjects/brokers/exit-causes.ts'
 import { lossesOf, lostAtOf } from './processes.ts'
 
 /** `id` is a node id, or the address of a ZooKeeper server or controller. */
@@ -32,5 +32,9 @@ export function podReportsOf(situation: Situation, id: string, losses = lossesOf
 
 /** A log says more than an exit code, but it shows neither a kill nor a pod that cannot start. */
 export function betterCause(reported: PodReport | undefined, logged: BrokerExit | undefined): BrokerExit | undefined {
-  return reported?.cause === 'container_exit' ? (logged ?? reported) : (reported ?? logged)
+  if (reported?.cause !== 'container_exit' || logged === undefined) return reported ?? logged
+  // The error of an earlier container's start may have been repaired since.
+  const isOfEarlierStart =
+    isFailedStart(logged.cause, logged) && (logged.failedStartAt ?? logged.at) < (reported.startedAt ?? -Infinity)
+  return isOfEarlierStart ? reported : logged
 }
