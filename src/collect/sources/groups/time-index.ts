@@ -32,6 +32,8 @@ const maxAgeMs = 366 * 86_400_000
 /** An age is exact enough if it is known within one poll, or within this share of it. */
 const toleranceMs = 15_000
 const tolerance = 0.1
+/** A producer's clock may be ahead by this much. */
+const maxSkewMs = 60_000
 /** Every age up to `maxAgeMs` at that tolerance takes under 300 answers. */
 const maxAnswers = 1_000
 
@@ -64,12 +66,23 @@ export class TimeIndex {
     const question = (bounds: Bounds): number =>
       this.#answers.length === 0 && isUndecided(bounds) ? limitAt - toleranceMs : middleOf(bounds, now)
     const askFor = isRough || isUndecided(own) ? question(own) : undefined
-    if (own.before >= limitAt) return { writtenAt: askFor === undefined ? own.before : Number.NaN, askFor }
+    if (own.before >= limitAt)
+      return askFor === undefined ? this.#unlessMasked(offset, own) : { writtenAt: Number.NaN, askFor }
 
     // The offset may be a transaction marker, which no consumer reads. So the next one must be over the limit too.
     const next = this.#boundsOf(offset + 1, now)
     if (next.before < limitAt) return { writtenAt: own.before, askFor }
     return { writtenAt: Number.NaN, askFor: isUndecided(next) ? question(next) : undefined }
+  }
+
+  /**
+   * Every search finds an earlier record with a future timestamp, so all records after it seem to be new. If no answer
+   * has shown any age, one more question is about a time that no record of the first poll can rightly have.
+   */
+  #unlessMasked(offset: number, { after, before }: Bounds): Dating {
+    if (after > before) return { writtenAt: Number.NaN }
+    const isChecked = after === before || this.#answers.some((each) => each.at >= before && each.offset > offset)
+    return isChecked ? { writtenAt: before } : { writtenAt: Number.NaN, askFor: before + maxSkewMs }
   }
 
   #boundsOf(offset: number, now: number): Bounds {

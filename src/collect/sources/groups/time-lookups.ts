@@ -16,6 +16,13 @@ export interface Undated {
   readonly maxLagMs: number
 }
 
+interface Failures {
+  readonly inRow: number
+  readonly retryAt: number
+  /** Half the size of the request that failed, because one slow partition fails all others in it. */
+  readonly maxPartitions: number
+}
+
 const maxPartitionsPerRequest = 200
 /** For each leader. That many requests date one position in each of their partitions. */
 const maxRequests = 8
@@ -28,7 +35,7 @@ const retryMs = 60_000
 export class TimeLookups {
   readonly #pool: Pick<Pool, 'request'>
   readonly #clock: Clock
-  readonly #failures = new WeakMap<TimeIndex, { readonly inRow: number; readonly retryAt: number }>()
+  readonly #failures = new WeakMap<TimeIndex, Failures>()
   /** Broker id -> its requests in the current window. */
   readonly #sent = new Map<number, number>()
   #windowFrom = -Infinity
@@ -71,7 +78,7 @@ export class TimeLookups {
             'optional',
           )
           const offsets = answer.ok ? offsetsByRow(answer.value, layout) : undefined
-          for (const { row, index, at } of questions) this.#take(index, at, offsets?.get(row), now)
+          for (const { row, index, at } of questions) this.#take(index, at, offsets?.get(row), rows.length, now)
           if (!answer.ok) return
         }
       }),
@@ -81,20 +88,25 @@ export class TimeLookups {
   /** One for each partition, in ascending order, because a request can list a partition only once. */
   #questionsFor(positions: readonly Undated[], now: number): readonly (Undated & { readonly at: number })[] {
     const byRow = new Map<number, Undated & { readonly at: number }>()
+    let room = maxPartitionsPerRequest
     for (const position of positions) {
+      if (byRow.size >= room) break
       const { row, index, offset, maxLagMs } = position
-      if (byRow.size === maxPartitionsPerRequest) break
-      if (byRow.has(row) || index.isFull || now < (this.#failures.get(index)?.retryAt ?? now)) continue
+      const { retryAt = now, maxPartitions = room } = this.#failures.get(index) ?? {}
+      if (byRow.has(row) || index.isFull || now < retryAt || byRow.size >= maxPartitions) continue
       const at = index.date(offset, maxLagMs, now).askFor
-      if (at !== undefined) byRow.set(row, { ...position, at })
+      if (at === undefined) continue
+      byRow.set(row, { ...position, at })
+      room = Math.min(room, maxPartitions)
     }
     return [...byRow.values()].sort((a, b) => a.row - b.row)
   }
 
-  #take(index: TimeIndex, at: number, offset: number | undefined, now: number): void {
+  #take(index: TimeIndex, at: number, offset: number | undefined, partitions: number, now: number): void {
     if (offset === undefined) {
       const inRow = (this.#failures.get(index)?.inRow ?? 0) + 1
-      this.#failures.set(index, { inRow, retryAt: now + (inRow < maxFailures ? windowMs : retryMs) })
+      const retryAt = now + (inRow < maxFailures ? windowMs : retryMs)
+      this.#failures.set(index, { inRow, retryAt, maxPartitions: Math.ceil(partitions / 2) })
       return
     }
     this.#failures.delete(index)

@@ -41,11 +41,16 @@ function isNews({ topic, kind, former, at }: Reset, topics: Topics, nowMs: numbe
   )
 }
 
-/** The partitions of one reset can show in different polls. Of two resets of a partition, the larger explains more. */
+/**
+ * The partitions of one reset can show in different polls. Of two resets of a partition, the larger explains more, unless
+ * the group had caught up between them.
+ */
 function joined(earlier: Reset | undefined, later: Reset): Reset {
-  const moved = new Set(later.former.map(({ partition }) => partition))
+  const moved = new Map(later.former.map(({ partition, offset }) => [partition, offset]))
   if (earlier?.kind !== later.kind) return later
-  if (earlier.former.some(({ partition }) => moved.has(partition)))
-    return earlier.records > later.records ? earlier : later
+  if (earlier.former.some(({ partition }) => moved.has(partition))) {
+    const wasBehind = earlier.former.some(({ partition, offset }) => (moved.get(partition) ?? offset) < offset)
+    return wasBehind && earlier.records > later.records ? earlier : later
+  }
   return { ...later, records: earlier.records + later.records, former: [...earlier.former, ...later.former] }
 }

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { RecordTimes } from '../../../../src/collect/sources/groups/record-times.ts'
 import { TimeIndex } from '../../../../src/collect/sources/groups/time-index.ts'
 import { TimeLookups } from '../../../../src/collect/sources/groups/time-lookups.ts'
@@ -57,6 +57,16 @@ it.each([[[5]], [[5, 0.01, 0.01]]])('does not take what may be a transaction mar
   expect(logOf(hours).hoursAt(0)).toBeNaN()
 })
 
+it('knows no age behind a record with a future timestamp, until it has watched for the limit', () => {
+  const { hoursAt } = logOf([6, -1_000, 5, 5, 5])
+  expect(hoursAt(2)).toBeNaN()
+  expect(hoursAt(2, 3 * hour)).toBe(3)
+})
+
+it('dates a record from just before its start', () => {
+  expect(logOf([6, 0.001, 0.001]).hoursAt(1)).toBeCloseTo(15_000 / hour)
+})
+
 it('needs no answer for records that it has watched for longer than the limit', () => {
   const { index } = logOf([1, 1])
   expect([hour, 3 * hour].map((now) => index.date(0, limit, now).writtenAt)).toEqual([Number.NaN, 0])
@@ -87,4 +97,28 @@ it.each([
   expect(requests).toBe(expected)
   // After one failure, a rough age would refute the true one.
   expect(positions.filter(({ index }) => lookups.hasFailed(index))).toEqual([])
+})
+
+it('dates the other partitions of a leader although one of them makes each request time out', async () => {
+  const rows = Array.from({ length: 40 }, (_, row) => row)
+  const { partitions } = topology({ topics: { t: rows.map(() => ({ leader: 1, replicas: [1] })) } })
+  const positions = rows.map((row) => ({ row, index: logOf([9, 9]).index, offset: 0, maxLagMs: limit }))
+  const broker = { id: 1, address: { host: 'kafka1', port: 1 }, text: 'kafka1:1', returnedAt: undefined }
+  const [slow] = positions
+  const asked = vi.spyOn(slow?.index ?? expect.fail(), 'date')
+  const allNone = success({
+    topics: [{ topic: 't', first: 0, end: rows.length }],
+    partitions: Int32Array.from(rows),
+    offsets: new Float64Array(rows.length).fill(Number.NaN),
+    errors: new Int16Array(rows.length),
+  })
+  const request = () => {
+    const hasSlow = asked.mock.calls.length > 0
+    asked.mockClear()
+    return Promise.resolve((hasSlow ? failed('hung', 'no response') : allNone) as never)
+  }
+  const lookups = new TimeLookups({ request }, () => ({ mono: 0, wall: 1e12 }))
+  for (let now = 15_000; now <= 600_000; now += 15_000)
+    await lookups.search(positions, partitions, [broker], { now, until: 1 })
+  expect(positions.filter(({ index }) => Number.isNaN(index.date(0, limit, 600_000).writtenAt))).toEqual([slow])
 })

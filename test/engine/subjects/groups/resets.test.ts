@@ -54,6 +54,12 @@ describe('a rewind', () => {
     expect(textOf(backBy(backBy(new Story().run(60), 9_000).run(120), 2))).toMatch(stated)
   })
 
+  it('is replaced by a smaller one after the group has caught up', () => {
+    const story = backBy(new Story().run(60), 9_000).resume().run(120)
+    const former = story.partitions[0]?.committed
+    expect(textOf(backBy(story, 8_000))).toMatch(new RegExp(`by 8,000 records.*Former offsets: ${former} in`))
+  })
+
   it('is on the page and in the alert for the lag, also after a restart', () => {
     const story = backBy(new Story().run(60), 9_000).restart(true).run(7_200)
     expect(textOf(story)).toMatch(stated)
