@@ -9,8 +9,10 @@ import type { TimedEvent } from '../parsed-logs.ts'
 import { firstLineEvents, shutdownEvents, startEvents } from './life-cycle-events.ts'
 import type { ResourceError } from './types.ts'
 
-/** Only a living process holds the lock of a log directory. A port may be held by any program. */
+/** Only a living process holds the lock of a log directory. */
 const lockIsHeld = 'Failed to acquire lock on file .lock'
+/** A controller and ZooKeeper fail on their port instead. Any program may hold it, so this proves no exit either way. */
+const portIsHeld = 'Address already in use'
 const maxStartMs = 120_000
 /** After its first fatal line, a process logs its shutdown for up to this long. */
 const shutdownMs = 5_000
@@ -27,20 +29,40 @@ export function withoutSecondProcesses(all: readonly TimedEvent[]): {
   readonly events: readonly TimedEvent[]
   readonly failedStarts: readonly ResourceError[]
 } {
-  const attempts = [...groupBy(all.filter(isOfProcess), ({ file }) => file).values()].flatMap(attemptsIn)
   const dropped = new Set<TimedEvent>()
   const failedStarts: ResourceError[] = []
-  for (const lines of attempts) {
-    const fatal = lines.find(isFatalEvent)
-    if (fatal?.fields.reason?.includes(lockIsHeld) !== true) continue
+  for (const { lines, fatal, what } of [...groupBy(all, ({ file }) => file).values()].flatMap(secondProcessesIn)) {
     for (const line of lines) {
       const isNear = line.at >= fatal.at - maxStartMs && line.at <= fatal.at + shutdownMs
       if (isNear && line.event !== 'kafka_signal') dropped.add(line)
     }
-    const text = `a second process failed to start (${fatal.file}: ${messageOf(fatal)})`
+    const text = `${what} (${fatal.file}: ${messageOf(fatal)})`
     failedStarts.push({ at: fatal.at, text, proof: [fatal] })
   }
   return { events: all.filter((event) => !dropped.has(event)), failedStarts: failedStarts.slice(0, maxListed) }
+}
+
+interface SecondProcess {
+  readonly lines: readonly TimedEvent[]
+  readonly fatal: TimedEvent
+  readonly what: string
+}
+
+function secondProcessesIn(ofFile: readonly TimedEvent[]): readonly SecondProcess[] {
+  const found: SecondProcess[] = []
+  let mayBeRunning = false
+  for (const attempt of attemptsIn(ofFile)) {
+    const lines = attempt.filter(isOfProcess)
+    const fatal = lines.find(isFatalEvent)
+    const failsOn = (words: string): boolean => fatal?.fields.reason?.includes(words) === true
+    if (fatal !== undefined && failsOn(lockIsHeld))
+      found.push({ lines, fatal, what: 'a second process failed to start' })
+    else if (fatal !== undefined && failsOn(portIsHeld) && mayBeRunning)
+      found.push({ lines, fatal, what: 'a start failed, and the server may have been running already' })
+    else
+      mayBeRunning = attempt.length > 0 && fatal === undefined && !lines.some(({ event }) => shutdownEvents.has(event))
+  }
+  return found
 }
 
 /** Splits one file's events at the first line of each process. */
