@@ -39,12 +39,12 @@ const outages: Readonly<Record<string, readonly Outage[]>> = {
   ],
 }
 
-/** The critical verdicts outside the outages, and the outages without one. */
+/** The critical verdicts and unavailable partitions outside the outages, and the outages without one. */
 export function wrongVerdicts(name: string, timeline: string): readonly string[] {
   const known = outages[name]
   if (known === undefined) return [`outages.ts lacks ${name}`]
   const critical = timeline.split(/^@ /m).flatMap((moment) => {
-    const text = /^verdict = critical.*/m.exec(moment)?.[0]
+    const text = /^(?:verdict = critical|kafka_ha_unavailable_partitions = [1-9]).*/m.exec(moment)?.[0]
     return text === undefined ? [] : [{ at: Number.parseFloat(moment), text }]
   })
   const covers = ([from, until]: Outage, at: number): boolean => from <= at && at <= until

@@ -2,9 +2,9 @@
 import { electUnclean, fill } from '../cluster.ts'
 import { caughtUp, healthy, hasLeader, unregistered } from '../conditions.ts'
 import { fetchMetadata } from '../kafka.ts'
-import type { Hold, Scenario, Step } from '../scenario.ts'
+import type { Scenario, Step } from '../scenario.ts'
 import { longest, lostRecords } from '../writers.ts'
-import { BACK_TO_HEALTHY, createdTopic, deletedTopic } from './claims.ts'
+import { BACK_TO_HEALTHY, createdTopic, deletedTopic, noOutageInStop } from './claims.ts'
 
 const MIN_ISR = { 'min.insync.replicas': '2' }
 const ORDERS = ['orders/0', 'orders/1', 'orders/2'] as const
@@ -71,18 +71,6 @@ const nothingLost: Step = {
   },
 }
 
-/** Such a count is absent for a moment in each stop, until new metadata shows the handover. */
-function neverAbove0(family: string): Hold {
-  return {
-    name: `${family} is never above 0`,
-    since: { act: 'stop kafka1' },
-    afterS: 0,
-    until: 'writes end',
-    given: { [family]: 'present' },
-    shows: { [family]: 0 },
-  }
-}
-
 const MAY_STOP: Scenario = {
   name: 'MAY-STOP',
   title: 'rolling restart gated only by may-stop, while producers write with acks=all and min ISR 2',
@@ -122,8 +110,7 @@ const MAY_STOP: Scenario = {
         'kafka_ha_broker_awaited_partitions{broker="1"}': 0,
       },
     },
-    neverAbove0('kafka_ha_unavailable_partitions'),
-    neverAbove0('kafka_ha_unreachable_isr_partitions'),
+    ...noOutageInStop('writes end'),
   ],
 }
 

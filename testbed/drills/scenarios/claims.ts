@@ -430,3 +430,15 @@ export function ensembleBack(act: string): readonly InLogs[] {
 export function controllerElected(act: string, until: string, withinS: number): readonly InLogs[] {
   return [{ since: act, until, only: 'kraft', shows: { kraft_controller_active: withinS, kraft_raft_leader: withinS } }]
 }
+
+/** From broker 1's clean stop on. These counts are absent for a moment, until new metadata shows the handover. */
+export function noOutageInStop(until: string): readonly Hold[] {
+  return ['kafka_ha_unavailable_partitions', 'kafka_ha_unreachable_isr_partitions'].map((family) => ({
+    name: `${family} is never above 0`,
+    since: { act: 'stop kafka1' },
+    afterS: 0,
+    until,
+    given: { [family]: 'present' },
+    shows: { [family]: 0 },
+  }))
+}

@@ -21,7 +21,15 @@ import {
   electPreferredLeaders,
   setTopicConfig,
 } from '../cluster.ts'
-import { BACK_TO_HEALTHY, STARTS_HEALTHY, ALL_PARTITIONS, healthyAgain, SHOWS_WITHOUT_1, WITHOUT_1 } from './claims.ts'
+import {
+  BACK_TO_HEALTHY,
+  STARTS_HEALTHY,
+  ALL_PARTITIONS,
+  healthyAgain,
+  noOutageInStop,
+  SHOWS_WITHOUT_1,
+  WITHOUT_1,
+} from './claims.ts'
 
 const TOPIC = 'born-while-watched'
 /** The topology's poll interval at calm pace, plus the time for one poll. */
@@ -296,6 +304,7 @@ const MINISR: Scenario = {
     ...BACK_TO_HEALTHY,
   ],
   bounds: [configShown('min ISR 2', TWO), configShown('min ISR back', ONE), healthyAgain('start kafka1')],
+  holds: noOutageInStop('start kafka1'),
 }
 
 export const OPERATOR: readonly Scenario[] = [CHANGES, REASSIGN, ELECTIONS, MINISR]
