@@ -115,7 +115,7 @@ describe('the figures', () => {
     const html = await get(played(pageScenes.calm, { brokers: 3 }))
     expect(counts(html)).toEqual({
       'partitions unavailable': '0',
-      'not writable with acks=all': '0',
+      'unwritable (acks=all)': '0',
       'under min ISR': '0',
       'under-replicated': '0',
       'groups blocked': '0',
@@ -175,7 +175,7 @@ describe('the figures', () => {
 
   it('count every partition as not writable while a dead broker is still in its ISR', async () => {
     const html = await get(played((cluster) => cluster.kill(2).run(2), { brokers: 3 }))
-    expect(counts(html)).toMatchObject({ 'not writable with acks=all': '98', 'brokers answer': '2 of 3' })
+    expect(counts(html)).toMatchObject({ 'unwritable (acks=all)': '98', 'brokers answer': '2 of 3' })
   })
 })
 

@@ -28,7 +28,7 @@ export function countsCard(status: Status, tallies: Tallies): Html {
   const counts = [
     faultCount(`partition${partitions.unavailable === 1 ? '' : 's'} unavailable`, partitions.unavailable, 'critical'),
     faultCount(`${partitions.unavailable ? 'more ' : ''}under min ISR`, availableUnderMinIsr, 'critical'),
-    faultCount('not writable with acks=all', unwritable, 'critical'),
+    faultCount('unwritable (acks=all)', unwritable, 'critical'),
     faultCount('under-replicated', partitions.underReplicated, 'warning'),
     groupCount(status),
     brokerCount(brokers, tolerated),
