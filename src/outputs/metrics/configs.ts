@@ -62,7 +62,7 @@ export function configFamilies(labels: TopicLabels, wantsTopic: (topic: string) 
     ),
     gauge(
       'kafka_topic_config_info',
-      `With --topic.config: always 1. The effective value of any other topic config, cut at 1,000 characters. ${aggregation.max}`,
+      `With --topic.config: always 1. The effective value of any other topic config, cut at 190 characters. ${aggregation.max}`,
       ['topic', 'config', 'value'],
       (state) =>
         topicSettings(

@@ -284,8 +284,8 @@ export function withoutConfigs(name: string): DescribedResource {
   return { name, errorCode: 0, values: new Map(), ...keys }
 }
 
-/** A list of throttled replicas can have any length. */
-const maxExportedLength = 1_000
+/** A list of throttled replicas can have any length, and the value must fit the limit for a label. */
+const maxExportedLength = 190
 
 function exportedOf(
   values: ReadonlyMap<string, string>,
