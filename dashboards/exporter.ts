@@ -19,9 +19,11 @@ export function exporter(): Dashboard {
 }
 
 function logs(): readonly AnyPanel[] {
-  // Each exporter follows the logs of its own host, so their counts are summed.
+  // Exporters with sidecars or pods all read the same logs. Any other follows those of its own host.
+  const counts = (labels: readonly string[], values: string): string =>
+    `${over('max', labels, `${values} and on (instance) ${select('kafka_ha_log_origin_up')}`)} or ${over('sum', labels, values)}`
   const events = select('kafka_ha_log_events_total')
-  const eventCounts = (range: string): string => over('sum', ['component', 'event'], `increase(${events}${range})`)
+  const eventCounts = (range: string): string => counts(['component', 'event'], `increase(${events}${range})`)
   const newest = over('max', ['component', 'event'], select('kafka_ha_log_last_event_timestamp_seconds'))
   const perFile = (how: 'max' | 'min', family: string): string => over(how, ['instance', 'file'], select(family))
   return [

@@ -202,7 +202,10 @@ export class LogsSource implements Source<Logs> {
       line: (line) => {
         if (line.level !== undefined) this.#tallies.line(line.component, line.level)
       },
-      event: (event) => this.#event(this.#dated(file, event)),
+      event: (event, _, inheritsTime = false) => {
+        const dated = this.#dated(file, event)
+        this.#event(inheritsTime && !created.isBacklog ? { ...dated, readAt: this.#options.clock().wall } : dated)
+      },
       error: (error) => this.#error(file, this.#dated(file, error), created.isBacklog),
     }
     const created: FileParser = { parser, path: file, sink, isBacklog: this.#isStarting }

@@ -24,7 +24,7 @@ import {
   type TurnServer,
 } from '../../model/records/turns.ts'
 import { exitEvidenceByBroker } from '../subjects/brokers/exit-causes.ts'
-import { isFatalEvent } from '../../model/facts/exit-lines.ts'
+import { mayBeFatalEvent } from '../../model/facts/exit-lines.ts'
 import { sharingAnIsr } from '../subjects/brokers/handovers.ts'
 import { lastResponseAt } from '../subjects/brokers/responses.ts'
 import { kraftTimeoutMs, zookeeperTimeoutMs } from '../subjects/brokers/session-timeout.ts'
@@ -34,6 +34,7 @@ import { isPreferred } from '../subjects/partitions/replication.ts'
 import { serversOf, type Server } from '../subjects/quorum/metadata-mode.ts'
 import { seemsAvailable } from '../subjects/quorum/quorum.ts'
 import type { Situation } from '../situation.ts'
+import { processesOn } from '../questions/servers/processes.ts'
 import { isQuorumNeeded } from '../questions/migration/phase.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
@@ -354,12 +355,15 @@ function voterExit(
   { kind, since, exit }: TurnServer,
   seen: StopEvidence,
   reason: FailureReason | undefined,
-  { at, history }: Moment,
+  moment: Moment,
 ): TurnServer['exit'] {
+  const { at, history } = moment
   const from = at.wall - (at.mono - since) - logLeadMs
+  const mayBeOwn = (host: string | undefined): boolean =>
+    host === undefined || processesOn(moment, host).some((each) => each.kind === kind && each.state === 'down')
   const hasCrashed = (history.logs?.newest ?? []).some((event) => {
     const isOfKind = (event.component === 'zookeeper') === (kind === 'zookeeper')
-    return isOfKind && event.at !== undefined && event.at >= from && (event.event === 'zk_fatal' || isFatalEvent(event))
+    return isOfKind && event.at !== undefined && event.at >= from && mayBeFatalEvent(event) && mayBeOwn(event.host)
   })
   if (hasCrashed) return 'unclean'
   // A voter has stopped if its port is closed. A voter that is missing from the quorum has also stopped if:

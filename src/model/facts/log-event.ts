@@ -61,6 +61,8 @@ export interface EventFields {
 export interface LogEvent {
   /** The line's timestamp in Unix ms. Undefined if the line has no readable timestamp. */
   readonly at: number | undefined
+  /** When a new line of the JVM was read. It has no timestamp, so its `at` is that of a line that may be hours older. */
+  readonly readAt?: number | undefined
   readonly component: LogComponent
   readonly level: LogLevel | undefined
   /** The event's name as listed in docs/reference/log-events.md, such as `zk_session_expired`. */

@@ -13,14 +13,16 @@ import {
   type Row,
 } from './family.ts'
 
+const ofCounts = `Use max for exporters that read the same sidecars or pods. ${aggregation.sum}`
+
 /**
- * Event counts are summed across exporters, because each exporter usually follows the logs of its own host. If a disk
+ * Event counts are summed across exporters that each follow the logs of their own host. If a disk
  * hangs, the counters keep their values, and the gauges of the files disappear once they are stale.
  */
 export const logFamilies: readonly Family[] = [
   counter(
     'kafka_ha_log_events_total',
-    `Log lines that match a known event; see docs/reference/log-events.md. ${aggregation.sum}`,
+    `Log lines that match a known event; see docs/reference/log-events.md. ${ofCounts}`,
     ['component', 'event'],
     ({ judgement }) =>
       (judgement.counters.logs?.events ?? []).map(({ component, event, count }) => series({ component, event }, count)),
@@ -36,7 +38,7 @@ export const logFamilies: readonly Family[] = [
   ),
   counter(
     'kafka_ha_log_lines_total',
-    `Log lines by level, excluding stack traces. ${aggregation.sum}`,
+    `Log lines by level, excluding stack traces. ${ofCounts}`,
     ['component', 'level'],
     ({ judgement }) =>
       (judgement.counters.logs?.lines ?? []).map(({ component, level, count }) => series({ component, level }, count)),

@@ -29,6 +29,12 @@ it.each([
   expect(stepsIn(only(1, 2).receives('logs', logsOf({ newest })))).toEqual(['start 3 (down)'])
 })
 
+it("dates the JVM's own fatal line by its reading, and not by the line before it", () => {
+  const text = 'Terminating due to java.lang.OutOfMemoryError: Java heap space'
+  const newest = [fatal({ ...old, event: 'kafka_oom', text, readAt: startedAt.wall })]
+  expect(stepsIn(only(1, 2).receives('logs', logsOf({ newest })))).toContain('repair 3 (out_of_memory)')
+})
+
 it.each([
   { ids: [1, 2, 3], forMs: 61_000, warns: true },
   { ids: [1, 2, 3], forMs: 30_000, warns: false },

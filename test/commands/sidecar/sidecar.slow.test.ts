@@ -8,6 +8,8 @@ import { join } from 'node:path'
 import { hashSync } from 'bcryptjs'
 import { build } from 'esbuild'
 import { expect, it, onTestFinished } from 'vitest'
+import { parsePage } from '../../../src/collect/logs/remote/page-schema.ts'
+import type { SidecarPage } from '../../../src/model/facts/sidecar-page.ts'
 import { Exporter, runSubcommand } from '../../../testbed/exporter/exporter.ts'
 
 async function launch(flags: readonly string[], port?: number): Promise<Exporter> {
@@ -47,6 +49,29 @@ it.each([
 ])('refuses %j', async (flags, message) => {
   const { code, stderr } = await runSubcommand(['sidecar', ...flags])
   expect([code, stderr]).toEqual([2, expect.stringContaining(message)])
+})
+
+it('serves the time at which it read a line of the JVM, which has none of its own', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'sidecar-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const log = join(directory, 'kafkaServer.out')
+  writeFileSync(log, '')
+  const sidecar = await launch(['sidecar', `--logs.kafka=${log}`])
+  const newest = async () => parsePage(await sidecar.text('/api/v1/logs')) as { value: SidecarPage }
+  await expect.poll(newest).toHaveProperty('ok', true)
+  const writtenAt = Date.now()
+  appendFileSync(
+    log,
+    '[2020-01-01 00:00:00,000] INFO Quiet (kafka.log.Log)\nTerminating due to java.lang.OutOfMemoryError\n',
+  )
+  await expect.poll(async () => (await newest()).value.newest[0]?.readAt).toBeGreaterThanOrEqual(writtenAt)
+})
+
+it("refuses a sidecar's URL whose password would be read as its path", async () => {
+  const flags = ['--config.check', '--kafka.server=127.0.0.1:1', '--logs.sidecar=http://u:123/s3cret@{host}:1']
+  const { code, stderr } = await runSubcommand(flags)
+  expect([code, stderr]).toEqual([2, expect.stringContaining('percent-encode')])
+  expect(stderr).not.toContain('s3cret')
 })
 
 it('passes on a log from another time zone, with a password, across its restart and a reload, beside broken sidecars', async () => {

@@ -170,6 +170,7 @@ describe('a ZooKeeper server with a turn', () => {
   const shows = (cluster: Restarts, first: ReturnType<typeof follows>, synced: number, ms = 1_000): Restarts =>
     cluster.poll(ms).receives('zookeeper', ensemble(first, leads(synced), follows()))
   const withTurn = (): Restarts => shows(running(), follows(), 2).turn([zk1])
+  const crash = { component: 'zookeeper', event: 'zk_fatal', text: 'Severe unrecoverable error, exiting' } as const
 
   it('is in maintenance from its exit until it serves again', () => {
     const cluster = shows(withTurn(), dead(), 1)
@@ -180,7 +181,18 @@ describe('a ZooKeeper server with a turn', () => {
 
   it('is not in maintenance if it hangs, or if its log shows a crash', () => {
     expect(shows(shows(withTurn(), dead('hung'), 1), dead('hung'), 1, 6_000).maintenance).toEqual([])
-    expect(logs(shows(withTurn(), dead(), 1), { component: 'zookeeper', event: 'zk_fatal' }).maintenance).toEqual([])
+    expect(logs(shows(withTurn(), dead(), 1), crash).maintenance).toEqual([])
+  })
+
+  it.each([
+    ["another host's crash", { ...crash, host: 'elsewhere' }],
+    ["a follower's error at the leader's stop", { ...crash, text: 'Severe unrecoverable error, from thread : Sync' }],
+  ])('stays in maintenance after %s', (_, event) => {
+    expect(logs(shows(withTurn(), dead(), 1), event).maintenance).toEqual([zk1.id])
+  })
+
+  it("is not in maintenance if its host's sidecar has a crash", () => {
+    expect(logs(shows(withTurn(), dead(), 1), { ...crash, host: zk1.id.split(':')[0] }).maintenance).toEqual([])
   })
 
   it('keeps its turn through an election, and through one lost probe', () => {

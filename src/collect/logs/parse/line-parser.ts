@@ -58,6 +58,7 @@ interface ParsedLine {
   readonly at: number | undefined
   readonly line: number
   readonly source: string
+  readonly inheritsTime?: boolean
 }
 
 interface Found {
@@ -444,7 +445,8 @@ class LineParser implements LogParser {
 
   /** JVM output has no timestamp, so it inherits that of the previous line. */
   #readJvmOutput(text: string, prefix: string, record: RecordMetadata, isOfError: boolean): void {
-    const at = this.#timeOf(this.#head, prefix, record) ?? this.#times.before
+    const ownAt = this.#timeOf(this.#head, prefix, record)
+    const at = ownAt ?? this.#times.before
     const writer = /zoo|zk|kafka|broker/i.exec(`${record.source ?? prefix} ${this.#options.component}`)?.[0] ?? ''
     const origin = /^z/i.test(writer) ? 'zookeeper' : 'kafka'
     const message = { text, logger: undefined, thread: undefined, myid: undefined, origin, isTimeless: true } as const
@@ -452,7 +454,7 @@ class LineParser implements LogParser {
     const source = this.#sourceOf(prefix, record)
     if (match === undefined) return
     const parsed = { message, level: undefined, at, line: this.#line, source }
-    this.#settle(parsed, match)
+    this.#settle({ ...parsed, inheritsTime: ownAt === undefined && !isOfError }, match)
     if (isOfError) return
     this.#endError()
     this.#errors.begin({ ...parsed, component: origin, trace: undefined })
@@ -516,7 +518,7 @@ class LineParser implements LogParser {
     this.#waiting = { ...parsed, message }
   }
 
-  #emit({ rule, severity, fields }: Match, { message, level, at, line, source }: ParsedLine): void {
+  #emit({ rule, severity, fields }: Match, { message, level, at, line, source, inheritsTime }: ParsedLine): void {
     if ((severity === 'noise' || isClientConnectionError(rule.event, message.text)) && this.#options.noise !== true)
       return
     this.#hasKafkaEvents ||= rule.component !== 'zookeeper'
@@ -535,7 +537,7 @@ class LineParser implements LogParser {
       line,
       text: safe(message.text),
     }
-    this.#sink.event(event, source)
+    this.#sink.event(event, source, inheritsTime)
   }
 }
 

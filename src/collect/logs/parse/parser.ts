@@ -33,7 +33,8 @@ export interface ErrorLine
 export interface ParserSink {
   line(line: ReadLine): void
   /** `source` is the container, host or file name in the line's prefix. Empty if there is none. */
-  event(event: LogEvent, source: string): void
+  /** `inheritsTime`: the JVM wrote the line outside a stack trace, so it has the time of an unrelated line. */
+  event(event: LogEvent, source: string, inheritsTime?: boolean): void
   /** Called when the error's stack trace has ended, and so after its event. */
   error?(error: ErrorLine): void
 }

@@ -56,6 +56,7 @@ const file = z.object({
 const event = z
   .object({
     at: loggedTime,
+    readAt: loggedTime,
     component,
     level: level.optional(),
     event: text,

@@ -47,7 +47,11 @@ export class SidecarPages {
         count: tally.count - (this.#repeats.get(tally.event) ?? 0),
         lastAt: tally.lastAt && dated(tally.lastAt),
       })),
-      newest: unseen.map((event) => ({ ...event, at: event.at && dated(event.at) })),
+      newest: unseen.map((event) => ({
+        ...event,
+        at: event.at && dated(event.at),
+        ...(event.readAt !== undefined && { readAt: dated(event.readAt) }),
+      })),
       errors: page.errors.map((error) => ({ ...error, firstAt: dated(error.firstAt), lastAt: dated(error.lastAt) })),
     }
   }

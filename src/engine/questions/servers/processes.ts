@@ -14,8 +14,10 @@ export interface Process extends Pick<Server, 'kind' | 'id' | 'state' | 'reason'
   readonly nodeId: number | undefined
 }
 
+type Judged = Pick<Situation, 'view' | 'history' | 'judgement'>
+
 /** The processes of ZooKeeper, or else those of Kafka, where a combined node counts as its broker. */
-export function processesOf(situation: Situation, isZookeeper: boolean): readonly Process[] {
+export function processesOf(situation: Judged, isZookeeper: boolean): readonly Process[] {
   if (isZookeeper) return quorumServers(situation, 'zookeeper').map((server) => ({ ...server, nodeId: server.myid }))
   const { judgement } = situation
   const brokers = [...judgement.brokers].map(([nodeId, { state }]): Process => {
@@ -33,19 +35,19 @@ export function lossesOf({ failovers }: Situation): readonly LostMember[] {
 }
 
 /** Empty if the host is not one by which the exporter knows a server. */
-export function processesOn(situation: Situation, host: string | undefined): readonly Process[] {
+export function processesOn(situation: Judged, host: string | undefined): readonly Process[] {
   if (host === undefined) return []
   const { otherHosts = [], pod } = situation.history.logs?.origins?.find((origin) => origin.host === host) ?? {}
   if (pod !== undefined) return allProcesses(situation).filter(({ id }) => pod.servers.includes(id))
   return [...new Set([host, ...otherHosts])].flatMap((name) => processesByHost(situation).get(name) ?? [])
 }
 
-export const allProcesses = memoize((situation: Situation) => [
+export const allProcesses = memoize((situation: Judged) => [
   ...processesOf(situation, false),
   ...processesOf(situation, true),
 ])
 
-const processesByHost = memoize((situation: Situation) =>
+const processesByHost = memoize((situation: Judged) =>
   groupBy(allProcesses(situation), ({ kind, id }) => {
     const address = kind === 'broker' ? situation.judgement.brokers.get(Number(id))?.address : parseAddressText(id)
     return address?.host.toLowerCase()

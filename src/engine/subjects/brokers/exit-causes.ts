@@ -189,15 +189,16 @@ function collectEvidence(events: readonly LogEvent[]): ReadonlyMap<number | stri
   const starts = new Map<number | string, LogEvent>()
   for (const event of events) {
     const owner = owners.has(event.file) ? (owners.get(event.file) ?? event.fields.self) : event.file
-    if (owner === undefined || event.at === undefined) continue
+    const at = event.readAt ?? event.at
+    if (owner === undefined || at === undefined) continue
     // A backlog is read file by file, so controller.log may bring an exit that precedes the last start in server.log.
     const start = starts.get(owner)
-    if (start?.at !== undefined && start.file !== event.file && event.at < start.at) continue
+    if (start?.at !== undefined && start.file !== event.file && at < start.at) continue
     if (startedEvents.has(event.event)) starts.set(owner, event)
     const before = evidence.get(owner)
     if (exitClasses.has(event.class))
-      evidence.set(owner, { ...addEvidence(before ?? noEvidence, event, event.at), host: event.host })
-    else if (before !== undefined && hasSurvived(before, event.at))
+      evidence.set(owner, { ...addEvidence(before ?? noEvidence, event, at), host: event.host })
+    else if (before !== undefined && hasSurvived(before, at))
       evidence.set(owner, { dirErrors: before.dirErrors, host: before.host })
   }
   return evidence
