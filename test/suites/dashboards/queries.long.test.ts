@@ -129,7 +129,7 @@ describeWithPromtool('the overview shows', () => {
   }
 
   it('nothing green about writes or the controller while every broker is dead', () => {
-    const tiles = [tile('Controller', 0), tile('Without writes'), tile('Under min ISR'), tile('Broker margin')]
+    const tiles = [tile('Controller', 0), tile('Without writes', 6), tile('Under min ISR'), tile('Broker margin')]
     expect(failuresOf(seriesOf('total-outage'), tiles)).toBe('')
   })
 
