@@ -17,8 +17,8 @@ export interface Collision {
   readonly todo: string
 }
 
-/** The labels whose values the shipped outage rules filter on. They use other labels only for display or grouping. */
-const selectedByOutageRules = ['alertname', 'agreement', 'trouble']
+/** The labels whose values the shipped rules filter on. They use other labels only for display or grouping. */
+const selectedByRules = ['alertname', 'agreement', 'trouble', 'log_origin']
 
 /** Matches one `name="value"` including the whole value, so that text inside a value is never mistaken for a name. */
 const labelPair = /(\w+)(="(?:[^"\\]|\\.)*")/gs
@@ -33,8 +33,8 @@ export function collisionsOf(families: readonly Family[], constant: Labels): rea
   return Object.keys(constant).flatMap((label) => {
     const names = families.filter(({ labels }) => labels.includes(label)).map(({ name }) => name)
     if (names.length === 0) return []
-    const effect = selectedByOutageRules.includes(label)
-      ? 'with this name, the shipped alert rules for outages never fire'
+    const effect = selectedByRules.includes(label)
+      ? 'with this name, the shipped alert rules that select by it never fire'
       : `alert rules and dashboards that read ${label} would get the constant value`
     const todo = `give the constant label another name: ${effect}`
     return [{ label, renamedTo: exposedName(label, constant), families: names, todo }]

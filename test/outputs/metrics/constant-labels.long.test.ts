@@ -134,7 +134,7 @@ describe('a constant label that collides with a family’s label', () => {
     const { status, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8', env: {} })
     expect(status).toBe(0)
     expect(stderr.match(/^warning: .*/gm)).toEqual([
-      expect.stringMatching(/--kafka.labels: trouble .* exported_trouble; .* rules for outages never fire$/),
+      expect.stringMatching(/--kafka.labels: trouble .* exported_trouble; .* rules that select by it never fire$/),
     ])
   })
 
