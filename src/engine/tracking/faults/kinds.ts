@@ -157,6 +157,8 @@ export const faultKinds = {
     isShown: (situation, { holds, brokers: [id = -1] = [] }, { maintenance }): boolean =>
       holds === true &&
       !maintenance.brokers.has(id) &&
+      // The right step depends on whether it has crashed, which the next metadata shows.
+      !situation.history.unsettled.has(id) &&
       !connections.isUnseen(situation, id) &&
       !replicas.isDegradedAndRunning(situation, id),
     alert: warning('KafkaBrokerDown', 'A broker is down.', {

@@ -20,7 +20,7 @@ describe.each([
 
   it('shows at once, but claims neither an outage nor its absence', () => {
     const store = closed()
-    expect(levelOf(store)).toBe('unknown')
+    expect(statusIn(store)).toMatchObject({ level: 'unknown', nextSteps: [] })
     expect(exposition(store.state)).toContain('kafka_ha_broker_up{broker="3"} 0')
     expect(exposition(store.state)).not.toMatch(/^kafka_ha_(unwritable|unreachable_isr)_partitions/m)
     expect([...stoppableBrokers(store.state).values()]).not.toContain(true)

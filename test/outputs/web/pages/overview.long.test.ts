@@ -167,14 +167,14 @@ describe('the figures', () => {
   })
 
   it('show how the unwritable partitions add up', async () => {
-    const html = await get(played((cluster) => cluster.kill(2).run(2), { brokers: 3 }))
+    const html = await get(played((cluster) => cluster.kill(2).run(4), { brokers: 3 }))
     expect(cardOf(html, 'counts')).toContain(
       'Not writable: 33 with an unreachable leader, 65 more with a failed broker still in the ISR.',
     )
   })
 
   it('count every partition as not writable while a dead broker is still in its ISR', async () => {
-    const html = await get(played((cluster) => cluster.kill(2).run(2), { brokers: 3 }))
+    const html = await get(played((cluster) => cluster.kill(2).run(4), { brokers: 3 }))
     expect(counts(html)).toMatchObject({ 'unwritable (acks=all)': '98', 'brokers answer': '2 of 3' })
   })
 })
