@@ -56,6 +56,9 @@ export const lastLineOfFailedStart = 'Exiting Kafka'
 export const wrongDirectory =
   /AccessDenied|Permission denied|Not a directory|not a readable log directory|Failed to (?:create data directory|load(?= .* during broker startup))/
 
+/** How the JVM reports SIGBUS. A start on a full disk gets it when it writes to a sparse index file, but so can a bad disk. */
+export const mappedFileFault = /a fault occurred in (?:a recent|an) unsafe memory access/
+
 const diskFault = /Input\/output error|Structure needs cleaning|I\/O device error|cyclic redundancy check/
 
 /** Whether the operating system blamed the device or its file system. A localized message shows nothing. */
@@ -83,7 +86,12 @@ export function mayBeFatalEvent(event: LogEvent): boolean {
   )
 }
 
-const tellingWords = [...[...causes, ...transientCauses].map(([, pattern]) => pattern), diskFault, wrongDirectory]
+const tellingWords = [
+  ...[...causes, ...transientCauses].map(([, pattern]) => pattern),
+  diskFault,
+  wrongDirectory,
+  mappedFileFault,
+]
 const maxSearchedLength = 8_192
 
 /** Redacts and shortens a raw line. The words of this table survive both, so a quote has the same cause as its line. */

@@ -4,6 +4,7 @@ import { exitClasses, type LogEvent } from '../../../model/facts/log-event.ts'
 import {
   causes,
   firstLineOfFailedStart,
+  mappedFileFault,
   mayBeFatalEvent,
   lastLineOfFailedStart,
   quoteOfLine,
@@ -264,11 +265,17 @@ function isOfCancelledStart({ text, fields }: LogEvent): boolean {
   return text.startsWith(lastLineOfFailedStart) && !firstLineOfFailedStart.test(text)
 }
 
+/** A service manager restarts a broker at once, and the error of that start does not name the full disk. */
+function stillFull({ exit }: ExitEvidence, event: LogEvent, at: number): BrokerExit | undefined {
+  if (exit?.cause !== 'disk_full' || !mappedFileFault.test(event.fields.reason ?? '')) return undefined
+  return { cause: exit.cause, at, detail: exit.detail, error: errorOf(event) }
+}
+
 function addFatalLine(before: ExitEvidence, event: LogEvent, at: number): ExitEvidence {
   const [clue, recent] = [before.clue, before.exit].map((earlier) =>
     earlier !== undefined && at - earlier.at <= maxCauseAgeMs ? earlier : undefined,
   )
-  const known = causeIn(event, at) ?? clue
+  const known = causeIn(event, at) ?? clue ?? stillFull(before, event, at)
   if (before.phase === 'stopping' && known === undefined && isOfCancelledStart(event)) return before
   const isNewAttempt = before.phase === 'starting' || firstLineOfFailedStart.test(event.text)
   // The first fatal line has the cause. Later ones come from the shutdown that follows it.

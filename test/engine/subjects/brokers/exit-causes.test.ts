@@ -284,3 +284,26 @@ describe('the exit cause from the last disk report', () => {
     expect(exitCausesOf(stopped, [{ ...disk, state: 'full', brokerExitAt: day }])).toEqual({})
   })
 })
+
+describe('a start that fails on a memory-mapped file', () => {
+  const sigbus = 'a fault occurred in a recent unsafe memory access operation in compiled Java code'
+  const start = (
+    minute: string,
+  ) => `10:${minute}:00 INFO [BrokerServer id=2] Starting broker (kafka.server.BrokerServer)
+10:${minute}:02 ERROR [BrokerServer id=2] Fatal error during broker startup. Prepare to shutdown (kafka.server.BrokerServer)
+  java.lang.InternalError: ${sigbus}`
+  const full = `09:00:00 INFO [KafkaServer id=2] started (kafka.server.KafkaServer)
+10:00:00 ERROR Error while appending records to t-0 in dir /data (org.apache.kafka.storage.internals.log.LogDirFailureChannel)
+  java.io.IOException: No space left on device
+10:00:01 ERROR Shutdown broker because all log dirs in /data have failed (kafka.log.LogManager)`
+
+  it('keeps the cause if the broker has exited on a full disk, however often it is restarted', () => {
+    expect(exitCausesOf(eventsOf([full, start('01'), start('09')].join('\n')))).toMatchObject({
+      2: { cause: 'disk_full', detail: '/data', error: expect.stringContaining(sigbus) },
+    })
+  })
+
+  it('is only quoted otherwise', () => {
+    expect(exitCausesOf(eventsOf(start('01')))).toMatchObject({ 2: { cause: 'start_failed', detail: sigbus } })
+  })
+})
