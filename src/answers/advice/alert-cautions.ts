@@ -117,7 +117,8 @@ const rows: Readonly<Partial<Record<AlertName, readonly Row[]>>> = {
   KafkaBrokerDown: [spareLastLeaders, askFirst],
   KafkaBrokerUnregistered: [askFirst],
   KafkaBrokerNotAcceptingConnections: [askFirst],
-  KafkaBrokerCrashLooping: [askFirst],
+  // The exporter's own text has this caution already, with its duration.
+  KafkaBrokerCrashLooping: [{ ...askFirst, given: () => [] }],
   KafkaPartitionsUnderReplicated: [askFirst],
   KafkaLogDirOffline: [askFirst],
   KafkaBrokerDegraded: [askBeforeAnyStop],

@@ -6,6 +6,8 @@ import { crashLoopPodText } from '../advice/pod-text.ts'
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { count, list, records, capitalize, truncate, durationText } from '../../model/text/text.ts'
 import { lossTitle, memberEvents, type TimelineEvent } from '../incidents/loss-text.ts'
+import { exitCauseText } from '../incidents/exit-cause-text.ts'
+import { lossesOf } from '../../engine/questions/servers/processes.ts'
 import type { ExitCause } from '../../model/facts/exit-lines.ts'
 import { controllerIdAt } from '../../engine/questions/servers/controllers.ts'
 import type { Situation } from '../../engine/situation.ts'
@@ -166,6 +168,12 @@ export function failoverLine({ from, until, text, costText: cost, members, dataL
   return [text, cost, over].flatMap((part) => (part ? [`${part}.`] : [])).join(' ')
 }
 
+function lastCauseText(state: Situation, broker: number): string | undefined {
+  const losses = lossesOf(state).filter(({ kind, id }) => kind === 'broker' && id === String(broker))
+  const { reason, startError } = losses.toSorted((a, b) => a.lostAt - b.lostAt).at(-1) ?? {}
+  return reason && `Check that the cause of its last failure is fixed: ${exitCauseText[reason](startError)}.`
+}
+
 export function crashLoopText(
   { broker, failures, firstAt, lastAt, failedStartAt }: FailureRun,
   state: Situation,
@@ -175,6 +183,7 @@ export function crashLoopText(
   const hint = failedStartAt === undefined ? '' : ': its last start failed'
   const look =
     crashLoopPodText(state, broker, firstAt) ??
+    lastCauseText(state, broker) ??
     `Look for the cause in the logs of broker ${broker} and its host${hint}.`
   return {
     text: capitalize(clause),
