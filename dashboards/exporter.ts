@@ -19,11 +19,9 @@ export function exporter(): Dashboard {
 }
 
 function logs(): readonly AnyPanel[] {
-  // Exporters with sidecars or pods all read the same logs. Any other follows those of its own host.
-  const counts = (labels: readonly string[], values: string): string =>
-    `${over('max', labels, `${values} and on (instance) ${select('kafka_ha_log_origin_up')}`)} or ${over('sum', labels, values)}`
+  // An exporter may follow only the logs of its own host, so their counts are summed.
   const events = select('kafka_ha_log_events_total')
-  const eventCounts = (range: string): string => counts(['component', 'event'], `increase(${events}${range})`)
+  const eventCounts = (range: string): string => over('sum', ['component', 'event'], `increase(${events}${range})`)
   const newest = over('max', ['component', 'event'], select('kafka_ha_log_last_event_timestamp_seconds'))
   const perFile = (how: 'max' | 'min', family: string): string => over(how, ['instance', 'file'], select(family))
   return [
@@ -42,7 +40,8 @@ function logs(): readonly AnyPanel[] {
         width: 12,
         height: 10,
         title: 'Log events',
-        description: 'The 10 most frequent kinds of event. Many brokers may log the same failover.',
+        description:
+          'The 10 most frequent kinds of event. Many brokers may log the same failover, and exporters that share sidecars or pods each count it.',
         emptyText: 'No events in this time range, or no log is followed',
         // The top ten are chosen once for the whole range. Choosing them per step would make the legend very long.
         queries: [
