@@ -299,7 +299,7 @@ describe('a start that fails on a memory-mapped file', () => {
 
   it('keeps the cause if the broker has exited on a full disk, however often it is restarted', () => {
     expect(exitCausesOf(eventsOf([full, start('01'), start('09')].join('\n')))).toMatchObject({
-      2: { cause: 'disk_full', detail: '/data', error: expect.stringContaining(sigbus) },
+      2: { cause: 'disk_full', detail: '/data', error: expect.stringContaining(sigbus) as unknown },
     })
   })
 
