@@ -359,11 +359,13 @@ function voterExit(
 ): TurnServer['exit'] {
   const { at, history } = moment
   const from = at.wall - (at.mono - since) - logLeadMs
-  const mayBeOwn = (host: string | undefined): boolean =>
-    host === undefined || processesOn(moment, host).some((each) => each.kind === kind && each.state === 'down')
+  const mayBeOwn = (host: string | undefined): boolean => {
+    const onHost = processesOn(moment, host)
+    return onHost.length === 0 || onHost.some((each) => each.kind === kind && each.state === 'down')
+  }
   const hasCrashed = (history.logs?.newest ?? []).some((event) => {
     const isOfKind = (event.component === 'zookeeper') === (kind === 'zookeeper')
-    return isOfKind && event.at !== undefined && event.at >= from && mayBeFatalEvent(event) && mayBeOwn(event.host)
+    return isOfKind && (event.readAt ?? event.at ?? -Infinity) >= from && mayBeFatalEvent(event) && mayBeOwn(event.host)
   })
   if (hasCrashed) return 'unclean'
   // A voter has stopped if its port is closed. A voter that is missing from the quorum has also stopped if:

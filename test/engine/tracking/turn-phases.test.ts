@@ -185,15 +185,18 @@ describe('a ZooKeeper server with a turn', () => {
   })
 
   it.each([
-    ["another host's crash", { ...crash, host: 'elsewhere' }],
+    ["another host's crash", { ...crash, host: 'zk2' }],
     ["a follower's error at the leader's stop", { ...crash, text: 'Severe unrecoverable error, from thread : Sync' }],
   ])('stays in maintenance after %s', (_, event) => {
     expect(logs(shows(withTurn(), dead(), 1), event).maintenance).toEqual([zk1.id])
   })
 
-  it("is not in maintenance if its host's sidecar has a crash", () => {
-    expect(logs(shows(withTurn(), dead(), 1), { ...crash, host: zk1.id.split(':')[0] }).maintenance).toEqual([])
-  })
+  it.each(['zk1', '10.0.0.1'])(
+    'is not in maintenance if the sidecar on %s, which may be its own, has a crash',
+    (host) => {
+      expect(logs(shows(withTurn(), dead(), 1), { ...crash, host }).maintenance).toEqual([])
+    },
+  )
 
   it('keeps its turn through an election, and through one lost probe', () => {
     expect(shows(shows(withTurn(), notServing, 1), follows(), 2).phases).toEqual(['running'])
