@@ -337,8 +337,8 @@ function remoteLogsConfig(validator: Validator): RemoteLogsConfig | undefined {
   if (sidecars.some((url) => /[{}]/.test(new URL(url.reveal()).host.replaceAll('{host}', ''))))
     validator.problem(['logs.sidecar'], 'the only placeholder is {host}')
   // Part of such a password would be read as the path, which names the sidecar in labels and messages.
-  if (sidecars.some((url) => /^\w+:\/\/[^/?#]*[/?#].*@/.test(url.reveal())))
-    validator.problem(['logs.sidecar'], 'has an @ after its host: percent-encode any /, ? or # in the password')
+  if (sidecars.some((url) => /^\w+:\/\/[^/\\?#]*[/\\?#].*@/.test(url.reveal())))
+    validator.problem(['logs.sidecar'], 'has an @ after its host: percent-encode any /, \\, ? or # in the password')
   if (sidecars.length + podNamespaces.length === 0) return undefined
   return {
     sidecars,

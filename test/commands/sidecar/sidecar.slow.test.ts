@@ -67,8 +67,8 @@ it('serves the time at which it read a line of the JVM, which has none of its ow
   await expect.poll(async () => (await newest()).value.newest[0]?.readAt).toBeGreaterThanOrEqual(writtenAt)
 })
 
-it("refuses a sidecar's URL whose password would be read as its path", async () => {
-  const flags = ['--config.check', '--kafka.server=127.0.0.1:1', '--logs.sidecar=http://u:123/s3cret@{host}:1']
+it.each(['/', '\\'])("refuses a sidecar's URL whose password has a %s, which begins the path", async (slash) => {
+  const flags = ['--config.check', '--kafka.server=127.0.0.1:1', `--logs.sidecar=http://u:123${slash}s3cret@{host}:1`]
   const { code, stderr } = await runSubcommand(flags)
   expect([code, stderr]).toEqual([2, expect.stringContaining('percent-encode')])
   expect(stderr).not.toContain('s3cret')
