@@ -17,6 +17,8 @@ export interface Home extends PodName, Pick<WantedServer, 'program'> {
   readonly container: string
   /** Set if only the pod's name suggests this. */
   readonly isInferred?: true
+  /** Set if the pod was found by this IP address, or by its node's name. */
+  readonly foundAt?: string | undefined
 }
 
 interface Pods {
@@ -71,10 +73,10 @@ function homeByAddress(
   const container = pod && ownContainer(pod.containers, program, address.port)
   if (pod === undefined || container === undefined) return undefined
   const isServer = container.name.includes(program) || container.ports.includes(address.port)
-  const isLastRestarting = last !== undefined && !last.isInferred && last.name !== pod.name && isUnready(last, pods)
-  return isServer && !isLastRestarting
-    ? { namespace: pod.namespace, name: pod.name, container: container.name, program }
-    : undefined
+  const isReused = last?.foundAt === address.host && last.name !== pod.name && (!isServer || isUnready(last, pods))
+  return isReused
+    ? undefined
+    : { namespace: pod.namespace, name: pod.name, container: container.name, program, foundAt: address.host }
 }
 
 function isUnready({ namespace, name }: PodName, pods: Pods): boolean {
@@ -102,7 +104,7 @@ function homeByOrdinal(id: number, homes: ReadonlyMap<string, Home>, pods: Pods)
     const name = `${set}-${Number(ordinal) + id - Number(other)}`
     return set === undefined || home.isInferred || Number.isNaN(Number(other))
       ? []
-      : [{ set, witness: home.name, home: { ...home, name, isInferred: true as const } }]
+      : [{ set, witness: home.name, home: { ...home, name, foundAt: undefined, isInferred: true as const } }]
   })
   const possible = guesses.filter(
     ({ set, home }) =>
