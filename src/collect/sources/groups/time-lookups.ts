@@ -61,7 +61,12 @@ export class TimeLookups {
       this.#windowFrom = now
       this.#sent.clear()
     }
-    const byLeader = groupBy(positions, ({ row }) => leader[row])
+    // The partitions take turns, because a failure ends a leader's requests for this poll.
+    const retryAt = ({ index }: Undated): number => this.#failures.get(index)?.retryAt ?? 0
+    const byLeader = groupBy(
+      positions.toSorted((a, b) => retryAt(a) - retryAt(b)),
+      ({ row }) => leader[row],
+    )
     await Promise.all(
       brokers.map(async ({ id, address }) => {
         for (let sent = this.#sent.get(id) ?? 0; sent < maxRequests; sent++) {

@@ -26,7 +26,7 @@ export function nextResets(
 ): readonly Reset[] {
   if (before.length + found.length === 0) return before
   const byTopic = new Map(before.filter((reset) => isNews(reset, topics, nowMs)).map((reset) => [reset.topic, reset]))
-  for (const reset of found) byTopic.set(reset.topic, joined(byTopic.get(reset.topic), reset))
+  for (const reset of found) byTopic.set(reset.topic, joined(byTopic.get(reset.topic), reset, topics))
   return [...byTopic.values()]
 }
 
@@ -45,11 +45,15 @@ function isNews({ topic, kind, former, at }: Reset, topics: Topics, nowMs: numbe
  * The partitions of one reset can show in different polls. Of two resets of a partition, the larger explains more, unless
  * the group had caught up between them.
  */
-function joined(earlier: Reset | undefined, later: Reset): Reset {
+function joined(earlier: Reset | undefined, later: Reset, topics: Topics): Reset {
   const moved = new Map(later.former.map(({ partition, offset }) => [partition, offset]))
   if (earlier?.kind !== later.kind) return later
   if (earlier.former.some(({ partition }) => moved.has(partition))) {
-    const wasBehind = earlier.former.some(({ partition, offset }) => (moved.get(partition) ?? offset) < offset)
+    const rows = topics.find(({ topic }) => topic === later.topic)
+    const commits = rows && commitsIn(rows)
+    const wasBehind = earlier.former.some(
+      ({ partition, offset }) => (moved.get(partition) ?? commits?.get(partition)?.offset ?? offset) < offset,
+    )
     return wasBehind && earlier.records > later.records ? earlier : later
   }
   return { ...later, records: earlier.records + later.records, former: [...earlier.former, ...later.former] }

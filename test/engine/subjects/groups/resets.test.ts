@@ -60,6 +60,11 @@ describe('a rewind', () => {
     expect(textOf(backBy(story, 8_000))).toMatch(new RegExp(`by 8,000 records.*Former offsets: ${former} in`))
   })
 
+  it('is not replaced by a late commit in one partition while another is still behind', () => {
+    const story = new Story().run(60).set({ committed: 1_060, reads: 0 }).run(15).set({ reads: Infinity }, 0).run(120)
+    expect(textOf(backBy(story, 2))).toMatch(/went back by 18,000 records/)
+  })
+
   it('is on the page and in the alert for the lag, also after a restart', () => {
     const story = backBy(new Story().run(60), 9_000).restart(true).run(7_200)
     expect(textOf(story)).toMatch(stated)
