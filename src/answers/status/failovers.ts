@@ -8,6 +8,7 @@ import { count, list, records, capitalize, truncate, durationText } from '../../
 import { lossTitle, memberEvents, type TimelineEvent } from '../incidents/loss-text.ts'
 import { exitCauseText } from '../incidents/exit-cause-text.ts'
 import { lossesOf } from '../../engine/questions/servers/processes.ts'
+import { isPodCause } from '../../model/facts/pod-state.ts'
 import type { ExitCause } from '../../model/facts/exit-lines.ts'
 import { controllerIdAt } from '../../engine/questions/servers/controllers.ts'
 import type { Situation } from '../../engine/situation.ts'
@@ -171,7 +172,10 @@ export function failoverLine({ from, until, text, costText: cost, members, dataL
 function lastCauseText(state: Situation, broker: number): string | undefined {
   const losses = lossesOf(state).filter(({ kind, id }) => kind === 'broker' && id === String(broker))
   const { reason, startError } = losses.toSorted((a, b) => a.lostAt - b.lostAt).at(-1) ?? {}
-  return reason && `Check that the cause of its last failure is fixed: ${exitCauseText[reason](startError)}.`
+  // The probes alone can show a failed start, and the pod's own sentence has what Kubernetes reports.
+  if (reason === undefined || isPodCause(reason) || (reason === 'start_failed' && startError === undefined))
+    return undefined
+  return `Check that the cause of its last failure is fixed: ${exitCauseText[reason](startError)}.`
 }
 
 export function crashLoopText(
@@ -181,10 +185,8 @@ export function crashLoopText(
   const span = durationText(Math.round((lastAt - firstAt) / 1_000))
   const clause = `broker ${broker} has failed ${failures} times in ${span}, and may fail again.`
   const hint = failedStartAt === undefined ? '' : ': its last start failed'
-  const look =
-    crashLoopPodText(state, broker, firstAt) ??
-    lastCauseText(state, broker) ??
-    `Look for the cause in the logs of broker ${broker} and its host${hint}.`
+  const known = [lastCauseText(state, broker) ?? [], crashLoopPodText(state, broker, firstAt) ?? []].flat()
+  const look = known.join(' ') || `Look for the cause in the logs of broker ${broker} and its host${hint}.`
   return {
     text: capitalize(clause),
     whileServing: `Serving, but ${clause}`,

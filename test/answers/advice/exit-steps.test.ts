@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { brokerStep } from '../../../src/answers/advice/recovery.ts'
 import { adviceOf } from '../../../src/answers/advice/step-text.ts'
+import { crashLoopText } from '../../../src/answers/status/failovers.ts'
 import type { LogEvent } from '../../../src/model/facts/log-event.ts'
 import type { EnsembleServer } from '../../../src/model/facts/zookeeper.ts'
 import {
@@ -274,5 +275,20 @@ describe('a connection that times out may lead to a paused process', () => {
     expect(adviceIn(scene('timeout'))).toContain('if the process is paused, resume it; otherwise check the host')
     expect(nodesIn(scene('timeout'))).toContain('the process may be paused, or the host or the network may be down')
     expect(`${adviceIn(scene('no_route'))} ${nodesIn(scene('no_route'))}`).not.toContain('paused')
+  })
+})
+
+describe('a crash loop', () => {
+  const run = { broker: 3, failures: 3, firstAt: 0, lastAt: 60_000 } as Parameters<typeof crashLoopText>[0]
+
+  it('names the cause of the last failure', () => {
+    const store = logged(without3(), { 'server.log': failedStart('java.io.IOException: No space left on device') })
+    expect(crashLoopText(run, store.state).advice).toMatch(
+      /^Check that the cause of its last failure is fixed: disk full/,
+    )
+  })
+
+  it('points to the logs if no cause is known', () => {
+    expect(crashLoopText(run, without3().state).advice).toMatch(/^Look for the cause in the logs of broker 3/)
   })
 })
