@@ -89,14 +89,20 @@ describe.each([
     await cluster.produce(topic, 1, 1)
     const written = Date.now()
     const isRight = async (): Promise<void> => {
-      const seconds = (await shown('kafka_ha_consumergroup_lag_seconds', 'batch'))['1'] ?? Number.NaN
-      expect(Math.abs(seconds - (Date.now() - written) / 1_000)).toBeLessThan(1)
+      const text = await exporter.metrics()
+      const seconds = series(text, 'kafka_ha_consumergroup_lag_seconds')?.[
+        `consumergroup=batch,topic=${topic},partition=1`
+      ]
+      const polledAt = series(text, 'kafka_ha_source_last_success_timestamp_seconds')?.['source=groups']
+      expect(Math.abs(Number(seconds) - (Number(polledAt) - written / 1_000))).toBeLessThan(1)
     }
     await vi.waitFor(isRight, soon)
     await exporter.stop()
+    // Only the record's timestamp shows this time to the next exporter.
+    await sleep(3_000)
     exporter = await start()
     await vi.waitFor(isRight, soon)
-    // The lag must stay correct between polls, too.
+    // Between polls, the lag stays as of its poll.
     for (let i = 0; i < 20; i++) {
       await isRight()
       await sleep(500)
