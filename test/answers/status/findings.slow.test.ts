@@ -359,7 +359,7 @@ const cases: readonly Case[] = [
 ]
 
 /** Broker 3 is dead, and no failover happens for `seconds`. `alive` are the brokers that still have a session. */
-function noFailover(seconds: number, kraft: boolean, alive?: readonly number[]): TestStore {
+function noFailover(seconds: number, kraft: boolean, alive?: readonly number[], failure = down()): TestStore {
   const store = new TestStore({ seeds: ['kafka1:9092'] }).receives(
     'configs',
     configs({ t: 1 }, {}, { 1: { 'broker.session.timeout.ms': '9000' } }),
@@ -376,7 +376,7 @@ function noFailover(seconds: number, kraft: boolean, alive?: readonly number[]):
   for (let second = -5; second < seconds; second++) {
     const withSession = second < 0 ? [1, 2, 3] : alive
     store
-      .receives('liveness', liveness({ 1: live, 2: live, 3: second < 0 ? live : down() }))
+      .receives('liveness', liveness({ 1: live, 2: live, 3: second < 0 ? live : failure }))
       .receives('topology', topology({ topics: { t: [rf3(1), rf3(2), rf3(3)] } }))
     if (withSession !== undefined && alive !== undefined) {
       if (kraft) store.receives('quorum', quorum(withSession))
@@ -458,6 +458,11 @@ const careful: readonly Case[] = [
     'a separate KRaft controller does not elect',
     () => noFailover(25, true, [1, 2]),
     'critical KafkaPartitionLeadersUnreachable; restart 101 (not_electing); wait 3 (leaves_isr)',
+  ],
+  [
+    'a KRaft controller keeps a leader that only times out, and so may still send heartbeats',
+    () => noFailover(25, true, [1, 2], down('timeout')),
+    'critical KafkaPartitionLeadersUnreachable; bring_back 3 (down)',
   ],
   [
     'all brokers hang',
