@@ -1229,7 +1229,7 @@ groups:
         labels: { severity: warning, component: exporter }
         annotations:
           summary: An exporter could not reload its configuration.
-          description: The exporter at {{ $labels.instance }} ({{ $labels.job }}) rejected its new configuration{{ if lt $value 0.0 }}, and is down now{{ else }} and still uses the previous one{{ end }}. It may not start with this configuration. Its log has the error.
+          description: The exporter at {{ $labels.instance }} ({{ or $labels.kafka_cluster $labels.job }}) rejected its new configuration{{ if lt $value 0.0 }}, and is down now{{ else }} and still uses the previous one{{ end }}. It may not start with this configuration. Its log has the error.
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaconfigreloadfailed
 
       # The exporter fires this when a server responds, and its logs on another host have been unreadable for a minute.

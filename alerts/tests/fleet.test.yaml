@@ -368,6 +368,20 @@ tests:
               description: 'The exporter at a (k) rejected its new configuration and still uses the previous one. It may not start with this configuration. Its log has the error.'
               runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaconfigreloadfailed
 
+  - name: 'KafkaHaConfigReloadFailed: names the cluster if the exporter has only one'
+    interval: 15s
+    input_series:
+      - { series: 'kafka_ha_config_last_reload_successful{job="k",instance="a",kafka_cluster="pay"}', values: '0x30' }
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: KafkaHaConfigReloadFailed
+        exp_alerts:
+          - exp_labels: { severity: warning, component: exporter, job: k, instance: a, kafka_cluster: pay }
+            exp_annotations:
+              summary: An exporter could not reload its configuration.
+              description: 'The exporter at a (pay) rejected its new configuration and still uses the previous one. It may not start with this configuration. Its log has the error.'
+              runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahaconfigreloadfailed
+
   - name: 'an alert about one cluster resolves although the scrape of another cluster fails'
     interval: 15s
     input_series:

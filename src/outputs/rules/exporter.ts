@@ -109,7 +109,7 @@ export const exporterRules: readonly Rule[] = [
     component: 'exporter',
     summary: 'An exporter could not reload its configuration.',
     description: `
-      The exporter at {{ $labels.instance }} ({{ $labels.job }}) rejected its new configuration{{ if lt $value 0.0 }}, and is down now{{ else }} and still uses the previous one{{ end }}.
+      The exporter at {{ $labels.instance }} ({{ or $labels.kafka_cluster $labels.job }}) rejected its new configuration{{ if lt $value 0.0 }}, and is down now{{ else }} and still uses the previous one{{ end }}.
       It may not start with this configuration. Its log has the error.`,
   },
 ]

@@ -1175,7 +1175,7 @@ groups:
             component: exporter
           annotations:
             summary: An exporter could not reload its configuration.
-            description: The exporter at {{ $labels.instance }} ({{ $labels.job }}) rejected its new configuration{{ if lt $value 0.0 }}, and is down now{{ else }} and still uses the previous one{{ end }}. It may not start with this configuration. Its log has the error.
+            description: The exporter at {{ $labels.instance }} ({{ or $labels.kafka_cluster $labels.job }}) rejected its new configuration{{ if lt $value 0.0 }}, and is down now{{ else }} and still uses the previous one{{ end }}. It may not start with this configuration. Its log has the error.
             runbook_url: '@runbookUrl@#kafkahaconfigreloadfailed'
         - alert: KafkaHaRemoteLogsNotRead
           expr: max by (@cluster@, address) (kafka_ha:alert:firing{@clusterSelector,@alertname="KafkaHaRemoteLogsNotRead"})
