@@ -23,7 +23,7 @@ import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
 import { combinedVoters, controllerIdAt } from '../../engine/questions/servers/controllers.ts'
 import { brokerFailure, hasLastedAMinute, isClosedInHandshake, type Situation } from '../../engine/situation.ts'
-import { downReasonOf, isPortClosed } from '../../engine/subjects/brokers/brokers.ts'
+import { downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
 import {
   runningLeaders,
   soonUnderMinIsr,
@@ -479,11 +479,6 @@ function restoreElections(situation: Situation, stalled: StalledElections): read
   // A node that leads the quorum out of the exporter's reach points to the network, which may hide the others too.
   if (isControllerABroker && downReason !== undefined && downReason !== 'hung')
     return [brokerStep('check_network', [id], 'lives')]
-  // A broker with a hung disk fetches nothing and still sends heartbeats, so the controller may be right to keep it.
-  // Only a closed port rules that out.
-  const leaders = unreachableLeaders(situation).map((leader) => leader.id)
-  if (leaders.length > 0 && !leaders.some((leader) => isPortClosed(downReasonOf(judgement, leader))))
-    return recoverBrokers(situation, leaders, 'down')
   if (isControllerABroker) return [brokerStep('restart', [id], 'not_electing')]
   const targets = [{ id: String(id), name: `controller ${id}` }]
   return [{ action: 'restart', kind: 'controller', targets, needed: 1, reason: 'not_electing' }]

@@ -462,7 +462,7 @@ const careful: readonly Case[] = [
   [
     'a KRaft controller keeps a leader that only times out, and so may still send heartbeats',
     () => noFailover(25, true, [1, 2], down('timeout')),
-    'critical KafkaPartitionLeadersUnreachable; bring_back 3 (down)',
+    'critical KafkaPartitionLeadersUnreachable; wait 3 (failover)',
   ],
   [
     'all brokers hang',

@@ -6,7 +6,7 @@
 import { listHas, listOf } from '../../../model/helpers/int-lists.ts'
 import type { Partitions } from '../../../model/facts/topology.ts'
 import type { View } from '../../../model/view.ts'
-import { downReasonOf, type BrokerVerdicts } from '../brokers/brokers.ts'
+import { downReasonOf, isPortClosed, type BrokerVerdicts } from '../brokers/brokers.ts'
 import { configuredKraftTimeoutMs } from '../brokers/session-timeout.ts'
 import { derive, type Memo } from '../memo.ts'
 import { descriptions, newestDescription } from './kraft.ts'
@@ -145,8 +145,9 @@ function countWaiting(
   const answering = inState('up')
   if (answering.length > 0 && isCutOff(brokers, alive)) return leader.length
   // A KRaft broker whose disk hangs stops fetching metadata, and soon stops responding. But it still sends heartbeats,
-  // so the controller is right not to replace it.
-  const maySendHeartbeats = (id: number): boolean => coordinator === 'kraft' && downReasonOf({ brokers }, id) === 'hung'
+  // so the controller is right not to replace it. Only a closed port rules that out.
+  const maySendHeartbeats = (id: number): boolean =>
+    coordinator === 'kraft' && !isPortClosed(downReasonOf({ brokers }, id))
   const dead = new Set(inState('down').filter((id) => !alive.has(id) && !maySendHeartbeats(id)))
   if (dead.size === 0) return 0
   const eligible = new Set(answering.filter((id) => alive.has(id)))

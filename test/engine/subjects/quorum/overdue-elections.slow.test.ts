@@ -12,6 +12,8 @@ const registered = (...ids: readonly number[]): ReadonlyMap<number, Registration
 interface Round {
   /** Brokers that answer the exporter, of 1, 2, 3. */
   readonly up: readonly number[]
+  /** Connections to these brokers time out. The other silent ones refuse them. */
+  readonly timingOut?: readonly number[]
   /** The brokers that have a session. undefined: this is not reported. */
   readonly alive: readonly number[] | undefined
   /** The controller according to ZooKeeper. */
@@ -30,9 +32,10 @@ class Cluster {
     this.store.receives('configs', configs({ t: 1 }, {}, { 1: { 'broker.session.timeout.ms': '9000' } }))
   }
 
-  for(seconds: number, { up: answering, alive, controller, partitions }: Round): this {
+  for(seconds: number, { up: answering, timingOut = [], alive, controller, partitions }: Round): this {
     const view = this.#kraft ? { kraft: true } : {}
-    const states = Object.fromEntries([1, 2, 3].map((id) => [id, answering.includes(id) ? up(view) : down()]))
+    const failureOf = (id: number) => (timingOut.includes(id) ? down('timeout') : down())
+    const states = Object.fromEntries([1, 2, 3].map((id) => [id, answering.includes(id) ? up(view) : failureOf(id)]))
     for (let second = 0; second < seconds; second++) {
       this.store.receives('liveness', liveness(states))
       if (partitions === undefined) this.store.fails('topology')
@@ -120,6 +123,20 @@ describe.each([
       cluster.for(8, { ...without3, partitions: many.map((partition, i) => (i < done ? led(1, [1, 2]) : partition)) })
       expect(cluster.controllerUp).toBe(true)
     }
+  })
+})
+
+describe('KRaft: a leader that only times out may still send heartbeats', () => {
+  const timesOut: Round = { ...healthy, ...without3, timingOut: [3] }
+
+  it.each<[when: string, Round]>([
+    ['it is the only failure', timesOut],
+    ['another leader has crashed, and still has its session', { ...timesOut, up: [1] }],
+  ])('the controller is not blamed if %s', (_, round) => {
+    const cluster = new Cluster(true).for(5, healthy).for(30, timesOut).for(5, round)
+    expect(cluster.controllerUp).toBe(true)
+    const steps = problemsOf(cluster.store.state).flatMap((problem) => problem.steps)
+    expect(steps.map(({ reason }) => reason)).not.toContain('not_electing')
   })
 })
 
