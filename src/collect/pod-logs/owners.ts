@@ -73,10 +73,10 @@ function homeByAddress(
   const container = pod && ownContainer(pod.containers, program, address.port)
   if (pod === undefined || container === undefined) return undefined
   const isServer = container.name.includes(program) || container.ports.includes(address.port)
-  const isReused = last?.foundAt === address.host && last.name !== pod.name && (!isServer || isUnready(last, pods))
-  return isReused
-    ? undefined
-    : { namespace: pod.namespace, name: pod.name, container: container.name, program, foundAt: address.host }
+  const isReused = last?.foundAt === address.host && last.name !== pod.name && isUnready(last, pods)
+  return isServer && !isReused
+    ? { namespace: pod.namespace, name: pod.name, container: container.name, program, foundAt: address.host }
+    : undefined
 }
 
 function isUnready({ namespace, name }: PodName, pods: Pods): boolean {

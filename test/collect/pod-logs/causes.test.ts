@@ -131,6 +131,7 @@ it('does not move a server to the pod that has got its IP address', () => {
   const before = new Map(homesIn([withAddress(podObject('kafka-1'))]))
   expect(before.get('1')?.name).toBe('kafka-1')
   expect(homesIn([stranger], before)).toEqual(before)
+  expect(homesIn([stranger]).size).toBe(0)
   expect(homesIn([podObject('kafka-1'), withAddress(podObject('kafka-2'))], before)).toEqual(before)
   const elsewhere = new Map([['1', { ...before.get('1'), foundAt: '10.0.0.9' }]])
   expect(homesIn([podObject('kafka-1'), withAddress(podObject('kafka-2'))], elsewhere).get('1')?.name).toBe('kafka-2')
