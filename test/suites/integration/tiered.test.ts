@@ -81,7 +81,10 @@ describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { 
     await cluster.destroy()
   })
 
-  it.each(['history', 'events'])('has the times that a consumer reads in %s', async (topic) => {
+  const timeOf = async (end: string, topic: string) =>
+    (await shown(`kafka_ha_topic_${end}_record_timestamp_seconds`))[`topic=${topic}`]
+
+  async function consumedTimes(topic: string): Promise<number[]> {
     const { stdout } = await cluster.tool('org.apache.kafka.tools.consumer.ConsoleConsumer', [
       ...['--bootstrap-server', cluster.bootstrap.join(), '--topic', topic, '--partition=0', '--offset=earliest'],
       ...[
@@ -92,14 +95,20 @@ describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { 
         'print.value=false',
       ],
     ])
-    const times = (stdout.match(/(?<=CreateTime:)\d+/g) ?? []).map((ms) => Number(ms) / 1_000)
-    const timeOf = (end: string) =>
-      expect.poll(
-        async () => (await shown(`kafka_ha_topic_${end}_record_timestamp_seconds`))[`topic=${topic}`],
-        within(90),
-      )
-    await timeOf('oldest').toBe(Math.min(...times))
-    await timeOf('newest').toBe(Math.max(...times))
+    return (stdout.match(/(?<=CreateTime:)\d+/g) ?? []).map((ms) => Number(ms) / 1_000)
+  }
+
+  it('has the times that a consumer reads from local segments', async () => {
+    const times = await consumedTimes('events')
+    await expect.poll(() => timeOf('oldest', 'events'), within(90)).toBe(Math.min(...times))
+    await expect.poll(() => timeOf('newest', 'events'), within(90)).toBe(Math.max(...times))
+  })
+
+  it('has the oldest time that a consumer reads from remote storage, and no wrong newest time', async () => {
+    const times = await consumedTimes('history')
+    await expect.poll(() => timeOf('oldest', 'history'), within(90)).toBe(Math.min(...times))
+    // Kafka searches only local segments for the newest record, and may have deleted the last one by now.
+    expect([undefined, Math.max(...times)]).toContain(await timeOf('newest', 'history'))
   })
 
   it('has the topic sizes that kafka-log-dirs prints', async () => {
@@ -120,6 +129,7 @@ describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { 
 
   it('does not read remote storage at every poll for a group that replays a topic', async () => {
     const labels = (partition: number): string => `consumergroup=replay,topic=history,partition=${partition}`
+    const fetchesBefore = await cluster.remoteFetches(1)
     for (let offset = 1; offset <= 4; offset++) {
       const partitions = [0, 1].map((partition) => ({ partition, offset: String(offset) }))
       await admin.setOffsets({ groupId: 'replay', topic: 'history', partitions })
@@ -128,7 +138,7 @@ describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { 
         within(60),
       )
     }
-    expect(await cluster.remoteFetches(1)).toBe(2)
+    expect(await cluster.remoteFetches(1)).toBe(fetchesBefore + 2)
     const lags = Object.values(await shown('kafka_ha_consumergroup_lag_seconds'))
     expect(Math.min(...lags)).toBeCloseTo((Date.now() - historyAt) / 1_000, -1)
   })
