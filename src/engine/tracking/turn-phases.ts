@@ -327,6 +327,8 @@ function hasLostLeaders(id: number, ledBefore: readonly LedPartition[], partitio
 const minAbsenceMs = 5_000
 /** A server logs its crash up to this long before the exporter notices that the server is down. */
 const logLeadMs = 10_000
+/** A starting controller fetches before it opens its port, which it needs to vote. That took 0.6 s on Kafka 4.4.0. */
+const portOpensWithinMs = 3_000
 
 function followVoter(voter: TurnServer, moment: Moment): TurnServer {
   const { at, judgement } = moment
@@ -337,13 +339,22 @@ function followVoter(voter: TurnServer, moment: Moment): TurnServer {
   if (!isQuorumNeeded(moment, voter.kind === 'zookeeper' ? 'zookeeper' : 'kraft'))
     return enterPhase(voter, 'back', moment)
   if (state === 'unknown') return voter
-  if (state === 'up') return enterPhase(voter, hasStopped(before) ? 'back' : 'running', moment)
+  if (state === 'up') return hasStopped(before) ? followReturn(voter, moment) : enterPhase(voter, 'running', moment)
   const hasQuorum = seemsAvailable(judgement.quorums.get(voter.kind === 'zookeeper' ? 'zookeeper' : 'kraft')) === true
   const seen = {
     isPortClosed: before.isPortClosed === true || isPortClosed(reason),
     hasLeft: before.hasLeft === true || (hasQuorum && at.mono - voter.since >= minAbsenceMs),
   }
   return { ...voter, seen, exit: voterExit(voter, seen, reason, moment) }
+}
+
+/** Without a probe, the quorum shows only that a controller fetches again. */
+function followReturn(voter: TurnServer, moment: Moment): TurnServer {
+  const isProbed = voter.kind === 'zookeeper' || serversOf(moment.view, 'kraft').length > 0
+  const answersSince = voter.seen?.answersSince ?? moment.at.mono
+  return isProbed || moment.at.mono - answersSince >= portOpensWithinMs
+    ? enterPhase(voter, 'back', moment)
+    : { ...voter, seen: { ...voter.seen, answersSince } }
 }
 
 /**
