@@ -70,12 +70,12 @@ function isRestartingCleanly({ phase, exit }: TurnServer): boolean {
  * does not make the stop planned.
  *
  * A broker that Kafka lists again already runs, although it does not respond yet. A new holder's stop is then still to
- * come, so the evidence of the earlier stop must not end the new turn.
+ * come, so the evidence of the earlier stop must not end the new turn. The same holds for a voter that fetches again.
  */
 export function enterTurn(name: ServerName, turns: readonly Turn[], moment: Moment, isRenewal = false): TurnServer {
   const earlier = turns.flatMap((turn) => (turn.isForced ? [] : turn.servers))
   const stopped = earlier.findLast((server) => isSameServer(server, name) && server.phase === 'down')
-  if (stopped !== undefined) {
+  if (stopped !== undefined && !isReturningVoter(stopped, earlier)) {
     if (isRenewal || !isRelisted(name, moment)) return stopped
     return { ...stopped, seen: { ...stopped.seen, wasInSync: false, hasLeft: false, wasListed: true } }
   }
@@ -355,6 +355,10 @@ function followReturn(voter: TurnServer, moment: Moment): TurnServer {
   return isProbed || moment.at.mono - answersSince >= portOpensWithinMs
     ? enterPhase(voter, 'back', moment)
     : { ...voter, seen: { ...voter.seen, answersSince } }
+}
+
+function isReturningVoter(server: TurnServer, servers: readonly TurnServer[]): boolean {
+  return server.kind !== 'broker' && !isPartOfBroker(server, servers) && server.seen?.answersSince !== undefined
 }
 
 /**

@@ -207,6 +207,8 @@ describe('a ZooKeeper server with a turn', () => {
 describe('a separate controller with a turn', () => {
   const quorum = (fetchedMs: number) =>
     described([replica(3_000, 50, 0), replica(3_001, 50, 100), replica(3_002, 50, fetchedMs)])
+  const reports = (cluster: Restarts, fetchedMs: number, ms = 1_000): Restarts =>
+    cluster.poll(ms).receives('quorum', kraftQuorum([], quorum(fetchedMs)))
 
   it('is in maintenance from its exit, if it is probed', () => {
     const cluster = running('kraft').receives('quorum', kraftQuorum([quorum(100), notLeader, notLeader]))
@@ -217,8 +219,6 @@ describe('a separate controller with a turn', () => {
   })
 
   it('has to be absent for longer than an election takes, if only the quorum reports it', () => {
-    const reports = (cluster: Restarts, fetchedMs: number, ms = 1_000): Restarts =>
-      cluster.poll(ms).receives('quorum', kraftQuorum([], quorum(fetchedMs)))
     const cluster = reports(running('kraft'), 100).turn([{ kind: 'controller', id: '3002' }])
     expect(reports(reports(cluster, 4_000), 100).phases).toEqual(['running'])
     expect(reports(reports(reports(cluster, 4_000), 7_000, 3_000), 10_000, 3_000).maintenance).toEqual(['3002'])
@@ -227,5 +227,13 @@ describe('a separate controller with a turn', () => {
     expect(cluster.poll(500).receives('quorum', kraftQuorum([], quorum(100))).maintenance).toEqual(['3002'])
     expect(reports(cluster, 100).maintenance).toEqual([])
     expect(cluster.poll().phases).toEqual([])
+  })
+
+  it('keeps a turn for a second restart that was taken just after it began to fetch again', () => {
+    const stop = [{ kind: 'controller', id: '3002' }] as const
+    const cluster = reports(running('kraft'), 100).turn(stop)
+    reports(reports(reports(cluster, 4_000), 7_000, 3_000), 10_000, 3_000)
+    reports(cluster, 100).turn(stop)
+    expect(reports(reports(cluster, 100, 2_000), 100, 2_000).phases).toEqual(['running'])
   })
 })
