@@ -465,6 +465,11 @@ const careful: readonly Case[] = [
     'critical KafkaPartitionLeadersUnreachable; wait 3 (failover)',
   ],
   [
+    'a KRaft controller keeps a leader that times out and fetches nothing: it is not known to run',
+    () => noFailover(70, true, [1, 2], down('timeout')),
+    'critical KafkaPartitionLeadersUnreachable; check_network 3 (overdue); bring_back 3 (overdue)',
+  ],
+  [
     'all brokers hang',
     () => outage([rf3(1), rf3(2)], 'hung'),
     'critical KafkaHaClusterUnreachable; resume 1&2&3 (all_down)',

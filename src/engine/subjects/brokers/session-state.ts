@@ -7,6 +7,7 @@ import type { Instant } from '../../../model/time/instant.ts'
 import type { View } from '../../../model/view.ts'
 import { maxElectionMs, seemsAvailable, type QuorumKind, type QuorumVerdicts } from '../quorum/quorum.ts'
 import type { Quorums } from '../quorum/metadata-mode.ts'
+import { metadataFetchOf } from './fetches.ts'
 import { hasJustHandedOver, type Handovers } from './handovers.ts'
 import { lastResponseAt } from './responses.ts'
 import { kraftTimeoutMs, zookeeperTimeoutMs } from './session-timeout.ts'
@@ -121,7 +122,8 @@ function kraftSessionState(evidence: SessionEvidence, id: number, silentMs: numb
   // A broker whose request threads are deadlocked still sends heartbeats. Judge by the time of the last Metadata.
   const overdueMs = -leftMs - (at.mono - view.topology.at.mono)
   if (downReasonOf(evidence, id) === 'hung' && overdueMs > fencingSlackMs) return { sessionAlive: true }
-  if (leftMs < -certainlyAliveMs) return { sessionAlive: true }
+  // If a broker fetches no metadata either, its host may be down while the controller fails to fence it.
+  if (leftMs < -certainlyAliveMs) return metadataFetchOf(view, id) === 'stopped' ? {} : { sessionAlive: true }
   return wasFailureSeen(evidence, id) ? { expiresInSeconds: secondsOf(leftMs) } : {}
 }
 
