@@ -36,6 +36,7 @@ export function judgePresence(evidence: PresenceEvidence, id: number, session: S
   if (state !== 'down') return 'unknown'
   if (session.isStarting === true) return 'starting'
   if (session.sessionAlive === true) return 'running'
+  if (session.isFencingOverdue === true) return 'unknown'
   return proofsOfDown.some((holds) => holds(evidence, id)) ? 'down' : 'unknown'
 }
 

@@ -29,6 +29,11 @@ export interface SessionState {
    * broken, or the broker's listener hangs.
    */
   readonly sessionAlive?: true
+  /**
+   * A KRaft broker fetches no metadata, but has not been fenced in time. Either its disk hangs and it still sends
+   * heartbeats, or its host is down and the controller does not work.
+   */
+  readonly isFencingOverdue?: true
   /** The broker was restarted but does not respond yet. Loading its logs may take many minutes. */
   readonly isStarting?: true
   /**
@@ -121,9 +126,12 @@ function kraftSessionState(evidence: SessionEvidence, id: number, silentMs: numb
   const leftMs = isElecting ? timeoutMs : timeoutMs - silentMs
   // A broker whose request threads are deadlocked still sends heartbeats. Judge by the time of the last Metadata.
   const overdueMs = -leftMs - (at.mono - view.topology.at.mono)
-  if (downReasonOf(evidence, id) === 'hung' && overdueMs > fencingSlackMs) return { sessionAlive: true }
-  // If a broker fetches no metadata either, its host may be down while the controller fails to fence it.
-  if (leftMs < -certainlyAliveMs) return metadataFetchOf(view, id) === 'stopped' ? {} : { sessionAlive: true }
+  if (overdueMs > fencingSlackMs) {
+    const reason = downReasonOf(evidence, id)
+    if (reason === 'hung') return { sessionAlive: true }
+    if (!isPortClosed(reason) && metadataFetchOf(view, id) === 'stopped') return { isFencingOverdue: true }
+  }
+  if (leftMs < -certainlyAliveMs) return { sessionAlive: true }
   return wasFailureSeen(evidence, id) ? { expiresInSeconds: secondsOf(leftMs) } : {}
 }
 

@@ -138,6 +138,11 @@ describe('KRaft: a leader that only times out may still send heartbeats', () => 
     const steps = problemsOf(cluster.store.state).flatMap((problem) => problem.steps)
     expect(steps.map(({ reason }) => reason)).not.toContain('not_electing')
   })
+
+  it.each([20, 70])('after %i s it counts neither as running nor as down, and has no countdown', (seconds) => {
+    const broker = new Cluster(true).for(5, healthy).for(seconds, timesOut).store.state.judgement.brokers.get(3)
+    expect([broker?.presence, broker?.session]).toEqual(['unknown', { isFencingOverdue: true }])
+  })
 })
 
 describe('ZooKeeper: the controller dies, and its successor dies before it elects any leader', () => {
