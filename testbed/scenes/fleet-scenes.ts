@@ -55,10 +55,11 @@ export function playedMember(
   scene: keyof typeof pageScenes,
   brokers = 3,
   earlier: readonly Earlier[] = [],
+  calmSeconds = 20,
 ) {
   const cluster = new SimulatedCluster({ brokers })
   const deps = depsOf(cluster.store, name)
-  pageScenes[scene](cluster.run(20))
+  pageScenes[scene](cluster.run(calmSeconds))
   return member(name, withEarlierHours(deps, earlier))
 }
 
@@ -72,7 +73,8 @@ export function mixedFleet(size: number): readonly FleetCluster[] {
     healthy,
     member('legacy', withEarlierHours(depsOf(new TestStore(), 'legacy'), [['ok', 24, 9]])),
     playedMember('payments', 'two-crashes', 6, [calmDay, ['warning', 2.5, 1.8]]),
-    playedMember('search', 'crash', 3, [['ok', 15, 0]]),
+    // This scene is a minute shorter, and both incidents have to last until the page's time.
+    playedMember('search', 'crash', 3, [['ok', 15, 0]], 80),
     ...Array.from({ length: size - 5 }, (_, index) => member(`tenant-${index + 1}`, healthy)),
   ]
 }
