@@ -290,6 +290,8 @@ export class LeaderWatch {
   readonly #previous = new Map<string, number>()
   /** `topic/partition` -> the leader that the exporter has not shown yet, and since when the exporter is behind. */
   readonly #late = new Map<string, Pick<Named, 'leader' | 'since'>>()
+  /** `topic/partition` -> a new leader that Kafka reported after the last scrape. It may be gone before the next one. */
+  readonly #sinceScrape = new Map<string, Pick<Named, 'leader' | 'since'>>()
   /**
    * `topic/partition` -> a leader that Kafka replaced by the previous one before the exporter had to show it. The
    * exporter may miss it, or show it until the previous leader is due again.
@@ -315,6 +317,9 @@ export class LeaderWatch {
   }
 
   step({ at, cause, truth, metrics }: Moment): void {
+    if (cause !== 'scrape')
+      for (const [key, { leader, since }] of truth.named)
+        if (leader !== this.#known.get(key)) this.#sinceScrape.set(key, { leader, since })
     if (cause !== 'scrape' || metrics === undefined) return
     // The leaders at the exporter's start do not count as changes.
     if (this.#isFirst) for (const [key, { leader }] of truth.named) this.#known.set(key, leader)
@@ -348,6 +353,7 @@ export class LeaderWatch {
         this.#transient.delete(key)
       } else this.#late.set(key, { leader, since: this.#late.get(key)?.since ?? since })
     }
+    this.#sinceScrape.clear()
   }
 
   /** False while the exporter is behind Kafka, or may be ahead of the drill. Only later scrapes can show whether it is right. */
@@ -357,7 +363,7 @@ export class LeaderWatch {
 
   /** Handles a leader that Kafka has reported again since `returnedAt`, such as a broker that was fenced briefly. */
   #noteReturn(key: string, returnedAt: number): void {
-    const missed = this.#late.get(key)
+    const missed = this.#late.get(key) ?? this.#sinceScrape.get(key)
     const withinMs = this.#withinS * 1000
     if (missed === undefined || returnedAt - missed.since > withinMs) return
     this.#late.delete(key)

@@ -119,6 +119,20 @@ describe('the leaders on /metrics', () => {
     expect(watch.checks()[1]).toMatchObject({ ok: true })
   })
 
+  it.each([
+    [1600, true],
+    [2500, false],
+  ])('may be one that Kafka named only between two scrapes, if shown in time: at %i ms, %s', (shownAt, ok) => {
+    const { watch, say, show, known } = drill()
+    say(2, -1, 1000, 1)
+    watch.step(moment(1000, { truth: known, cause: 'truth' }))
+    say(2, 1, 1400, 2)
+    show(-1, shownAt)
+    say(2, 1, 5000, 2)
+    show(1, 5100)
+    expect(watch.checks()).toMatchObject([{ ok: true }, { ok }])
+  })
+
   it('are measured from the first broker that names one to the scrape that shows it', () => {
     const { watch, say, show } = drill()
     say(2, 2, 1000, 1)
