@@ -1,4 +1,7 @@
-/** Compares what the exporter said about a group with the truth of its case. */
+/**
+ * Compares what the exporter said about a group with the truth of its case. In the short trial, only the last diagnosis
+ * counts, and an alert's delay does not.
+ */
 import { LIMIT_SECONDS, LOST, type Case } from './case.ts'
 import { diagnosisOf, PATHS, teamOf, type Path, type Sample, type TrialRecord } from './record.ts'
 
@@ -58,6 +61,7 @@ function isExcusedGap(sample: Sample, { restartedAt, killedAt }: TrialRecord): b
   return [0, restartedAt].some((start) => isWithin(WARM_UP_SECONDS, start)) && NO_DIAGNOSIS.includes(diagnosis)
 }
 
+/** Each phase's diagnosis must be reached with no other cause before it, and must then hold. */
 function* judgeDiagnoses(played: Case, samples: readonly Sample[], record: TrialRecord): Generator<Finding> {
   const { phases = [], healthy = ['keeping_up'] } = played
   const between = (from: number, until = Infinity): Sample[] => samples.filter(({ at }) => at >= from && at < until)
@@ -89,6 +93,10 @@ function* judgeDepartures(samples: readonly Sample[], expected: readonly string[
   }
 }
 
+/**
+ * Where two real states look the same from outside, such as a hang and a rare commit, the text must name both. The page
+ * of a healthy group must offer no command that skips a record.
+ */
 function* judgeAdvice({ says = {}, alert, partition }: Case, samples: readonly Sample[]): Generator<Finding> {
   const textOf = ({ answer }: Sample): string => `${answer?.text ?? ''} ${answer?.advice ?? ''}`
   const lacking = samples.find((sample) => says[diagnosisOf(sample)]?.test(textOf(sample)) === false)
@@ -137,6 +145,10 @@ function* judgeEvidence(
     yield ['wrong', `names ${JSON.stringify(named)}, instead of partition ${partition} at ${committed} with ${group}-a`]
 }
 
+/**
+ * The case's alert must fire with the team's label, at most one poll before it is true, and may resolve only after a
+ * recovery. No other alert may fire for the group, except `mayAlert`.
+ */
 function* judgeAlert(
   played: Case,
   samples: readonly Sample[],

@@ -1,6 +1,7 @@
 /** Judges what one exporter reported over a whole trial: its phase, its problems and its alerts. */
 import type { Delivery } from '../monitoring/webhook.ts'
 
+/** The reported phase may lag by this much. An alert or a problem still counts as true this long after its fault. */
 export const MAX_DELAY_MS = 10_000
 
 export interface Sample {
@@ -42,6 +43,7 @@ export function firing(alerts: readonly Omit<Alert, 'at'>[]): readonly string[] 
   return [...last.values()].filter(({ status }) => status === 'firing').map(nameOf)
 }
 
+/** The alerts that began, and the problems that were reported, while no fault of the trial justified them. */
 export function falseAlarms(
   samples: readonly Sample[],
   alerts: readonly Alert[],

@@ -121,7 +121,8 @@ export class Chronicle {
 
   #begin(type: Injection['type'], servers: readonly string[], from: number): Mutable<Injection> {
     const isHeld = servers.some((server) => this.#turns.has(server))
-    // A shutdown that hangs ends with a kill, and is still the stop that the turn was for.
+    // A shutdown that hangs ends with a kill, and is still the stop that the turn was for. A report may call that a
+    // restart or a crash.
     const endsStop = type === 'kill' && (isHeld || this.#active.get(`stop ${servers.join()}`)?.hasTurn === true)
     const injection: Mutable<Injection> = {
       type: endsStop ? 'unclean stop' : type,

@@ -35,6 +35,10 @@ function stopped(cluster: Cluster, { brokers, voters }: Servers): Cluster {
   return copy
 }
 
+/**
+ * A stop is harmful if it loses the quorum, takes the only complete copy of a partition, or costs a partition its writes
+ * for longer than a handover.
+ */
 function costsIn(cluster: Cluster, stop: Stop): readonly Cost[] {
   const { extraMs, losesQuorum, handoverMs } = compare(cluster, stop)
   const costs: Cost[] = losesQuorum ? [{ kind: 'loses the quorum', subject: 'the quorum' }] : []
@@ -83,7 +87,7 @@ interface Effects {
   /** By row: for how much longer writes fail with the stop than without. */
   readonly extraMs: readonly number[]
   readonly losesQuorum: boolean
-  /** The time without writes that even a safe stop may take. */
+  /** The time without writes that even a safe stop may take. It is longer after an unclean exit or a quorum election. */
   readonly handoverMs: number
 }
 

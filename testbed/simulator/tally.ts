@@ -3,8 +3,11 @@ import type { Violation } from './checker.ts'
 
 /** The first pattern that matches a signature decides. */
 const classes = [
+  // may-stop allowed a harmful stop.
   ['wrong yes', /^1: /],
+  // "Serving", the level `ok` or no alert while writes failed, or news of a recovery that had not happened.
   ['false all-clear', /^(?:3: .*the level is ok|4: serving while|8: no alert|10: (?!.*stopped cleanly))/],
+  // A report's first cause never happened, or began after another fault was evident.
   ['wrong first cause', /^9: wrong first cause/],
   ['other', /^/],
 ] as const

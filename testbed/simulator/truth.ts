@@ -156,7 +156,11 @@ export class Truth {
       .map(({ from, until }) => ({ from: from + bounds.stallStartMs, until }))
   }
 
-  /** Forks in the states that an exporter which keeps all its bounds may take the cluster to be in. */
+  /**
+   * Forks in the states that an exporter which keeps all its bounds may take the cluster to be in. They lack the faults
+   * without a symptom, and the acts that are younger than their detection time. For a question, they also lack a new min
+   * ISR that has not been read.
+   */
   apparentClusters(request: Request): readonly Cluster[] {
     const earlier = this.#beforeActs.filter((before) => this.cluster.now < before[request])
     const clusters = [this.#withoutLatentFaults(), ...earlier.map(({ cluster }) => fork(cluster))]
@@ -235,7 +239,10 @@ export class Truth {
     return this.cluster.now - Math.max(since, seenSince, this.staleConfigsUntil) >= bounds.stallMs - bounds.recoveryMs
   }
 
-  /** A refused login proves that the broker runs. Behind a cut link, only visibly replicating beyond a session does. */
+  /**
+   * A refused login proves that the broker runs. Behind a cut link, only visibly replicating beyond a session does. That
+   * time begins again whenever the other brokers do not show this one working (`suspectsOf` in chronicle.ts).
+   */
   #seemsDown({ id, hiddenSince, hiddenBy, since }: Broker): boolean {
     if (hiddenSince === undefined || hiddenBy === 'login') return false
     const { now, setup, timeouts, brokers, partitions } = this.cluster
@@ -260,6 +267,8 @@ export class Truth {
     if (last !== undefined && last.until >= now) last.until = now + stepMs
     else outages.push({ from: now, until: now + stepMs })
     if (write === 'leader_hung') this.hadHiddenFailure = true
+    // A hung disk or a blocked link is exposed once it has made writes fail, for the bound of a stall, where the exporter
+    // can see that.
     if (forMs < bounds.stallMs || (topic === canaryTopic && !isCanaryWriting)) return
     if (write === 'leader_hung' && topic === canaryTopic) this.#exposed.add(`${leader}`)
     // Only the leader's offsets distinguish a stalled partition from an idle one.

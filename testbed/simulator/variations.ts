@@ -43,7 +43,10 @@ function singleVoter({ setup, acts }: Story): Story {
 
 const noQuorumAddresses: Variation = ({ setup, acts }) => ({ setup: { ...setup, withoutQuorumAddresses: true }, acts })
 
-/** After a broker's exit. A story that has none gets one before its end. */
+/**
+ * The broker exits before it opens its port, with a known or an unknown error. In some stories the real parser reads its
+ * log. The attempts follow a broker's exit. A story that has none gets one before its end.
+ */
 const failedStarts: Variation = ({ setup, acts }, random) => {
   const index = acts.findIndex((act) => act.do === 'stop' || act.do === 'kill')
   const exit = acts[index]
@@ -68,7 +71,10 @@ const failedStarts: Variation = ({ setup, acts }, random) => {
   }
 }
 
-/** The other acts keep their times, so some of them happen while the exporter is down. */
+/**
+ * The exporter stops cleanly, and returns with or without its state file. The other acts keep their times, so some of
+ * them happen while the exporter is down.
+ */
 const exporterRestart: Variation = ({ setup, acts }, random) => {
   const downSeconds = random.pick([1, 3, 10, 25, 45])
   const restart: Act = { do: 'restart-exporter', downSeconds, keepsState: random.chance(0.65) }

@@ -100,7 +100,10 @@ function* missingSteps(messages: readonly Message[], facts: Facts): Iterable<Fin
   }
 }
 
-/** `wakeUps` are the messages that get a person's attention, even if an earlier one was acknowledged. */
+/**
+ * Each urgent alert that an act causes must open an incident of its own soon after its wait. `wakeUps` are the messages
+ * that get a person's attention, even if an earlier one was acknowledged.
+ */
 function* missedPages(wakeUps: readonly Message[], { acts }: Facts): Iterable<Finding> {
   for (const { act, beganAt, doneAt } of acts) {
     if (act.do !== 'kill' && act.do !== 'pause') continue
@@ -115,7 +118,10 @@ function* missedPages(wakeUps: readonly Message[], { acts }: Facts): Iterable<Fi
   }
 }
 
-/** With a long `group_interval`, an alert can end before its first notification, which then lists it as resolved. */
+/**
+ * Each act's alerts must arrive, and a warning must name its server. With a long `group_interval`, an alert can end
+ * before its first notification, which then lists it as resolved.
+ */
 function* unannouncedFaults(messages: readonly Message[], { acts, servers }: Facts): Iterable<Finding> {
   for (const { act, beganAt } of acts) {
     if (act.do !== 'kill' && act.do !== 'pause') continue
@@ -164,6 +170,8 @@ function* incidentFaults(messages: readonly Message[], facts: Facts): Iterable<F
 }
 
 /**
+ * No alert may fire without its fact, begin long after the recovery, or stay open. "No longer seen" may hide no fault.
+ *
  * Follows the alerts that one receiver knows as firing. From Alertmanager, each message replaces the previous one of its
  * group, since an alert that has been inhibited is never listed as resolved.
  */
@@ -192,6 +200,10 @@ function* lifeCycleFaults(receiver: string, messages: readonly Message[], facts:
   for (const name of open.keys()) yield { check: 'resolves', text: `${name} never resolves for ${receiver}` }
 }
 
+/**
+ * Each team must get its own alerts and no others, with a link to the group's page. A critical group must open an
+ * incident at some time during the outage, except at the webhook, which has no incidents.
+ */
 function* teamFaults(messages: readonly Message[], { owners, recoveredAt }: Facts, route: Route): Iterable<Finding> {
   for (const { group, severity, team } of owners) {
     const isOwn = ({ consumergroup }: Labels): boolean => consumergroup === group
@@ -226,7 +238,7 @@ export function judge(messages: readonly Message[], facts: Facts, route: Route, 
     ...unannouncedFaults(messages, facts),
     ...[...byReceiver].flatMap(([receiver, own]) => [...lifeCycleFaults(receiver, own, facts)]),
   ]
-  // A stranger has chosen the layout, the links and the routes.
+  // A stranger has chosen the layout, the links and the routes, so only truth, arrival and resolution are judged.
   if (route === 'stranger') return ofAlerts
   return [
     ...messages.flatMap((message) => checkMessage(message, CLUSTER_NAME)),

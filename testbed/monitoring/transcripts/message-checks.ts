@@ -58,7 +58,10 @@ function describes(line: string, { alertname = '', consumergroup, topic, broker 
 export const isRecovering = ({ receiver, text, firing }: Message): boolean =>
   receiver !== DIRECT && (text.match(/(?<!\[resolved\].*)No longer seen/g) ?? []).length >= firing.length
 
-/** A direct message begins with what changed, which only `checkNews` knows. */
+/**
+ * Every message names the cluster. A firing message from Alertmanager begins with an alert's subject and extent. A direct
+ * message begins with what changed, which only `checkNews` knows.
+ */
 function* firstLineFaults(message: Message, cluster: string): Iterable<string> {
   const { receiver, firstLine, text, firing } = message
   const [title = ''] = text.split('\n')
@@ -95,6 +98,7 @@ function* contradictions(message: Message): Iterable<string> {
     if (forbidden.includes(broker)) yield `it orders and forbids a restart of broker ${broker}`
 }
 
+/** Steps become outdated, so they must give their time and a link to the current ones. */
 function* stepFaults(message: Message): Iterable<string> {
   if (!STEPS.test(message.text) && brokersToStart(message).length === 0) return
   if (statedTimeIn(message.text) === undefined) yield 'they do not say when they were true'

@@ -4,7 +4,14 @@ import type { Partition } from '../../drills/kafka.ts'
 import type { Unit } from '../../types.ts'
 import type { Act } from './stories.ts'
 
-/** The plain rules with the example file and with stranger.yaml, the full rules, and the exporter's own two outputs. */
+/**
+ * The ways from the exporter to a receiver:
+ * - `recommended`: alerts/plain/kafka-ha.rules.yaml and alerts/alertmanager.yaml.
+ * - `stranger`: the same rules, and kube-prometheus-stack's defaults in stranger.yaml.
+ * - `full`: alerts/kafka-ha.rules.yaml and alerts/alertmanager.yaml.
+ * - `webhook`: `--alert.webhook`.
+ * - `direct-alerts`: `--alertmanager.url` and alerts/alertmanager.yaml.
+ */
 export const ROUTES = ['recommended', 'stranger', 'full', 'webhook', 'direct-alerts'] as const
 export type Route = (typeof ROUTES)[number]
 

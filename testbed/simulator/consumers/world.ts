@@ -1,4 +1,9 @@
-/** Plays a story's producers, consumers and operator second by second, and knows what has really been read. */
+/**
+ * Plays a story's producers, consumers and operator second by second, and knows what has really been read.
+ *
+ * The model is simpler than Kafka: polls are always 15 s apart, a failover hides the groups without delaying their
+ * commits, and retention overtakes only consumers that have stopped.
+ */
 import { createHash } from 'node:crypto'
 import { Group, Log } from './kafka.ts'
 import { pollSeconds, topicOf, type Act, type Fault, type Story } from './story.ts'

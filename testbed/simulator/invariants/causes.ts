@@ -82,7 +82,7 @@ function isTrue(truth: Truth, claim: Claim, period: Period): boolean {
   return faultsIn(truth, period).some((fault) => names(claim, fault) || isSymptomOf(fault))
 }
 
-/** The fault had a symptom for as long as the exporter may take to see one. */
+/** The fault had a symptom for as long as the exporter may take to see one: its detection time plus `togetherMs`. */
 const isEvidentIn = ({ from, until }: Period, fault: Injection): boolean =>
   fault.shownBy >= from && fault.shownBy < Math.min(fault.until, until)
 
@@ -101,6 +101,7 @@ function* checkFirstCause(truth: Truth, { causes: [cause], title }: Incident, pe
   const start = { from: period.from, until: Math.min(period.until, ...evident.map(({ shownBy }) => shownBy)) }
   const text = `"${title}" after ${faultsText(faults)}`
   if (cause === undefined || cause.kind === 'unknown') {
+    // "Not known" is wrong only if every fault that may have come first was evident.
     const first = faultsIn(truth, start)
     if (first.length > 0 && first.every((fault) => isEvidentIn(period, fault))) yield ['no first cause', text]
   } else if (!claimsOf(cause).some((claim) => isTrue(truth, claim, start))) yield ['wrong first cause', text]

@@ -1,4 +1,7 @@
-/** Invariant 11: a finished report reads the same after the exporter's restart. */
+/**
+ * Invariant 11: a finished report reads the same after the exporter's restart. Each story that has a finished report ends
+ * with a restart.
+ */
 import type { Incident } from '../../../src/model/records/incident.ts'
 import type { Objection } from './invariant.ts'
 

@@ -1,4 +1,9 @@
-/** The simulated cluster as plain data, which can be forked. step.ts lets time pass, and faults.ts breaks things. */
+/**
+ * The simulated cluster as plain data, which can be forked. step.ts lets time pass, and faults.ts breaks things.
+ *
+ * The model has ZooKeeper, and KRaft with and without ELR. It has 1 to 5 brokers, sessions, elections, min ISR, failed
+ * and hung disks, blocked links and the canary. It changes once a second.
+ */
 import { assignReplicas } from '../../../src/model/facts/canary-topic.ts'
 import { canaryTopic, hasCanaryTopic, type Setup, type StartError, type Story, type TopicSetup } from '../story.ts'
 import { writeTo, type Leadership, type Write } from './partition.ts'

@@ -63,6 +63,10 @@ export function judgeFiredAlerts(record: NightRecord): Finding[] {
     .map((alert) => judgeFired(record, alert))
 }
 
+/**
+ * An alert about lost records needs a loss. Any other alert needs a client that failed or stalled, or a lost quorum. A
+ * warning is also true if redundancy was lost outside planned work.
+ */
 function judgeFired(record: NightRecord, { labels, at }: EventOf<'alert'>): Finding {
   const { held, violated, undecided } = about('alert is true', at)
   const { alertname = '', severity, broker } = labels

@@ -7,7 +7,7 @@ import type { NightRecord, Notification } from '../record.ts'
 import { about, type Finding } from './finding.ts'
 import { isAccepted } from './yes.ts'
 
-/** contributing/drills.md, "serving": the longest time for which failing writes may go unnoticed. */
+/** As in serving.ts: the longest time for which failing writes may go unnoticed. */
 const NOTICE_MS = 10_000
 /** The `interval` for outages in alerts/kafka-ha.rules.yaml, which direct alerts share. */
 export const EVALUATION_MS = 5_000

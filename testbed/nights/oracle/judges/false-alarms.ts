@@ -86,7 +86,10 @@ function delays(record: NightRecord, { kind }: Alarm): Period[] {
 /** The exporter waits this long at most for the metadata and the probes to agree. */
 const UNSETTLED_MS = 2_000
 
-/** A restart justifies a warning, because redundancy is reduced. It never justifies a stall or a degraded broker. */
+/**
+ * A restart justifies a warning, because redundancy is reduced, and a short `unknown` as the broker stops or starts. It
+ * never justifies a stall or a degraded broker.
+ */
 function restarts(record: NightRecord, alarm: Alarm): EventOf<'restart'>[] {
   const { kind, name, broker } = alarm
   const all = eventsOf(record, 'restart')

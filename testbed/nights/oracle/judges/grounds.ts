@@ -20,7 +20,7 @@ import { brokerProcess, TURN_SECONDS, votersOf } from '../plan.ts'
 import type { NightRecord } from '../record.ts'
 import { handoverMs } from './yes.ts'
 
-/** contributing/drills.md, "False alarms": a write that takes a second has stalled. */
+/** A write or a commit that takes this long has stalled. */
 export const STALLED_MS = 1_000
 /** docs/reference/bench.md, "Failover and detection times": the longest bound for seeing a recovery. */
 const RECOVERY_MS = 6_000

@@ -1,4 +1,7 @@
-/** Checks that a stop after a yes loses no acknowledged record, and that clients recover once leadership has moved. */
+/**
+ * Checks that a stop after a yes loses no acknowledged record, even if the disk is replaced, and that clients recover
+ * once leadership has moved.
+ */
 import {
   eventsOf,
   isBrokerUp,
