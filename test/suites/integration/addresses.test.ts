@@ -9,6 +9,7 @@ import { freePorts } from '../../../testbed/helpers/ports.ts'
 import type { Cluster } from '../../../testbed/types.ts'
 import { eventually, startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
 import { series } from '../../../testbed/scenes/exposition.ts'
+import { DEADLINE_MS } from './deadline.ts'
 
 /** Two brokers whose second listener advertises an unreachable address, as behind a port forward. */
 let cluster: Cluster
@@ -51,7 +52,7 @@ interface Shown {
 }
 
 /** Waits until /metrics shows the expected values, and fails with the last values otherwise. */
-async function expectShown(exporter: ExporterProcess, expected: Shown, deadlineMs = 20_000): Promise<void> {
+async function expectShown(exporter: ExporterProcess, expected: Shown): Promise<void> {
   let shown: Shown | undefined
   const matches = async (): Promise<true | undefined> => {
     const text = await exporter.metrics()
@@ -63,7 +64,7 @@ async function expectShown(exporter: ExporterProcess, expected: Shown, deadlineM
     }
     return JSON.stringify(shown) === JSON.stringify(expected) || undefined
   }
-  await eventually(matches, deadlineMs).catch(() => undefined)
+  await eventually(matches, DEADLINE_MS).catch(() => undefined)
   expect(shown, exporter.log()).toEqual(expected)
 }
 

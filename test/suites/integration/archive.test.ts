@@ -7,10 +7,10 @@ import { join, relative } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { startFakeAws } from '../../../testbed/fake-kafka/fake-aws.ts'
 import { startFakeCluster } from '../../../testbed/fake-kafka/cluster/start.ts'
+import { patiently } from './deadline.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'archive with spaces '))
 const link = join(scratch, 'link')
-const patiently = { timeout: 60_000 }
 let root: string
 
 beforeAll(() => {

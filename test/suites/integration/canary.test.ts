@@ -5,6 +5,7 @@ import { defaultVersion, supportsZookeeper } from '../../../testbed/servers/dist
 import type { Cluster } from '../../../testbed/types.ts'
 import { startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
 import { series, value } from '../../../testbed/scenes/exposition.ts'
+import { patiently } from './deadline.ts'
 
 const { AclOperationTypes: operations, AclPermissionTypes: permissions, AclResourceTypes: resources } = kafkajs
 
@@ -139,7 +140,7 @@ describe(`the canary on Kafka ${kafka}`, () => {
       await writesMore(exporter, 1, 5)
       expect(value(await exporter.metrics(), 'kafka_ha_canary_lost_records_total')).toBe(0)
     }
-  }, 180_000)
+  }, 600_000)
 })
 
 async function canary(topic: string, ...flags: readonly string[]): Promise<ExporterProcess> {
@@ -155,7 +156,7 @@ async function canary(topic: string, ...flags: readonly string[]): Promise<Expor
 }
 
 function shows(exporter: ExporterProcess, check: (exposition: string) => void): Promise<void> {
-  return vi.waitFor(async () => check(await exporter.metrics()), { timeout: 45_000, interval: 250 })
+  return vi.waitFor(async () => check(await exporter.metrics()), { ...patiently, interval: 250 })
 }
 
 function isUp(exporter: ExporterProcess): Promise<void> {

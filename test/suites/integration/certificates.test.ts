@@ -1,6 +1,7 @@
 /**
- * One real broker whose certificates expire during the test and are then renewed without a restart: on one listener
- * its own, on another an intermediate CA's, and on a third the client's. Kafka's own client says what is true.
+ * One real broker whose certificates are about to expire, have expired, and are renewed, all without a restart: on one
+ * listener its own, on another an intermediate CA's, and on a third the client's. Kafka's own client says what is true.
+ * Each stage installs its own certificates, because one that expired by itself would race with the checks.
  */
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -17,12 +18,11 @@ import { runSubcommand } from '../../../testbed/exporter/exporter.ts'
 import { freePorts } from '../../../testbed/helpers/ports.ts'
 import { bundle, issue, type Issued } from '../../support/certificates.ts'
 import { startExporter } from '../../support/exporter-process.ts'
+import { patiently } from './deadline.ts'
 
-/** Covers the reload, and the first run of each client and of `check`. A busy machine needs more. */
-const lifeMs = Number(process.env['CERTIFICATE_SECONDS'] ?? 60) * 1_000
-const soon = { timeout: 45_000, interval: 500 }
+const hourMs = 3_600_000
 
-it('warns of an expiry, names it as the cause, and sees the renewal', { timeout: lifeMs + 300_000 }, async () => {
+it('warns of an expiry, names it as the cause, and sees the renewal', { timeout: 900_000 }, async () => {
   const directory = mkdtempSync(join(tmpdir(), 'certificates-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const write = (name: string, content: string): string => {
@@ -63,9 +63,18 @@ it('warns of an expiry, names it as the cause, and sees the renewal', { timeout:
     const args = ['--bootstrap-server', cluster.bootstrap.join(), '--alter', ...entity, '--add-config', configs.join()]
     expect(await cluster.tool('kafka.admin.ConfigCommand', args)).toMatchObject({ code: 0 })
   }
-  const ending = { by: root, untilMs: lifeMs }
-  const first = [issue('broker', ending), issue('Issuing CA', { ...ending, isCa: true }), issue('app', ending)] as const
-  await install(...first)
+  /** Returns the expiry times. */
+  const installEnding = async (untilMs: number): Promise<readonly number[]> => {
+    const ending = { by: root, untilMs }
+    const issued = [
+      issue('broker', ending),
+      issue('Issuing CA', { ...ending, isCa: true }),
+      issue('app', ending),
+    ] as const
+    await install(...issued)
+    return issued.map(({ notAfter }) => notAfter)
+  }
+  const expiring = await installEnding(hourMs)
 
   const messages: string[] = []
   const webhook = createServer((request, response) => {
@@ -113,15 +122,16 @@ it('warns of an expiry, names it as the cause, and sees the renewal', { timeout:
       summary: expect.stringMatching(`${what}.* ${verb} on`) as unknown,
     }))
 
-  await expect.poll(expiries, soon).toEqual(first.map(({ notAfter }) => notAfter))
-  await expect.poll(statuses, soon).toMatchObject(saying('expires', ['warning', 'warning', 'warning']))
+  await expect.poll(expiries, patiently).toEqual(expiring)
+  await expect.poll(statuses, patiently).toMatchObject(saying('expires', ['warning', 'warning', 'warning']))
   expect(await ofAll((each) => each.connects())).toEqual([true, true, true])
   expect((await server.check()).risks?.map(({ risk }) => risk)).toContain('certificate_expiring')
   const brokerLog = cluster.brokers.flatMap(({ logFiles }) => readFileSync(logFiles[0] ?? '', 'utf8')).join('')
   expect(brokerLog).not.toContain('Failed authentication')
 
+  const expired = await installEnding(-1_000)
   const afterExpiry = saying('expired', ['critical', 'critical', 'warning'])
-  await expect.poll(statuses, { ...soon, timeout: lifeMs + soon.timeout }).toMatchObject(afterExpiry)
+  await expect.poll(statuses, patiently).toMatchObject(afterExpiry)
   expect(await ofAll((each) => each.connects())).toEqual([false, false, false])
   expect(await ofAll((each) => each.check())).toMatchObject(saying('expired', ['critical', 'critical', 'unknown']))
   // The exporter's open connections still work.
@@ -129,18 +139,18 @@ it('warns of an expiry, names it as the cause, and sees the renewal', { timeout:
     cluster: { reachable: true },
     nextSteps: [{ action: 'renew_certificate' }],
   })
-  expect(await expiries()).toEqual(first.map(({ notAfter }) => notAfter))
-  await expect.poll(() => messages.join(), soon).toContain('The TLS certificate of broker 1 expired on')
+  expect(await expiries()).toEqual(expired)
+  await expect.poll(() => messages.join(), patiently).toContain('The TLS certificate of broker 1 expired on')
   await expect
-    .poll(() => ca.get('incidents'), soon)
+    .poll(() => ca.get('incidents'), patiently)
     .toMatchObject({ incidents: [{ title: 'A CA certificate of broker 1 expired' }] })
 
   await install(lasting, issue('Issuing CA', { by: root, isCa: true }), issue('app', { by: root }))
-  await expect.poll(expiries, soon).toEqual(all.map(() => root.notAfter))
+  await expect.poll(expiries, patiently).toEqual(all.map(() => root.notAfter))
   expect(await ofAll((each) => each.connects())).toEqual([true, true, true])
-  await expect.poll(statuses, soon).toMatchObject(all.map(() => ({ level: 'ok' })))
+  await expect.poll(statuses, patiently).toMatchObject(all.map(() => ({ level: 'ok' })))
   await expect
-    .poll(() => server.get('incidents'), soon)
+    .poll(() => server.get('incidents'), patiently)
     .toMatchObject({
       incidents: [{ kind: 'outage', causes: [{ kind: 'certificate_expired' }], ending: { kind: 'fault_cleared' } }],
     })

@@ -14,6 +14,7 @@ import { unitDirectoryOf } from '../../../testbed/servers/layout.ts'
 import { createTestTopic, TEST_TOPIC } from '../../../testbed/clients/test-topic.ts'
 import type { Cluster, ClusterOptions } from '../../../testbed/types.ts'
 import { kafkaShell } from '../../support/kafka-scripts.ts'
+import { patiently } from './deadline.ts'
 
 const setups: Readonly<Record<string, ClusterOptions>> = {
   '2.6.0': { kafka: '2.6.0' },
@@ -38,7 +39,6 @@ const names = selected === 'all' ? Object.keys(setups) : selected.split(',')
 /** One replica, but min ISR 2. The name looks like a flag to Kafka's tools. */
 const cappedTopic = '-capped'
 const groupId = 'readers'
-const patiently = { timeout: 120_000, interval: 500 }
 
 describe.each(names)('the fixes of check on %s', { timeout: 900_000 }, (name) => {
   const setup = setups[name]

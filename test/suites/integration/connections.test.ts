@@ -4,6 +4,7 @@ import { startCluster } from '../../../testbed/cluster.ts'
 import { freePorts } from '../../../testbed/helpers/ports.ts'
 import type { Cluster } from '../../../testbed/types.ts'
 import { eventually, startExporter } from '../../support/exporter-process.ts'
+import { DEADLINE_MS, patiently } from './deadline.ts'
 
 /** The broker closes connections early: when the SASL session expires, and when they are idle. */
 const sessionMs = 3_000
@@ -37,15 +38,16 @@ it('expired connections cause no errors, and topics created afterwards are judge
     eventually(async () => {
       const text = await exporter.metrics()
       return text.includes('kafka_ha_under_min_isr_partitions 0') ? text : undefined
-    }, 15_000)
+    }, DEADLINE_MS)
+  const handshakes = /kafka_ha_requests_total\{source="liveness",api="SaslHandshake"\} (\d+)/
+  const logins = async () => Number(handshakes.exec(await exporter.metrics())?.[1])
   try {
     await judged()
     await sleep(5 * sessionMs)
+    await expect.poll(logins, patiently).toBeGreaterThanOrEqual(5)
     await cluster.createTopic({ name: 'new', partitions: 1, replicationFactor: 1 })
     await eventually(async () => ((await exporter.metrics()).includes('topic="new"') ? true : undefined))
     const metrics = await judged()
-    const logins = /kafka_ha_requests_total\{source="liveness",api="SaslHandshake"\} (\d+)/.exec(metrics)?.[1]
-    expect(Number(logins)).toBeGreaterThanOrEqual(5)
     expect(metrics).toContain('kafka_ha_broker_up{broker="1"} 1')
     expect(metrics).toContain('kafka_ha_canary_up{broker="1"} 1')
     expect(metrics).not.toMatch(/^kafka_ha_canary_failures_total\{.*\} [1-9]/m)

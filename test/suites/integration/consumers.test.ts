@@ -22,7 +22,7 @@ beforeAll(async () => {
   writeFileSync(join(directory, 'record.json'), JSON.stringify(record))
   const isRight = SHORT_CASES.every((played) => judgeCase(played, record).findings.length === 0)
   if (isRight && process.env['KEEP_TESTBED'] !== '1') rmSync(directory, { recursive: true })
-}, 900_000)
+}, 1_800_000)
 
 test.each(SHORT_CASES)('$group: $truth', (played) => {
   expect(

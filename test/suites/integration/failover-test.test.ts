@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 
 const hasNamespaces = process.platform === 'linux' && process.getuid?.() === 0
-const deadlineMs = 400_000
+const deadlineMs = 1_200_000
 
 describe.runIf(hasNamespaces)('failover-test beside an independent producer', () => {
   it.each(['zookeeper', 'kraft'])('measures a stop, a kill and a cut with %s', { timeout: deadlineMs }, (mode) => {

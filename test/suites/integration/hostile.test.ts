@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
+import { patiently } from './deadline.ts'
 
 /** Servers that are not Kafka brokers, each with the failure reason that the exporter must report. */
 const impostors: Readonly<Record<string, { readonly reason: string; readonly serve: (socket: Socket) => void }>> = {
@@ -84,12 +85,13 @@ afterAll(async () => {
 
 describe('bootstrap servers that are not Kafka', () => {
   it('are each logged once with the right reason, and cause no memory growth or crash', async () => {
-    await sleep(5_000) // two request timeouts, for the servers that never respond
+    const unlogged = () => [...addresses.values()].filter((address) => !exporter.log().includes(`address=${address} `))
+    await expect.poll(unlogged, patiently).toEqual([])
+    await expect.poll(() => exporter.metrics(), patiently).toContain('kafka_ha_cluster_reachable 0')
     const early = await exporter.metrics()
     for (const [name, address] of addresses) {
       expect(early, name).toContain(`kafka_ha_bootstrap_up{address="${address}"} 0`)
     }
-    expect(early).toContain('kafka_ha_cluster_reachable 0')
     expect(early).not.toMatch(/^kafka_brokers/m)
     await sleep(watchSeconds * 1_000)
     const late = await exporter.metrics()
@@ -108,7 +110,7 @@ describe('bootstrap servers that are not Kafka', () => {
       `RSS ${mib(resident(early))} -> ${mib(resident(late))} MiB in ${watchSeconds} s, ${log.split('\n').length} log lines\n`,
     )
     expect(growth).toBeLessThan(40 * 1024 * 1024)
-  }, 60_000)
+  })
 })
 
 async function listen(name: string, server: Server): Promise<void> {

@@ -123,7 +123,7 @@ describe.each(installs)('installed from %s with %s', (method, toolchain) => {
   })
 
   const get = async (path: string): Promise<string> =>
-    (await fetch(`${url}${path}`, { signal: AbortSignal.timeout(10_000) })).text()
+    (await fetch(`${url}${path}`, { signal: AbortSignal.timeout(minutes) })).text()
 
   it('has the version of package.json', async () => {
     expect((await program('--version')).output).toContain(version)

@@ -7,6 +7,7 @@ import { freePorts } from '../../../testbed/helpers/ports.ts'
 import type { Cluster } from '../../../testbed/types.ts'
 import { eventually, startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
 import { Kdc, missingForKerberos, realm } from '../../support/kdc.ts'
+import { DEADLINE_MS, patiently } from './deadline.ts'
 
 const up = 'kafka_ha_broker_up{broker="1"} 1'
 const module = 'com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true'
@@ -65,11 +66,11 @@ describe.skipIf(isSkipped)(`Kerberos${isSkipped ? `: ${missingForKerberos.join('
     const flags = [`--kafka.server=${address}`, ...sasl, `--sasl.kerberos-config-path=${config}`, ...keys]
     return startExporter([...flags, ...more], { SASL_USER_PASSWORD: password })
   }
-  const shows = (exporter: ExporterProcess, series: string, deadlineMs = 15_000): Promise<string> =>
+  const shows = (exporter: ExporterProcess, series: string): Promise<string> =>
     eventually(async () => {
       const exposition = await exporter.metrics()
       return exposition.includes(series) ? exposition : undefined
-    }, deadlineMs).catch((error: unknown) => {
+    }, DEADLINE_MS).catch((error: unknown) => {
       throw new Error(`${String(error)}: ${exporter.log()}`)
     })
 
@@ -88,7 +89,9 @@ describe.skipIf(isSkipped)(`Kerberos${isSkipped ? `: ${missingForKerberos.join('
         if (exporter === undefined) throw new Error('not started')
         if (reason === undefined) await shows(exporter, up)
         else {
-          expect(await eventually(() => /.*broker does not answer.*/.exec(exporter.log())?.[0])).toMatch(reason)
+          expect(
+            await eventually(() => /.*broker does not answer(?!.*reason=(hung|timeout)).*/.exec(exporter.log())?.[0]),
+          ).toMatch(reason)
           // An authentication failure does not mean that Kafka is down.
           const exposition = await shows(exporter, `kafka_ha_bootstrap_up{address="${address}"} 0`)
           expect(exposition).toContain('kafka_ha_cluster_reachable 1')
@@ -103,7 +106,7 @@ describe.skipIf(isSkipped)(`Kerberos${isSkipped ? `: ${missingForKerberos.join('
   it('lets the canary write', async () => {
     const exporter = await start('person', 'right', kdc.configPath, ['--canary.topic=canary', '--canary.create-topic'])
     try {
-      expect(await shows(exporter, 'kafka_ha_canary_up{broker="1"} 1', 45_000)).toContain(up)
+      expect(await shows(exporter, 'kafka_ha_canary_up{broker="1"} 1')).toContain(up)
     } finally {
       await exporter.stop()
     }
@@ -137,7 +140,7 @@ describe.skipIf(isSkipped)(`Kerberos${isSkipped ? `: ${missingForKerberos.join('
           await shows(exporter, up)
           await shows(exporter, `kafka_ha_source_up{source="znodes"} ${reason === undefined ? 1 : 0}`)
           await shows(exporter, 'kafka_ha_quorum_available{kind="zookeeper"} 1')
-          if (reason !== undefined) await expect.poll(() => exporter.log(), { timeout: 20_000 }).toMatch(reason)
+          if (reason !== undefined) await expect.poll(() => exporter.log(), patiently).toMatch(reason)
         } finally {
           await exporter.stop()
         }
@@ -148,23 +151,25 @@ describe.skipIf(isSkipped)(`Kerberos${isSkipped ? `: ${missingForKerberos.join('
   })
 
   it('works without a KDC until the tickets expire, and then does not report the broker as down', async () => {
-    const exporter = await start('exporter', '', kdc.config('short.conf', 'ticket_lifetime = 12s'))
+    // The ticket has to outlast the first authentication, also on a slow machine.
+    const lifetimeS = 45
+    const startedAt = performance.now()
+    const exporter = await start('exporter', '', kdc.config('short.conf', `ticket_lifetime = ${lifetimeS}s`))
     try {
       await shows(exporter, up)
       await kdc.kill()
-      // The broker requires re-authentication every 5 s.
-      const until = performance.now() + 7_000
-      while (performance.now() < until) await shows(exporter, up, 1)
       const exposition = await eventually(async () => {
         const text = await exporter.metrics()
         return text.includes(up) ? undefined : text
-      }, 20_000)
+      }, DEADLINE_MS)
+      // The broker requires re-authentication every 5 s, so an exporter that needed the KDC would fail much sooner.
+      expect((performance.now() - startedAt) / 1_000).toBeGreaterThan(lifetimeS - 5)
       expect(exposition).not.toContain('kafka_ha_broker_up{')
       expect(exposition).not.toContain('kafka_ha_controller_up 0')
       expect(exposition).toContain('kafka_ha_cluster_reachable 1')
       expect(exporter.log()).not.toContain('no broker answers')
       await kdc.start()
-      await shows(exporter, up, 20_000)
+      await shows(exporter, up)
     } finally {
       await exporter.stop()
     }

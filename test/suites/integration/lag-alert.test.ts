@@ -15,6 +15,7 @@ import { series } from '../../../testbed/scenes/exposition.ts'
 import { startMonitoring, type Monitoring } from '../../../testbed/monitoring/monitoring.ts'
 import type { Cluster } from '../../../testbed/types.ts'
 import { startExporter } from '../../support/exporter-process.ts'
+import { DEADLINE_MS, patiently } from './deadline.ts'
 
 const [group, topic] = ['billing', 'orders']
 const ends = [100, 200, 300]
@@ -23,8 +24,7 @@ const lagSum = `kafka_consumergroup_lag_sum{consumergroup="${group}"}`
 const firing = 'ALERTS{alertname="Lagging",alertstate="firing"}'
 /** The lag is 540. It falls below the limit if the sum loses any partition. */
 const rule = { alert: 'Lagging', expr: `${lagSum} > 500`, for: '2m' }
-const soon = { timeout: 60_000, interval: 500 }
-const stepMs = 300_000
+const stepMs = 900_000
 
 let cluster: Cluster
 let monitoring: Monitoring
@@ -78,16 +78,16 @@ async function leaderOf(name: string, partition: number): Promise<number | undef
 
 async function start(broker: number): Promise<void> {
   await cluster.act('start', `kafka${broker}`)
-  await expect.poll(() => valuesOf(`kafka_ha_broker_registered{broker="${broker}"}`), soon).toEqual([1])
-  await expect.poll(() => valuesOf('kafka_ha_under_replicated_partitions'), soon).toEqual([0])
-  await expect.poll(() => valuesOf('kafka_ha_unavailable_partitions'), soon).toEqual([0])
+  await expect.poll(() => valuesOf(`kafka_ha_broker_registered{broker="${broker}"}`), patiently).toEqual([1])
+  await expect.poll(() => valuesOf('kafka_ha_under_replicated_partitions'), patiently).toEqual([0])
+  await expect.poll(() => valuesOf('kafka_ha_unavailable_partitions'), patiently).toEqual([0])
 }
 
 async function killLeaderOf(name: string, partition: number): Promise<void> {
   const broker = (await leaderOf(name, partition)) ?? expect.fail('no leader')
   await cluster.act('kill', `kafka${broker}`)
   const hasMoved = async (): Promise<boolean> => ![broker, -1, undefined].includes(await leaderOf(name, partition))
-  await expect.poll(hasMoved, soon).toBe(true)
+  await expect.poll(hasMoved, patiently).toBe(true)
   await start(broker)
 }
 
@@ -109,7 +109,7 @@ async function firstScrape() {
   const running = cluster.bootstrap.filter((_, i) => cluster.isRunning(`kafka${i + 1}`))
   const exporter = await Exporter.launch([`--kafka.server=${running[0]}`])
   let text = ''
-  await exporter.waitUntilReady(async () => (text = await exporter.text('/metrics', 10_000)), 60_000, 10)
+  await exporter.waitUntilReady(async () => (text = await exporter.text('/metrics', DEADLINE_MS)), DEADLINE_MS, 10)
   await exporter.stop()
   const valueOf = (family: string) => Object.values(series(text, family) ?? {})[0]
   return {
@@ -140,13 +140,13 @@ beforeAll(async () => {
     (await startMonitoring({ directory: cluster.directory, exporters: [address], ruleFile })) ??
     expect.fail('Prometheus is needed')
   undos.push(() => monitoring.stop())
-  await vi.waitFor(async () => expect(await valuesOf(firing)).toEqual([1]), { ...soon, timeout: 180_000 })
+  await vi.waitFor(async () => expect(await valuesOf(firing)).toEqual([1]), { ...patiently, timeout: 2 * DEADLINE_MS })
   firingSince = Math.ceil(Date.now() / 1_000)
-}, 480_000)
+}, stepMs)
 
 afterAll(async () => {
   for (const undo of undos.toReversed()) await undo()
-}, 60_000)
+})
 
 describe('a firing alert on the lag sum keeps firing', { timeout: stepMs }, () => {
   it('through a restart of the exporter', async () => {
@@ -156,7 +156,7 @@ describe('a firing alert on the lag sum keeps firing', { timeout: stepMs }, () =
   it('through a rolling restart', async () => {
     for (const broker of [1, 2, 3]) {
       await cluster.act('stop', `kafka${broker}`)
-      await expect.poll(() => valuesOf(`kafka_ha_broker_registered{broker="${broker}"}`), soon).toEqual([0])
+      await expect.poll(() => valuesOf(`kafka_ha_broker_registered{broker="${broker}"}`), patiently).toEqual([0])
       await start(broker)
     }
     await expectNoGap()
@@ -179,7 +179,7 @@ describe('a firing alert on the lag sum keeps firing', { timeout: stepMs }, () =
   it('while a partition is offline for minutes, with the values of Kafka’s tools', async () => {
     await cluster.act('stop', 'kafka1')
     await cluster.act('kill', 'kafka2')
-    await expect.poll(() => leaderOf(topic, 0), soon).toBe(-1)
+    await expect.poll(() => leaderOf(topic, 0), patiently).toBe(-1)
     await sleep(holdMs + 5_000)
     const held = {
       committed: await valuesOf(`kafka_consumergroup_current_offset{consumergroup="${group}"}`),
@@ -194,7 +194,7 @@ describe('a firing alert on the lag sum keeps firing', { timeout: stepMs }, () =
     // Kafka's tool cannot read the end offset of an offline partition, so it runs once the leader is back.
     await Promise.all([start(1), start(2)])
     expect.soft(held).toEqual(await describeGroup())
-    await expect.poll(() => valuesOf(ages), soon).toEqual([])
+    await expect.poll(() => valuesOf(ages), patiently).toEqual([])
     await expectNoGap()
   })
 

@@ -20,6 +20,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { eventually, startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
 import { series } from '../../../testbed/scenes/exposition.ts'
+import { DEADLINE_MS } from './deadline.ts'
 
 // These tests cause real disk and permission errors. They mount file systems and switch users, so they fail without root.
 const nobody = { uid: 65_534, gid: 65_534 }
@@ -74,12 +75,12 @@ async function counted(exporter: ExporterProcess): Promise<number | undefined> {
 
 async function counts(exporter: ExporterProcess, expected: number): Promise<void> {
   const hasCount = async (): Promise<true | undefined> => (await counted(exporter)) === expected || undefined
-  await eventually(hasCount, 15_000).catch(() => undefined)
+  await eventually(hasCount, DEADLINE_MS).catch(() => undefined)
   expect(await counted(exporter)).toBe(expected)
 }
 
 async function expectLogged(exporter: ExporterProcess, pattern: RegExp): Promise<string> {
-  await eventually(() => pattern.exec(exporter.log())?.[0], 15_000).catch(() => undefined)
+  await eventually(() => pattern.exec(exporter.log())?.[0], DEADLINE_MS).catch(() => undefined)
   expect(exporter.log()).toMatch(pattern)
   return exporter.log()
 }
@@ -87,7 +88,7 @@ async function expectLogged(exporter: ExporterProcess, pattern: RegExp): Promise
 async function isUp(exporter: ExporterProcess, path: string, value: number): Promise<void> {
   const hasValue = async (): Promise<true | undefined> =>
     series(await exporter.metrics(), 'kafka_ha_log_file_up')?.[`file=${path}`] === value || undefined
-  await eventually(hasValue, 15_000)
+  await eventually(hasValue, DEADLINE_MS)
 }
 
 /** Parses a positions file. */
@@ -112,11 +113,11 @@ describe('a full disk', () => {
     expect(written).toBeLessThan(text.length)
     const bytes = async (): Promise<number | undefined> =>
       series(await exporter.metrics(), 'kafka_ha_log_bytes_total')?.[`file=${log}`]
-    await eventually(async () => (await bytes()) === written || undefined, 15_000)
+    await eventually(async () => (await bytes()) === written || undefined, DEADLINE_MS)
     unlinkSync(filler)
     for (; written < text.length; written += writeSync(fd, text, written));
     closeSync(fd)
-    await eventually(async () => (await bytes()) === text.length || undefined, 15_000)
+    await eventually(async () => (await bytes()) === text.length || undefined, DEADLINE_MS)
     // The partial line was flushed after a second. It is counted only if its log level had already been written.
     const cut = (await counted(exporter)) ?? 0
     expect([4_999, 5_000]).toContain(cut)

@@ -19,6 +19,7 @@ import {
   type TokenRequest,
 } from '../../support/token-endpoint.ts'
 import { makeTlsMaterial } from '../../outputs/web/http/tls-material.ts'
+import { DEADLINE_MS } from './deadline.ts'
 
 const kafka = '3.9.1'
 /** Has all of the OAuth settings. */
@@ -134,7 +135,7 @@ async function exporterWith(server: string, lines: readonly string[]): Promise<E
 
 async function expectTopic(exporter: ExporterProcess): Promise<void> {
   const seesTopic = async () => (await exporter.metrics()).includes('topic="secured"') || undefined
-  await eventually(seesTopic, 45_000).catch(() => expect.fail(exporter.log()))
+  await eventually(seesTopic, DEADLINE_MS).catch(() => expect.fail(exporter.log()))
   expect(exporter.log()).not.toContain('marker')
 }
 
@@ -243,7 +244,7 @@ describe('OAuth', () => {
 
   it('the log names a SASL extension that the broker misses', async () => {
     const exporter = await exporterWith(sasl, [jaas('unsecuredLoginStringClaim_sub="me"')])
-    const line = await eventually(() => /broker does not answer.*/.exec(exporter.log())?.[0])
+    const line = await eventually(() => /broker does not answer(?!.*reason=(hung|timeout)).*/.exec(exporter.log())?.[0])
     expect(line).toMatch(/reason=auth .*logicalCluster/)
   })
 })

@@ -1,4 +1,13 @@
-import { appendFileSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -6,6 +15,7 @@ import type { LogComponent } from '../../../src/model/facts/log-event.ts'
 import { createParser } from '../../../src/collect/logs/parse/line-parser.ts'
 import { eventually, startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
 import { series } from '../../../testbed/scenes/exposition.ts'
+import { DEADLINE_MS, patiently } from './deadline.ts'
 
 const fixtures = new URL('../../fixtures/logs/ha-test/', import.meta.url)
 const noBroker = '--kafka.server=127.0.0.1:1'
@@ -68,7 +78,7 @@ async function shows(exporter: ExporterProcess, expected: Counts): Promise<void>
     last = await shown(exporter)
     return JSON.stringify(Object.entries(last).sort()) === JSON.stringify(Object.entries(expected).sort()) || undefined
   }
-  await eventually(isShown, 15_000).catch(() => undefined)
+  await eventually(isShown, DEADLINE_MS).catch(() => undefined)
   expect(last).toEqual(expected)
 }
 
@@ -96,7 +106,10 @@ describe('the exporter beside a node', () => {
     expect(Object.keys(before).length).toBeGreaterThan(5)
     await shows(first, before)
     // The positions file is written one poll after the events are counted.
-    await new Promise((resolve) => setTimeout(resolve, 1_500))
+    for (const name of ['server.log', 'zookeeper-1.log'])
+      await expect
+        .poll(() => readFileSync(at('positions.json'), 'utf8'), patiently)
+        .toContain(`"offset":${statSync(at(name)).size},`)
     await first.kill()
 
     append(at('server.log'), kafka.slice(half, half + 5))
@@ -135,7 +148,7 @@ describe('the exporter beside a node', () => {
     })
   })
 
-  it('shuts down promptly and without errors', async () => {
+  it('shuts down without errors', async () => {
     const exporter = await started([`--logs.kafka=${at('server.log')}`, `--logs.positions=${at('positions.json')}`])
     await eventually(async () => series(await exporter.metrics(), 'kafka_ha_log_file_up'))
     await exporter.stop()

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 
-const DEADLINE_MS = 900_000
+const DEADLINE_MS = 1_800_000
 
 test('three set-ups of the exporter lead through a migration without a finding', { timeout: DEADLINE_MS }, () => {
   const args = ['--import=tsx', join(import.meta.dirname, '../../../testbed/migration/main.ts'), 'forward']

@@ -3,6 +3,7 @@ import { startCluster } from '../../../testbed/cluster.ts'
 import type { Cluster, Unit } from '../../../testbed/types.ts'
 import { eventually, startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
 import { series, value } from '../../../testbed/scenes/exposition.ts'
+import { DEADLINE_MS } from './deadline.ts'
 
 const address = ({ host, port }: { readonly host: string; readonly port: number }): string => `${host}:${port}`
 const up = 'kafka_ha_controller_up'
@@ -30,11 +31,11 @@ describe('Kafka 3.9.1 with ZooKeeper', () => {
   })
 
   /** Returns the first exposition that meets the condition. */
-  const once = (holds: (exposition: string) => boolean, deadlineMs = 20_000): Promise<string> =>
+  const once = (holds: (exposition: string) => boolean): Promise<string> =>
     eventually(async () => {
       const exposition = await exporter.metrics()
       return holds(exposition) ? exposition : undefined
-    }, deadlineMs)
+    }, DEADLINE_MS)
   const zookeeper = async (...command: readonly string[]): Promise<void> => {
     const [first] = cluster.zookeepers
     const server = first === undefined ? '' : address(first)
@@ -51,7 +52,7 @@ describe('Kafka 3.9.1 with ZooKeeper', () => {
     await zookeeper('set', '/controller', `{"version":1,"brokerid":${other},"timestamp":"1"}`)
     await cluster.act('kill', `kafka${third}` as Unit)
 
-    const stalled = await once((text) => value(text, up) === 0, 40_000)
+    const stalled = await once((text) => value(text, up) === 0)
     const margin = 'kafka_ha_broker_failure_margin'
     expect(series(stalled, margin)).toMatchObject({ 'guarantee=leader,scope=redundant': 0 })
     expect(series(stalled, 'kafka_ha_source_disagreements')).toMatchObject({ 'kind=controller': 1 })

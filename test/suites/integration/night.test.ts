@@ -27,7 +27,7 @@ async function expectToPass(plan: NightPlan, minStops: number, statements: State
 }
 
 // The sessions are longer than in other nights, so that a slow machine loses none.
-test('no statement of the exporter is violated in a random night', { timeout: 600_000 }, async () => {
+test('no statement of the exporter is violated in a random night', { timeout: 1_200_000 }, async () => {
   const plan = drawNight(14, { kafka: '3.9.1', sessionMs: 6_000, episodes: 3 })
   await expectToPass(plan, 3, [
     'yes',
@@ -41,7 +41,7 @@ test('no statement of the exporter is violated in a random night', { timeout: 60
   ])
 })
 
-test('no statement is violated while a cluster starts, grows, shrinks and fails', { timeout: 600_000 }, async () => {
+test('no statement is violated while a cluster starts, grows, shrinks and fails', { timeout: 1_200_000 }, async () => {
   const plan = drawNight(22, { operates: true, kafka: '4.4.0', sessionMs: 9_000 })
   // Too short for a false warning to fire. The simulator's stories check that, with the default waits.
   const shorten = (move: Move): Move => (move.do === 'wait' ? { ...move, ms: 3_000 } : move)

@@ -6,8 +6,8 @@ import { expect, it, onTestFinished } from 'vitest'
 import { parseExposition } from '../../../testbed/drills/exposition.ts'
 import { runSubcommand } from '../../../testbed/exporter/exporter.ts'
 import { eventually, startExporter } from '../../support/exporter-process.ts'
+import { DEADLINE_MS, patiently } from './deadline.ts'
 
-const polling = { timeout: 60_000, interval: 500 }
 /** The first run downloads and compiles kfake. */
 const buildMs = 300_000
 
@@ -27,7 +27,7 @@ async function startServer(command: string, args: readonly string[]) {
 }
 
 async function kcat(address: string, args: readonly string[], input = ''): Promise<void> {
-  const running = promisify(execFile)('kcat', ['-b', address, ...args], { timeout: polling.timeout })
+  const running = promisify(execFile)('kcat', ['-b', address, ...args], { timeout: DEADLINE_MS })
   running.child.stdin?.end(input)
   await running
 }
@@ -67,10 +67,10 @@ it("reads the offsets of librdkafka's mock cluster, which lists neither groups n
   // The mock has no CreateTopics, but creates a topic at the first write.
   await kcat(address, ['-P', '-t', 'canary'], 'x\n')
   const { values, lines } = await watch(address)
-  await expect.poll(() => values('kafka_topic_partition_current_offset'), polling).toEqual([10, 20, 30, 40])
-  await expect.poll(() => lines(verifiedWrites), polling).not.toEqual([])
+  await expect.poll(() => values('kafka_topic_partition_current_offset'), patiently).toEqual([10, 20, 30, 40])
+  await expect.poll(() => lines(verifiedWrites), patiently).not.toEqual([])
   await expectCheckToPass(address)
-  await expect.poll(() => lines(faults), polling).toEqual([])
+  await expect.poll(() => lines(faults), patiently).toEqual([])
 })
 
 it("reads the lag from franz-go's kfake, and follows its elections", { timeout: 2 * buildMs }, async () => {
@@ -79,12 +79,12 @@ it("reads the lag from franz-go's kfake, and follows its elections", { timeout: 
   await kcat(address, ['-G', 'billing', '-X', 'auto.offset.reset=earliest', '-e', 'orders'])
   await produce(address)
   const { values, lines } = await watch(address, '--canary.create-topic')
-  await expect.poll(() => values('kafka_consumergroup_lag'), polling).toEqual([10, 20, 30, 40])
-  await expect.poll(() => values('kafka_ha_consumergroup_lag_seconds'), polling).toHaveLength(4)
-  await expect.poll(() => lines(verifiedWrites), polling).not.toEqual([])
+  await expect.poll(() => values('kafka_consumergroup_lag'), patiently).toEqual([10, 20, 30, 40])
+  await expect.poll(() => values('kafka_ha_consumergroup_lag_seconds'), patiently).toHaveLength(4)
+  await expect.poll(() => lines(verifiedWrites), patiently).not.toEqual([])
   await expectCheckToPass(address)
   input.write('\n')
   await produce(address)
-  await expect.poll(() => values('kafka_consumergroup_lag'), polling).toEqual([20, 40, 60, 80])
-  await expect.poll(() => lines(faults), polling).toEqual([])
+  await expect.poll(() => values('kafka_consumergroup_lag'), patiently).toEqual([20, 40, 60, 80])
+  await expect.poll(() => lines(faults), patiently).toEqual([])
 })

@@ -198,7 +198,7 @@ it('serves /metrics when it is installed elsewhere', async () => {
         if (listening !== undefined) resolve(listening)
       })
     })
-    const page = await fetch(`http://127.0.0.1:${port}/metrics`, { signal: AbortSignal.timeout(10_000) })
+    const page = await fetch(`http://127.0.0.1:${port}/metrics`, { signal: AbortSignal.timeout(minutes) })
     expect(await page.text()).toContain('kafka_ha_bootstrap_up{address="127.0.0.1:1"}')
   } finally {
     if (exporter.exitCode === null && exporter.kill()) await once(exporter, 'exit')

@@ -12,10 +12,13 @@ import { eventually, startExporter } from '../../support/exporter-process.ts'
 import { compile, keytool } from '../../support/jdk-tools.ts'
 import { unsignedToken } from '../../support/token-endpoint.ts'
 import { makeTlsMaterial, type TlsMaterial } from '../../outputs/web/http/tls-material.ts'
+import { DEADLINE_MS } from './deadline.ts'
 
 /** One real broker with a listener for each kind of authentication. */
 const kafka = '3.9.1'
 const password = 'marker-secret-7391'
+/** A slow handshake may time out before the broker has decided. */
+const rejection = /.*broker does not answer(?!.*reason=(hung|timeout)).*/
 let cluster: Cluster
 let tls: TlsMaterial
 let tokens: Server
@@ -129,7 +132,7 @@ describe('a secured broker', () => {
   ])('rejects the exporter with %s, which logs the reason', async (_, flags, secret, reason) => {
     const exporter = await startExporter([`--kafka.server=${sasl}`, ...flags()], { SASL_USER_PASSWORD: secret })
     try {
-      const line = await eventually(() => /.*broker does not answer.*/.exec(exporter.log())?.[0])
+      const line = await eventually(() => rejection.exec(exporter.log())?.[0])
       expect(line).toContain(`reason=${reason} `)
       expect(await exporter.metrics()).toContain(`kafka_ha_bootstrap_up{address="${sasl}"} 0`)
       expect(exporter.log()).not.toContain(password)
@@ -253,7 +256,7 @@ async function expectRefusal(
 ): Promise<void> {
   const exporter = await startExporter(flags, env)
   try {
-    const line = await eventually(() => /.*broker does not answer.*/.exec(exporter.log())?.[0])
+    const line = await eventually(() => rejection.exec(exporter.log())?.[0])
     expect(line).toContain(`reason=${reason} `)
     expect(line).toMatch(detail)
     expect(exporter.log()).not.toContain('marker')
@@ -275,7 +278,7 @@ async function expectOffsetAndCanary(
     const metrics = await eventually(async () => {
       const text = await exporter.metrics()
       return wanted.every((line) => text.includes(line)) ? text : undefined
-    }, 15_000).catch((error: unknown) => {
+    }, DEADLINE_MS).catch((error: unknown) => {
       throw new Error(`${String(error)}: ${exporter.log()}`)
     })
     expect(metrics).toContain('kafka_ha_broker_up{broker="1"} 1')

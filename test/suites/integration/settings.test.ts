@@ -3,6 +3,7 @@ import { startCluster } from '../../../testbed/cluster.ts'
 import type { Cluster } from '../../../testbed/types.ts'
 import { startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
 import { series, value } from '../../../testbed/scenes/exposition.ts'
+import { patiently } from './deadline.ts'
 
 /** Topic configs and ACL metrics on real brokers. The cases share one cluster and use separate topics. */
 describe.each(['2.6.0', '4.4.0'])('configs on Kafka %s', (kafka) => {
@@ -11,14 +12,14 @@ describe.each(['2.6.0', '4.4.0'])('configs on Kafka %s', (kafka) => {
   beforeAll(async () => {
     cluster = await startCluster({ kafka, nodes: 1 })
     exporter = await startExporter([`--kafka.server=${cluster.bootstrap.join()}`])
-  }, 60_000)
+  })
   afterAll(async () => {
     await exporter.stop()
     await cluster.destroy()
-  }, 30_000)
+  })
 
   const shows = (check: (exposition: string) => void): Promise<void> =>
-    vi.waitFor(async () => check(await exporter.metrics()), { timeout: 15_000, interval: 250 })
+    vi.waitFor(async () => check(await exporter.metrics()), patiently)
 
   it('min ISR above the replication factor counts as under min ISR only if Kafka rejects the write', async () => {
     const name = 'greedy'
@@ -34,11 +35,11 @@ describe.each(['2.6.0', '4.4.0'])('configs on Kafka %s', (kafka) => {
       const margin = series(exposition, 'kafka_ha_broker_failure_margin')?.['guarantee=acks_all,scope=all']
       expect(margin).toBe(taken ? 0 : -1)
     })
-  }, 60_000)
+  })
 
   it('no topic is reported as hidden without an authorizer', async () => {
     await shows((exposition) => {
       expect(series(exposition, 'kafka_ha_access_denied')?.['resource=topic,operation=describe']).toBe(0)
     })
-  }, 20_000)
+  })
 })

@@ -1,12 +1,13 @@
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startCluster } from '../../../testbed/cluster.ts'
 import { isAlive } from '../../../testbed/helpers/process-identity.ts'
 import type { Cluster, Unit } from '../../../testbed/types.ts'
 import { createTestTopic, TEST_TOPIC } from '../../../testbed/clients/test-topic.ts'
 import { waitUntil } from '../../../testbed/helpers/wait.ts'
+import { DEADLINE_MS, patiently } from './deadline.ts'
 
 const CLUSTER = new URL('../../../testbed/cluster.ts', import.meta.url).href
 
@@ -41,7 +42,7 @@ describe.each(['3.9.1', '2.6.0'])('a cluster of Kafka %s', (kafka) => {
   test('fails over when a broker is stopped, and the broker can be restarted', async () => {
     await cluster.act('stop', 'kafka1')
     expect(cluster.isRunning('kafka1')).toBe(false)
-    expect(await leaders(cluster)).toEqual([2, 3, 2])
+    await expect.poll(() => leaders(cluster), patiently).toEqual([2, 3, 2])
     await expect(cluster.act('stop', 'kafka1')).rejects.toThrow('kafka1 is not running')
     await cluster.act('start', 'kafka1')
     expect(cluster.isRunning('node1')).toBe(true)
@@ -79,10 +80,10 @@ test('destroy leaves nothing behind, and the next start cleans up after a crash'
   })
   let output = ''
   owner.stdout.setEncoding('utf8').on('data', (text: string) => (output += text))
-  await waitUntil('the owner’s cluster', () => output.endsWith('\n'), 60_000)
+  await waitUntil('the owner’s cluster', () => output.endsWith('\n'), DEADLINE_MS)
   const { directory, pids } = JSON.parse(output) as { directory: string; pids: number[] }
   owner.kill('SIGKILL')
-  await sleep(500)
+  await once(owner, 'exit')
   expect(pids.filter(isAlive)).toEqual(pids)
 
   const next = await startCluster({ kafka: '3.9.1', nodes: 1 })

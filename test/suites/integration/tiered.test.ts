@@ -10,13 +10,15 @@ import { series } from '../../../testbed/scenes/exposition.ts'
 import { startTieredCluster, type TieredCluster } from '../../../testbed/tiered/cluster.ts'
 import { startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
 import { kafkaShell } from '../../support/kafka-scripts.ts'
+import { DEADLINE_MS, patiently } from './deadline.ts'
 
 const kafka = process.env['TIERED_KAFKA'] ?? '4.4.0'
 const mib = 1024 ** 2
 const recordsPerMib = 64
-const within = (seconds: number) => ({ timeout: seconds * 1_000, interval: 1_000 })
+/** The exporter needs minutes of samples to judge the uploads. */
+const forUploads = { timeout: 3 * DEADLINE_MS, interval: 1_000 }
 
-describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { timeout: 400_000 }, () => {
+describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { timeout: 900_000 }, () => {
   const disk = new SmallDisk(3)
   let cluster: TieredCluster
   let exporter: ExporterProcess
@@ -72,7 +74,7 @@ describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { 
     await vi.waitFor(() => {
       for (const partition of ['history-0', 'history-1'])
         expect(readdirSync(join(dataOf(1), partition))).not.toContain(`${'0'.repeat(20)}.log`)
-    }, within(120))
+    }, patiently)
     exporter = await startExporter([`--kafka.server=${cluster.bootstrap.join()}`, '--topic.record-times'])
   })
   afterAll(async () => {
@@ -100,13 +102,13 @@ describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { 
 
   it('has the times that a consumer reads from local segments', async () => {
     const times = await consumedTimes('events')
-    await expect.poll(() => timeOf('oldest', 'events'), within(90)).toBe(Math.min(...times))
-    await expect.poll(() => timeOf('newest', 'events'), within(90)).toBe(Math.max(...times))
+    await expect.poll(() => timeOf('oldest', 'events'), patiently).toBe(Math.min(...times))
+    await expect.poll(() => timeOf('newest', 'events'), patiently).toBe(Math.max(...times))
   })
 
   it('has the oldest time that a consumer reads from remote storage, and no wrong newest time', async () => {
     const times = await consumedTimes('history')
-    await expect.poll(() => timeOf('oldest', 'history'), within(90)).toBe(Math.min(...times))
+    await expect.poll(() => timeOf('oldest', 'history'), patiently).toBe(Math.min(...times))
     // Kafka searches only local segments for the newest record, and may have deleted the last one by now.
     expect([undefined, Math.max(...times)]).toContain(await timeOf('newest', 'history'))
   })
@@ -124,23 +126,26 @@ describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { 
     const sizeOf = (topic: string): number =>
       replicas.reduce((sum, { partition, size }) => sum + (partition.startsWith(`${topic}-`) ? size : 0), 0)
     const expected = { 'topic=events': sizeOf('events'), 'topic=elsewhere': sizeOf('elsewhere') }
-    await vi.waitFor(async () => expect(await shown('kafka_ha_topic_size_bytes')).toMatchObject(expected), within(75))
+    await vi.waitFor(async () => expect(await shown('kafka_ha_topic_size_bytes')).toMatchObject(expected), patiently)
   })
 
   it('does not read remote storage at every poll for a group that replays a topic', async () => {
     const labels = (partition: number): string => `consumergroup=replay,topic=history,partition=${partition}`
+    const startedAt = Date.now()
     const fetchesBefore = await cluster.remoteFetches(1)
     for (let offset = 1; offset <= 4; offset++) {
       const partitions = [0, 1].map((partition) => ({ partition, offset: String(offset) }))
       await admin.setOffsets({ groupId: 'replay', topic: 'history', partitions })
       await vi.waitFor(
         async () => expect((await shown('kafka_consumergroup_current_offset'))[labels(0)]).toBe(offset),
-        within(60),
+        patiently,
       )
     }
     expect(await cluster.remoteFetches(1)).toBe(fetchesBefore + 2)
     const lags = Object.values(await shown('kafka_ha_consumergroup_lag_seconds'))
-    expect(Math.min(...lags)).toBeCloseTo((Date.now() - historyAt) / 1_000, -1)
+    // The lag is as of a poll that saw one of these commits.
+    expect(Math.min(...lags)).toBeGreaterThan((startedAt - historyAt) / 1_000 - 1)
+    expect(Math.min(...lags)).toBeLessThan((Date.now() - historyAt) / 1_000 + 1)
   })
 
   it('raises no alarm in calm times', async () => {
@@ -155,7 +160,7 @@ describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { 
     expect(await check()).toMatch(/largest topic there is events .* Uploads of events to remote storage are behind/)
     await vi.waitFor(
       async () => expect(await advice()).toMatch(/room on broker 3.* events to remote storage are stuck.* broker 1 /),
-      within(240),
+      forUploads,
     )
     expect(await advice()).not.toMatch(/retention\.ms|elsewhere/)
   })
@@ -164,14 +169,14 @@ describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { 
     endOutage()
     await vi.waitFor(
       async () => expect(await advice()).toContain('events (tiered), lower local.retention.ms'),
-      within(150),
+      forUploads,
     )
     expect(freeMib()).toBeLessThan(20)
     const shell = await kafkaShell(cluster)
     await shell([
       `kafka-configs.sh --bootstrap-server ${cluster.bootstrap.join()} --alter --topic events --add-config local.retention.ms=1000`,
     ])
-    await vi.waitFor(() => expect(freeMib()).toBeGreaterThan(150), within(60))
+    await vi.waitFor(() => expect(freeMib()).toBeGreaterThan(150), patiently)
     expect(await admin.fetchTopicOffsets('events')).toMatchObject([{ low: '0' }])
   })
 
@@ -182,14 +187,14 @@ describe.skipIf(process.getuid?.() !== 0)(`tiered storage on Kafka ${kafka}`, { 
     await write('events', 0, 2)
     expect(await shown('kafka_ha_topic_size_bytes')).toEqual({})
     await cluster.act('start', 'kafka2')
-    await vi.waitFor(async () => expect((await shown('kafka_ha_broker_up'))['broker=2']).toBe(1), within(30))
+    await vi.waitFor(async () => expect((await shown('kafka_ha_broker_up'))['broker=2']).toBe(1), patiently)
     const steps = new Set<string>()
     await vi.waitFor(async () => {
       const now = Object.keys(await shown('kafka_ha_next_step'))
       for (const step of now) steps.add(step)
       expect(now).toEqual([])
       expect(await raised('kafka_topic_partition_under_replicated_partition')).toEqual([])
-    }, within(150))
+    }, patiently)
     expect([...steps].filter((step) => !/action=(wait|make_room)/.test(step))).toEqual([])
     expect((await cluster.describeTopics()).filter(({ isr }) => !isr.includes(2))).toEqual([])
     expect(readdirSync(join(dataOf(2), 'events-0'))).not.toContain(`${'0'.repeat(20)}.log`)

@@ -3,6 +3,7 @@ import { parseExposition } from '../../../testbed/drills/exposition.ts'
 import { startEnsemble, type Ensemble } from '../../../testbed/servers/ensemble.ts'
 import { eventually, startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
 import { ZookeeperWriter } from '../../support/zookeeper-writer.ts'
+import { DEADLINE_MS } from './deadline.ts'
 
 const sessionMs = 6_000
 /** The tolerance for the predicted session expiry; see docs/topics/quorum.md. */
@@ -25,7 +26,7 @@ describe('a real ensemble that allows only ruok, read through its AdminServers',
         const response = await fetch(`http://${host}:${adminPort}/commands/srvr`)
         return ((await response.json()) as { error: unknown }).error === null
       }
-      await eventually(async () => ((await serves().catch(() => false)) ? true : undefined), 30_000)
+      await eventually(async () => ((await serves().catch(() => false)) ? true : undefined), DEADLINE_MS)
     }
     const setup = await ZookeeperWriter.open(server(0))
     for (const path of ['/brokers', '/brokers/ids', '/brokers/topics', '/admin', '/admin/delete_topics']) {
@@ -53,7 +54,13 @@ describe('a real ensemble that allows only ruok, read through its AdminServers',
     ])
     await dying.create('/brokers/ids/1', '{}', true)
     await closing.create('/brokers/ids/2', '{}', true)
-    const alive = await shown((samples) => named(samples, 'kafka_ha_broker_session_expiry').length === 2)
+    let touchedAt = 0
+    // The writers send no pings, so requests keep both sessions alive until the exporter has seen them.
+    const alive = await shown(async (samples) => {
+      touchedAt = Date.now()
+      await Promise.all([dying, closing].map((writer, i) => writer.create(`/touched-${i}-${touchedAt}`)))
+      return named(samples, 'kafka_ha_broker_session_expiry').length === 2
+    })
     expect(alive.get('kafka_ha_quorum_epoch{kind="zookeeper"}')).toBeGreaterThan(0)
     expect(alive.get('kafka_ha_broker_session_timeout_seconds{broker="1"}')).toBe(sessionMs / 1_000)
 
@@ -65,7 +72,9 @@ describe('a real ensemble that allows only ruok, read through its AdminServers',
     })
     const offMs = Date.now() - announced * 1_000
     process.stdout.write(`3.5.8 by AdminServer: counted ${offMs.toFixed(0)} ms after the announced time\n`)
-    expect(Math.abs(offMs)).toBeLessThan(maxErrorMs)
+    // The announced time lies between the earliest possible expiry and the report of the expiry.
+    expect(announced * 1_000).toBeGreaterThan(touchedAt + sessionMs - maxErrorMs)
+    expect(offMs).toBeGreaterThan(-maxErrorMs)
     const after = await shown((samples) => named(samples, 'kafka_ha_broker_session{').length === 0)
     const counts = [
       ...named(after, 'kafka_ha_broker_session_closed'),
@@ -89,14 +98,14 @@ describe('a real ensemble that allows only ruok, read through its AdminServers',
   }
 
   /** Waits until the exposition meets the condition. Returns it as `name{labels}` -> value. */
-  async function shown(holds: (samples: Samples) => boolean): Promise<Samples> {
+  async function shown(holds: (samples: Samples) => boolean | Promise<boolean>): Promise<Samples> {
     let last = ''
     const poll = async (): Promise<Samples | undefined> => {
       last = await exporter.metrics()
       const samples = new Map([...parseExposition(last).series].map(([series, { value }]) => [series, value]))
-      return holds(samples) ? samples : undefined
+      return (await holds(samples)) ? samples : undefined
     }
-    return eventually(poll, 30_000).catch((error: unknown) => {
+    return eventually(poll, DEADLINE_MS).catch((error: unknown) => {
       const lines = last.split('\n').filter((line) => /^kafka_ha_(broker_session|quorum|source_errors)/.test(line))
       throw new Error(`${String(error)}; last:\n${lines.join('\n')}\n${exporter.log()}`)
     })

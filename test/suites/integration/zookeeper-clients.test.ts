@@ -5,18 +5,19 @@ import { startEnsemble, type Ensemble } from '../../../testbed/servers/ensemble.
 import { eventually, startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
 import { ZookeeperWriter } from '../../support/zookeeper-writer.ts'
 import { makeTlsMaterial, type TlsMaterial } from '../../outputs/web/http/tls-material.ts'
+import { DEADLINE_MS } from './deadline.ts'
 
 /** The lines of an exposition that start with `name`. */
 function series(exposition: string, name: string): readonly string[] {
   return exposition.split('\n').filter((line) => line.startsWith(name))
 }
 
-async function shown(exporter: ExporterProcess, wanted: readonly string[], deadlineMs: number): Promise<string> {
+async function shown(exporter: ExporterProcess, wanted: readonly string[]): Promise<string> {
   let exposition = ''
   const found = eventually(async () => {
     exposition = await exporter.metrics()
     return wanted.every((line) => exposition.includes(line)) ? exposition : undefined
-  }, deadlineMs)
+  }, DEADLINE_MS)
   return found.catch((error: unknown) => {
     throw new Error(`${String(error)}; ${series(exposition, 'kafka_ha_broker_session').join('\n')}\n${exporter.log()}`)
   })
@@ -26,6 +27,9 @@ describe('an ensemble shared by two Kafka clusters and clients with long session
   let material: TlsMaterial
   let ensemble: Ensemble
   let exporter: ExporterProcess
+  /** The session sends no pings, so its timeout has to outlast the test. */
+  const sessionMs = 600_000
+  let [touchingAt, touchedAt] = [0, 0]
   const clients: ZookeeperWriter[] = []
 
   beforeAll(async () => {
@@ -52,13 +56,15 @@ describe('an ensemble shared by two Kafka clusters and clients with long session
     if (node === undefined) throw new Error('no server')
     const { host, clientPort, kafkaPort } = node
     const secure = { ca: readFileSync(material.ca), servername: 'localhost' }
-    const ours = await ZookeeperWriter.open({ host, port: kafkaPort }, 90_000, secure)
+    const ours = await ZookeeperWriter.open({ host, port: kafkaPort }, sessionMs, secure)
     const others = await ZookeeperWriter.open({ host, port: clientPort }, 1_800_000)
     clients.push(ours, others)
     for (const root of ['/ours', '/theirs']) {
       for (const path of [root, `${root}/brokers`, `${root}/brokers/ids`]) await others.create(path)
     }
+    touchingAt = Date.now()
     await ours.create('/ours/brokers/ids/7', '{}', true)
+    touchedAt = Date.now()
     await others.create('/theirs/brokers/ids/8', '{}', true)
     const servers = ensemble.nodes.map((server) => `${server.host}:${server.clientPort}`).join(',')
     exporter = await startExporter(['--kafka.server=127.0.0.1:1', `--zookeeper.server=${servers}/ours`])
@@ -71,18 +77,14 @@ describe('an ensemble shared by two Kafka clusters and clients with long session
   })
 
   it("reports the broker's session, timeout and expiry, and omits counts that would miss the TLS clients", async () => {
-    const timeout = 'kafka_ha_broker_session_timeout_seconds{broker="7"} 90'
-    const exposition = await shown(
-      exporter,
-      [timeout, 'kafka_ha_broker_session_expiry_timestamp_seconds{broker="7"'],
-      40_000,
-    )
+    const timeout = `kafka_ha_broker_session_timeout_seconds{broker="7"} ${sessionMs / 1_000}`
+    const exposition = await shown(exporter, [timeout, 'kafka_ha_broker_session_expiry_timestamp_seconds{broker="7"'])
     const [session, ...more] = series(exposition, 'kafka_ha_broker_session{')
     expect(session).toMatch(/\{broker="7",session="0x[0-9a-f]+",server=""\} 1$/)
     expect(more).toEqual([])
-    const expiry = Number(series(exposition, 'kafka_ha_broker_session_expiry')[0]?.split(' ')[1]) * 1_000 - Date.now()
-    expect(expiry).toBeGreaterThan(20_000)
-    expect(expiry).toBeLessThan(95_000)
+    const expiry = Number(series(exposition, 'kafka_ha_broker_session_expiry')[0]?.split(' ')[1]) * 1_000
+    expect(expiry).toBeGreaterThan(touchingAt + sessionMs - 5_000)
+    expect(expiry).toBeLessThan(touchedAt + sessionMs + 5_000)
     expect(series(exposition, 'kafka_ha_zookeeper_sessions{')).toEqual([])
   })
 })
@@ -115,11 +117,11 @@ describe('a server that requires SASL authentication', () => {
     const server = ensemble.nodes.map(({ host, clientPort }) => `${host}:${clientPort}`).join()
     const exporter = await startExporter(['--kafka.server=127.0.0.1:1', `--zookeeper.server=${server}`])
     try {
-      const line = await eventually(() => /.*source brings nothing.*source=znodes.*/.exec(exporter.log())?.[0], 20_000)
+      const line = await eventually(() => /.*source brings nothing.*source=znodes.*/.exec(exporter.log())?.[0])
       expect(line).toContain('SASL')
       const tried = 'kafka_ha_requests_total{source="znodes",api="connect"}'
       await new Promise((resolve) => setTimeout(resolve, 5_000))
-      const exposition = await shown(exporter, ['kafka_ha_quorum_available{kind="zookeeper"} 1'], 10_000)
+      const exposition = await shown(exporter, ['kafka_ha_quorum_available{kind="zookeeper"} 1'])
       expect(series(exposition, tried)).toEqual([`${tried} 1`])
     } finally {
       await exporter.stop()

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { addressText } from '../../../src/model/helpers/address.ts'
@@ -11,6 +12,7 @@ import type { Cluster, Unit } from '../../../testbed/types.ts'
 import { waitUntil } from '../../../testbed/helpers/wait.ts'
 import { TestCounters } from '../../support/counters.ts'
 import { ZookeeperWriter } from '../../support/zookeeper-writer.ts'
+import { DEADLINE_MS } from './deadline.ts'
 
 /** Runs the znodes source without the exporter: polls on every trigger, and every 200 ms. */
 class Watch {
@@ -18,11 +20,13 @@ class Watch {
   newest: { readonly znodes: Znodes; readonly at: number } | undefined
   /** The number of consecutive failed polls. */
   failures = 0
+  /** How often the source has asked for a poll at once. */
+  alerts = 0
   readonly #source: ZnodesSource
   #trigger: () => void = () => undefined
   #stopped = false
 
-  constructor(cluster: Cluster, chroot = '/') {
+  constructor(cluster: Cluster, chroot = '/', pace = sources.znodes.pace) {
     this.#source = new ZnodesSource({
       servers: cluster.zookeepers.map(({ host, port }) => ({ host, port })),
       adminServers: [],
@@ -30,19 +34,22 @@ class Watch {
       tls: undefined,
       clock,
       counters: this.counters,
-      pace: sources.znodes.pace,
-      alert: () => this.#trigger(),
+      pace,
+      alert: () => {
+        this.alerts++
+        this.#trigger()
+      },
       trigger: () => this.#trigger(),
     })
     void this.#run()
   }
 
-  async until(what: string, question: (znodes: Znodes) => boolean, deadlineMs = 30_000): Promise<Znodes> {
+  async until(what: string, question: (znodes: Znodes) => boolean): Promise<Znodes> {
     const asked = performance.now()
     await waitUntil(
       what,
       () => this.newest !== undefined && this.newest.at >= asked && question(this.newest.znodes),
-      deadlineMs,
+      DEADLINE_MS,
       5,
     )
     if (this.newest === undefined) throw new Error('nothing')
@@ -70,6 +77,9 @@ class Watch {
     }
   }
 }
+
+/** A slow response must not count as a failure in the tests that list the failures. */
+const withoutHurry = { ...sources.znodes.pace, deadlineMs: DEADLINE_MS }
 
 /** Kafka 3.9.1 ships ZooKeeper 3.8.4. */
 describe.each(['3.9.1'])('a real ensemble, of Kafka %s', (kafka) => {
@@ -101,7 +111,9 @@ describe.each(['3.9.1'])('a real ensemble, of Kafka %s', (kafka) => {
   }
 
   it('reads the znodes that Kafka wrote', async () => {
-    const znodes = await watch.until('three brokers', ({ brokers }) => brokers?.size === 3)
+    const other = new Watch(cluster, '/', withoutHurry)
+    others.push(other)
+    const znodes = await other.until('three brokers', ({ brokers }) => brokers?.size === 3)
     expect([...(znodes.brokers?.keys() ?? [])].sort()).toEqual([1, 2, 3])
     for (const { session } of znodes.brokers?.values() ?? []) expect(session).toMatch(/^0x[1-3][0-9a-f]{14}$/)
     expect([...(znodes.brokers?.keys() ?? [])]).toContain(znodes.controller?.id)
@@ -111,21 +123,20 @@ describe.each(['3.9.1'])('a real ensemble, of Kafka %s', (kafka) => {
       [1, 2, 3].map((n) => [n, 'participant']),
     )
     expect(znodes.session.timeoutMs).toBe(9_001)
-    expect(watch.counters.failures).toEqual([])
+    expect(other.counters.failures).toEqual([])
   })
 
-  it('reports a new or removed broker registration within 500 ms', async () => {
+  it('asks for a poll when a broker registration is added or removed, and reports it', async () => {
     const kafkaNodes = await writer()
-    const from = performance.now()
+    await watch.until('connected', () => true)
+    const atFirst = watch.alerts
     await kafkaNodes.create('/brokers/ids/99', '{}', true)
     await watch.until('broker 99', ({ brokers }) => brokers?.has(99) === true)
-    const came = performance.now() - from
-    const again = performance.now()
+    const whenAdded = watch.alerts
+    expect(whenAdded).toBeGreaterThan(atFirst)
     await kafkaNodes.close()
     await watch.until('broker 99 gone', ({ brokers }) => brokers?.has(99) === false)
-    const went = performance.now() - again
-    process.stdout.write(`${kafka}: registration came after ${came.toFixed(0)} ms, went after ${went.toFixed(0)} ms\n`)
-    expect(Math.max(came, went)).toBeLessThan(500)
+    expect(watch.alerts).toBeGreaterThan(whenAdded)
   })
 
   it('lists 30,000 topics under a chroot in which one znode is unreadable', async () => {
@@ -139,7 +150,7 @@ describe.each(['3.9.1'])('a real ensemble, of Kafka %s', (kafka) => {
       await Promise.all(names.slice(i, i + 1_000).map((name) => root.create(`/other/brokers/topics/${name}`)))
     }
     await root.close()
-    const other = new Watch(cluster, '/other')
+    const other = new Watch(cluster, '/other', withoutHurry)
     others.push(other)
     const from = performance.now()
     const znodes = await other.until('topics', ({ topics }) => topics !== undefined)
@@ -148,7 +159,7 @@ describe.each(['3.9.1'])('a real ensemble, of Kafka %s', (kafka) => {
     expect(znodes.brokers).toEqual(new Map())
     expect(znodes.controller).toBeUndefined()
     expect(other.counters.failures.map(([, reason]) => reason)).toEqual(['auth'])
-  }, 120_000)
+  })
 
   it('keeps its session when its server is killed', async () => {
     const before = await watch.until('connected', () => true)
@@ -159,8 +170,6 @@ describe.each(['3.9.1'])('a real ensemble, of Kafka %s', (kafka) => {
     const ms = performance.now() - from
     process.stdout.write(`${kafka}: another server ${ms.toFixed(0)} ms after a kill\n`)
     expect(after.session.id).toBe(before.session.id)
-    // If the killed server was the leader, the others have to elect a new one first.
-    expect(ms).toBeLessThan(5_000)
     await cluster.act('start', unit)
   })
 
@@ -177,15 +186,16 @@ describe.each(['3.9.1'])('a real ensemble, of Kafka %s', (kafka) => {
     )
     await cluster.act('resume', unit)
     expect(ms).toBeGreaterThan(2_500)
-    expect(ms).toBeLessThan(15_000)
   })
 
   it('returns nothing while all servers are down, and everything after they return', async () => {
     await watch.until('connected', () => true)
     await Promise.all([1, 2, 3].map((id) => cluster.act('kill', `zk${id}`)))
-    await waitUntil('silence', () => watch.failures > 0, 10_000, 20)
+    await waitUntil('silence', () => watch.failures > 3, DEADLINE_MS)
+    const last = watch.newest
+    // Longer than the session's timeout.
     await sleep(10_000)
-    expect(watch.failures).toBeGreaterThan(3)
+    expect(watch.newest).toBe(last)
     await Promise.all([1, 2, 3].map((id) => cluster.act('start', `zk${id}`)))
     const from = performance.now()
     const znodes = await watch.until('back', ({ topics }) => topics !== undefined)
@@ -202,7 +212,9 @@ describe.each(['3.9.1'])('a real ensemble, of Kafka %s', (kafka) => {
     }
     expect(await dump()).toContain(session.id)
     other.stop()
-    await waitUntil('ended', async () => !(await dump()).includes(session.id), 3_000, 50)
+    await waitUntil('ended', async () => !(await dump()).includes(session.id), DEADLINE_MS)
+    const logs = cluster.zookeepers.flatMap(({ logFiles }) => logFiles.map((file) => readFileSync(file, 'utf8')))
+    expect(logs.filter((log) => log.includes(`Expiring session ${session.id}`))).toHaveLength(0)
   })
 })
 

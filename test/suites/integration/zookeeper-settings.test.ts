@@ -5,6 +5,7 @@ import { startCluster } from '../../../testbed/cluster.ts'
 import type { Cluster } from '../../../testbed/types.ts'
 import { eventually, startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
 import { series, value } from '../../../testbed/scenes/exposition.ts'
+import { DEADLINE_MS } from './deadline.ts'
 
 const address = ({ host, port }: { readonly host: string; readonly port: number }): string => `${host}:${port}`
 const quorum = (exposition: string, family: string) =>
@@ -35,18 +36,18 @@ describe('Kafka 3.9.1 with ZooKeeper, leaderServes=no, and a broker given as a Z
   })
 
   /** Returns the first exposition that meets the condition. */
-  const once = (holds: (exposition: string) => boolean, deadlineMs: number): Promise<string> =>
+  const once = (holds: (exposition: string) => boolean): Promise<string> =>
     eventually(async () => {
       const exposition = await exporter.metrics()
       return holds(exposition) ? exposition : undefined
-    }, deadlineMs)
+    }, DEADLINE_MS)
 
   it('the quorum is available with a margin, and the leader is inferred from its followers', async () => {
     const seen: (number | undefined)[] = []
     const exposition = await once((text) => {
       seen.push(quorum(text, 'available'))
       return quorum(text, 'available') === 1 && quorum(text, 'failure_margin') !== undefined
-    }, 30_000)
+    })
     expect(seen).not.toContain(0)
     expect(quorum(exposition, 'available')).toBe(1)
     expect(quorum(exposition, 'failure_margin')).toBe(1)
@@ -58,17 +59,16 @@ describe('Kafka 3.9.1 with ZooKeeper, leaderServes=no, and a broker given as a Z
 
   it("the broker's port is logged as a wrong address, and not counted as a voter", async () => {
     expect(quorum(await exporter.metrics(), 'configured_voters')).toBe(3)
-    const line = exporter
-      .log()
-      .split('\n')
-      .find((entry) => entry.includes('ZooKeeper server does not answer') && /detail=.*Kafka.*client port/.test(entry))
+    const line = await eventually(
+      () => /.*ZooKeeper server does not answer.*detail=.*Kafka.*client port.*/.exec(exporter.log())?.[0],
+    )
     expect(line).toContain(`address=${broker}`)
     expect(line).toContain('reason=protocol')
   })
 
   it('killing two servers loses the quorum, with a margin of -1', async () => {
     await Promise.all([cluster.act('kill', 'zk1'), cluster.act('kill', 'zk2')])
-    const exposition = await once((text) => quorum(text, 'available') === 0, 20_000)
+    const exposition = await once((text) => quorum(text, 'available') === 0)
     expect(quorum(exposition, 'failure_margin')).toBe(-1)
     expect(quorum(exposition, 'leader_id')).toBe(-1)
   })

@@ -5,6 +5,7 @@ import { parseExposition } from '../../../testbed/drills/exposition.ts'
 import { startEnsemble, type Ensemble } from '../../../testbed/servers/ensemble.ts'
 import { eventually, startExporter, type ExporterProcess } from '../../support/exporter-process.ts'
 import { makeTlsMaterial, type TlsMaterial } from '../../outputs/web/http/tls-material.ts'
+import { DEADLINE_MS } from './deadline.ts'
 
 const observer = 4
 const allOf = [1, 2, 3, observer]
@@ -130,7 +131,7 @@ async function shown(exporter: ExporterProcess, holds: (sample: QuorumSample) =>
   const found = eventually(async () => {
     last = read(await exporter.metrics())
     return holds(last) ? last : undefined
-  }, 30_000)
+  }, DEADLINE_MS)
   return found.catch((error: unknown) => {
     throw new Error(
       `${String(error)}; last: ${JSON.stringify({ ...last, states: [...(last?.states ?? [])], failures: [...(last?.failures ?? [])] })}`,

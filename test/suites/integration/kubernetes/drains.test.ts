@@ -12,6 +12,7 @@ import type { World } from '../../../../testbed/kubernetes/world.ts'
 import {
   addBudget,
   at,
+  DEADLINE_MS,
   drain,
   evict,
   EVICTED,
@@ -35,7 +36,6 @@ import {
 } from './scenario.ts'
 
 const createWorld = useWorlds()
-const UNUSED_TURN_MS = 15_000
 
 /** Deletes all exporters at once, so that none can hand anything to a successor. */
 async function replaceExporters(world: World): Promise<void> {
@@ -70,7 +70,7 @@ describe.concurrent('drains', scenarioOptions, () => {
 
     expect(await run()).toMatchObject({ code: 0 })
     expect(await mayStop(at(world.exporters(), 0), 'POST', 'broker=2')).toBe('yes')
-    await expect.poll(async () => (await run()).stderr, { timeout: 30_000 }).toContain('is held for broker 2')
+    await expect.poll(async () => (await run()).stderr, { timeout: DEADLINE_MS }).toContain('is held for broker 2')
     expect(podOf(world, 'kafka-0').metadata.uid).toBe(uid)
     expect(podOf(world, 'kafka-0').metadata.deletionTimestamp).toBeUndefined()
   })
@@ -90,14 +90,14 @@ describe.concurrent('drains', scenarioOptions, () => {
     }
   })
 
-  it('a turn ends within seconds if a budget refuses the eviction, and a missing pod gets none', async (context) => {
+  it('a turn ends before its expiry if a budget refuses the eviction, and a missing pod gets none', async (context) => {
     const world = await createWorld(context, 'unused')
     await protectedKafka(world)
     await addBudget(world, 0)
     await until('only the budget refuses', async () =>
       (await world.evict('kafka-0')).message.includes('disruption budget'),
     )
-    await untilHeld(world, [], UNUSED_TURN_MS)
+    await untilHeld(world, [])
 
     await world.kubectl('scale', 'statefulset/kafka', '--replicas=2')
     await until('kafka-2 is gone', () => world.pods().length === 2)

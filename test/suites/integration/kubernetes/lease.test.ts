@@ -4,11 +4,12 @@ import { FakeKafka } from '../../../../testbed/kubernetes/fake-kafka.ts'
 import { isReady } from '../../../../testbed/kubernetes/objects.ts'
 import { Plane } from '../../../../testbed/kubernetes/plane.ts'
 import { World } from '../../../../testbed/kubernetes/world.ts'
+import { DEADLINE_MS, FOREVER_MS } from './scenario.ts'
 
 let plane: Plane
 let world: World
 let kafka: FakeKafka
-const patiently = { timeout: 60_000, interval: 500 }
+const patiently = { timeout: DEADLINE_MS, interval: 500 }
 
 const install = () =>
   world.install({
@@ -64,13 +65,14 @@ it('restores a deleted Lease, and keeps maintenance while both replicas are repl
   await kubectl('delete', 'leases', '--all')
   await expect.poll(holder, patiently).toBe('broker 1')
   const { timing } = kafka
-  kafka.timing = { ...timing, startMs: 60_000 }
+  kafka.timing = { ...timing, startMs: FOREVER_MS }
   await world.deletePod('kafka-0')
   await expect.poll(inMaintenance, patiently).toEqual([true, true])
   await replaceExporters()
   expect(await inMaintenance()).toEqual([true, true])
   kafka.timing = timing
-  await expect.poll(holder, { ...patiently, timeout: 120_000 }).toBe('')
+  await world.deletePod('kafka-0')
+  await expect.poll(holder, patiently).toBe('')
 })
 
 it('grants only a forced turn while the API server is paused, and shares it afterwards', async () => {

@@ -10,10 +10,9 @@ import { FakeKafka } from '../../../../testbed/kubernetes/fake-kafka.ts'
 import { isReady } from '../../../../testbed/kubernetes/objects.ts'
 import { RealKafka, type Voters } from '../../../../testbed/kubernetes/real-kafka.ts'
 import type { World } from '../../../../testbed/kubernetes/world.ts'
-import { at, listen, mayStop, onNodes, outputOf, podOf, read, until, useWorlds } from './scenario.ts'
+import { at, listen, mayStop, onNodes, outputOf, podOf, read, scenarioOptions, until, useWorlds } from './scenario.ts'
 
 const createWorld = useWorlds()
-const options = { timeout: 900_000 }
 const STATUS = '/api/v1/status'
 const exporterOf = (world: World) => at(world.exporters().filter(isReady), 0)
 
@@ -26,7 +25,7 @@ async function found(pattern: RegExp, json: () => string | Promise<string>): Pro
     if (match === undefined) throw new Error(strings.filter((each) => each.length > 40).join('\n'))
     return true
   }
-  await until(String(pattern), has, 150_000)
+  await until(String(pattern), has)
   return match ?? ''
 }
 
@@ -63,7 +62,7 @@ async function start(context: TestContext, voters: Voters) {
   return { world, kafka, alerts, expectCause }
 }
 
-it("with Strimzi's layout: a quiet rolling restart, and failed starts", options, async (context) => {
+it("with Strimzi's layout: a quiet rolling restart, and failed starts", scenarioOptions, async (context) => {
   const { world, kafka, alerts, expectCause } = await start(context, 'kafka')
   for (const ordinal of [0, 1, 2]) {
     const { name, uid } = podOf(world, `kafka-${ordinal}`).metadata
@@ -93,7 +92,7 @@ it("with Strimzi's layout: a quiet rolling restart, and failed starts", options,
   await shown(world, cause)
 })
 
-it("with Bitnami's layout and ZooKeeper: a pending pod, a crash and OOMKilled", options, async (context) => {
+it("with Bitnami's layout and ZooKeeper: a pending pod, a crash and OOMKilled", scenarioOptions, async (context) => {
   const { world, kafka, alerts, expectCause } = await start(context, 'zookeeper')
   await onNodes(world, [], async () => {
     await world.deletePod('kafka-1')
@@ -118,7 +117,7 @@ it("with Bitnami's layout and ZooKeeper: a pending pod, a crash and OOMKilled", 
   expect(alerts.join()).not.toMatch(/Start broker|LogsNotRead/)
 })
 
-it('gains no right by default, and shows a refusal with its remedy', options, async (context) => {
+it('gains no right by default, and shows a refusal with its remedy', scenarioOptions, async (context) => {
   const world = await createWorld(context, 'logs-refused')
   const config = { kafka: { server: (await FakeKafka.start(world)).bootstrap } }
   await world.install({ config })

@@ -108,7 +108,7 @@ describe.concurrent('public reports', scenarioOptions, () => {
     await until('kafka-0 is back', () => retry().then(() => kafka.runs.length === 4 && kafka.isHealthy()))
     // The drain goes by name, and so keeps asking for the new pod.
     await retry()
-    await untilHeld(world, [], 15_000)
+    await untilHeld(world, [])
     await expectSafeEnd(world, kafka)
   })
 

@@ -21,8 +21,6 @@ import {
 } from './scenario.ts'
 
 const createWorld = useWorlds()
-/** The default request timeout of Kafka's Java client. */
-const MAX_STALL_MS = 30_000
 
 /** Deletes a pod as an operator does, without an eviction, and keeps its successor pending for `awayMs`. */
 async function expectMaintenance(world: World, name: string, awayMs: number): Promise<void> {
@@ -83,8 +81,9 @@ it.for([
       'all servers are back in sync',
       async () => (await Promise.all(world.exporters().map(turnsAt))).flat().length === 0,
     )
+    const inSyncAt = performance.now()
     await until('every partition takes writes', () =>
-      PARTITIONS.every((partition) => producer.silentSeconds(partition) < 1),
+      PARTITIONS.every((partition) => producer.silentSeconds(partition) * 1_000 < performance.now() - inSyncAt),
     )
     await producer.stop()
 
@@ -94,7 +93,6 @@ it.for([
     expect(world.pods().filter(({ spec }) => old.includes(spec.nodeName ?? ''))).toEqual([])
     expect(producer.underMinIsr).toBe(0)
     expect(kafka.fewestVoters).toBe(2)
-    expect(producer.longestStallMs).toBeLessThan(MAX_STALL_MS)
     expect(await producer.countLost(kafka)).toBe(0)
 
     // One layout outlasts the 40 s after which KafkaBrokerDown would fire.

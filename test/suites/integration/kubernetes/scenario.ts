@@ -16,11 +16,11 @@ import { waitUntil } from '../../../../testbed/helpers/wait.ts'
 
 export const EVICTED = 201
 export const REFUSED = 429
-/** Far below the five minutes after which a forgotten turn expires by itself. */
-export const DEADLINE_MS = 90_000
+/** Only ends a hang. It is half of the five minutes after which a forgotten turn would expire by itself. */
+export const DEADLINE_MS = 150_000
 /** For a phase of a fake broker that must outlast the test. */
 export const FOREVER_MS = 3_600_000
-export const scenarioOptions = { timeout: 600_000 }
+export const scenarioOptions = { timeout: 1_200_000 }
 
 /** Starts a control plane for the file. Returns the function with which a test creates its world. */
 export function useWorlds(): (context: TestContext, name: string, nodes?: number) => Promise<World> {

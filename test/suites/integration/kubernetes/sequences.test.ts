@@ -5,6 +5,7 @@ import { Plane } from '../../../../testbed/kubernetes/plane.ts'
 import { drawSequence } from '../../../../testbed/kubernetes/sequences/draw.ts'
 import { outcomeText, playSeries } from '../../../../testbed/kubernetes/sequences/series.ts'
 import { World } from '../../../../testbed/kubernetes/world.ts'
+import { DEADLINE_MS, FOREVER_MS, scenarioOptions } from './scenario.ts'
 
 let plane: Plane
 beforeAll(async () => {
@@ -15,11 +16,11 @@ afterAll(() => plane.stop())
 it('blames the second of two evictions if no exporter protects the brokers', async () => {
   const world = await World.create(plane, 'unprotected')
   const kafka = await FakeKafka.start(world)
-  kafka.timing = { startMs: 60_000, catchUpMs: 0, shutdownMs: 0 }
+  kafka.timing = { startMs: FOREVER_MS, catchUpMs: 0, shutdownMs: 0 }
   await world.drain(world.nodeOf('kafka-2'), { flags: ['--dry-run=server'] })
   await world.evict('kafka-0')
   await world.evict('kafka-1')
-  await expect.poll(() => kafka.lowestIsr, { timeout: 30_000 }).toBe(1)
+  await expect.poll(() => kafka.lowestIsr, { timeout: DEADLINE_MS }).toBe(1)
   expect(kafka.unsafeEvictions()).toMatchObject([{ pod: 'kafka-1', remaining: [3] }])
   await world.remove()
 })
@@ -34,7 +35,7 @@ it.each([
   { failurePolicy: 'Ignore', seeds: unpaused.slice(3, 7) },
 ] as const)(
   'ends every drain, and no eviction takes a partition below its min ISR, under $failurePolicy',
-  { timeout: 900_000 },
+  scenarioOptions,
   async (series) => {
     const outcomes = await playSeries(plane, { ...series, worlds: 4, brokers: 3, advertise: 'name' })
     expect(outcomes.filter(({ violations }) => violations.length > 0).map((outcome) => outcomeText(outcome))).toEqual(
