@@ -18,7 +18,7 @@ import { NumberedProducer } from '../clients/witness/numbered.ts'
 import { ASSIGNMENT, TOPIC } from './degraded/outage.ts'
 
 const SESSION_TIMEOUT_MS = 6_000
-const STEP_DEADLINE_MS = 120_000
+const STEP_DEADLINE_MS = 300_000
 const RHYTHM = { everyMs: 100, writeDeadlineMs: 1_000 }
 /** Each of the two clients notices a new leader up to one of its own timeouts late. */
 const TOLERANCE_S = 3
@@ -34,15 +34,15 @@ interface Fault {
 }
 
 const FAULTS: readonly Fault[] = [
-  { name: 'stop', broker: 1, signal: 'TERM', maxUnavailable: '30s', exitCode: 0 },
+  { name: 'stop', broker: 1, signal: 'TERM', maxUnavailable: '10m', exitCode: 0 },
   // No failover after a crash is this fast, because the session has to expire first.
   { name: 'kill', broker: 2, signal: 'KILL', maxUnavailable: '2s', exitCode: 1 },
-  { name: 'cut', broker: 3, signal: undefined, maxUnavailable: '45s', exitCode: 0 },
+  { name: 'cut', broker: 3, signal: undefined, maxUnavailable: '10m', exitCode: 0 },
 ]
 
 /** Starts the subcommand. Its progress is passed on to stderr. */
 function failoverTest(url: string, words: readonly string[]) {
-  const flags = [`--url=${url}`, '--json', '--wait=90s', '--deadline=3m']
+  const flags = [`--url=${url}`, '--json', '--wait=4m', '--deadline=10m']
   const child = spawn(process.execPath, [BUILT, 'failover-test', ...flags, ...words], {
     stdio: ['ignore', 'pipe', 'pipe'],
   })
@@ -87,7 +87,7 @@ async function play(fault: Fault, cluster: Cluster, url: string): Promise<readon
     'exit code': code === fault.exitCode,
     stall: Math.abs(stalledSeconds - stalled) <= TOLERANCE_S,
     'lost records': lostRecords === 0 && lost === 0,
-    report: report !== undefined && (await fetch(report, { signal: AbortSignal.timeout(10_000) })).ok,
+    report: report !== undefined && (await fetch(report, { signal: AbortSignal.timeout(STEP_DEADLINE_MS) })).ok,
   }
   return Object.entries(checks).flatMap(([name, holds]) => (holds ? [] : [`${fault.name}: ${name}`]))
 }

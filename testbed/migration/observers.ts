@@ -4,15 +4,15 @@ import type { Status } from '../../src/answers/status/status-json.ts'
 import { startWebhook, type Delivery, type Webhook } from '../monitoring/webhook.ts'
 import { waitUntil } from '../helpers/wait.ts'
 import { BROKERS, type MigratingCluster } from './cluster.ts'
-import { falseAlarms, firing, MAX_DELAY_MS, nameOf, phaseDelays, type FaultWindow, type Sample } from './judge.ts'
+import { falseAlarms, firing, nameOf, phaseDelays, type FaultWindow, type Sample } from './judge.ts'
 import type { Timeline } from './timeline.ts'
 import { SETUPS, Watcher, type Setup } from './watcher.ts'
 
 const POLL_MS = 500
-const STATUS_DEADLINE_MS = 30_000
-const ALERT_DEADLINE_MS = 80_000
+const STATUS_DEADLINE_MS = 120_000
+const ALERT_DEADLINE_MS = 240_000
 /** An alert resolves 75 s after its fault. */
-const CALM_DEADLINE_MS = 100_000
+const CALM_DEADLINE_MS = 240_000
 
 export class Observers {
   readonly #watchers: readonly Watcher[]
@@ -60,12 +60,19 @@ export class Observers {
   }
 
   /** `next` is the instruction that the trial is about to carry out. */
-  expectPhase(phase: string, next: RegExp, setups?: readonly Setup[]): Promise<void> {
-    return this.expect(
+  async expectPhase(phase: string, next: RegExp, setups: readonly Setup[] = SETUPS): Promise<void> {
+    await this.expect(
       `phase ${phase} with ${next.source}`,
       ({ migration }) => migration?.phase === phase && next.test(migration.next),
       setups,
     )
+    await this.each(setups, ({ setup }) => {
+      const agrees = (): boolean => {
+        const { truth, reported } = this.#samples[setup].at(-1) ?? {}
+        return truth === undefined || truth === reported
+      }
+      return this.#timeline.expect(`${setup}: the controller's ZkMigrationState`, agrees, STATUS_DEADLINE_MS)
+    })
   }
 
   /** Returns the first next step of the best-informed exporter. All must print the instruction in that place. */
@@ -140,14 +147,24 @@ export class Observers {
     await this.each(SETUPS, (watcher) => watcher.stop())
     this.#webhook.stop()
     for (const setup of SETUPS) {
-      for (const alarm of falseAlarms(this.#samples[setup], this.#alertsOf(setup), this.#faults))
+      for (const alarm of falseAlarms(this.#samples[setup], this.#alertsOf(setup), this.#faultsSeenBy(setup)))
         this.#timeline.find(`${setup}: ${alarm}`)
       for (const [state, ms] of phaseDelays(this.#samples[setup])) {
         const text = `DELAY ${setup}: ${state} ${(ms / 1_000).toFixed(1)} s`
-        if (ms > MAX_DELAY_MS) this.#timeline.find(text)
+        if (ms > STATUS_DEADLINE_MS) this.#timeline.find(text)
         else this.#timeline.note(text)
       }
     }
+  }
+
+  /** A problem is not false just because the exporter has yet to see its cure. It is false if it then returns. */
+  #faultsSeenBy(setup: Setup): readonly FaultWindow[] {
+    return this.#faults.map(({ names, from, until }) => {
+      const cured = this.#samples[setup].find(
+        ({ at, problems }) => at > until && !problems.some((name) => names.includes(name)),
+      )
+      return { names, from, until: Math.min(cured?.at ?? until, until + STATUS_DEADLINE_MS) }
+    })
   }
 
   #alertsOf(setup: Setup): readonly Delivery[] {

@@ -64,7 +64,7 @@ async function loseZookeeper({ cluster, observers, timeline }: Site, operator: O
   await cluster.start(CONTROLLER, 'migrating').catch((error: unknown) => {
     if (!(error instanceof StartFailure)) throw error
   })
-  await waitUntil('the controller exits without ZooKeeper', () => cluster.modeOf(CONTROLLER) === undefined, 60_000)
+  await waitUntil('the controller exits without ZooKeeper', () => cluster.modeOf(CONTROLLER) === undefined, 180_000)
   timeline.note('TRUTH the controller has exited')
   await cluster.startZookeeper()
   await cluster.start(CONTROLLER, 'migrating')

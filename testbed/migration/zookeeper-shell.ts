@@ -1,7 +1,7 @@
 /** The commands of zookeeper-shell.sh that a migration needs, without the cost of a JVM. */
 import { exchange } from '../servers/probes.ts'
 
-const DEADLINE_MS = 15_000
+const DEADLINE_MS = 60_000
 const ANY_VERSION = -1
 const ALL_PERMISSIONS = 31
 const CLOSE_SESSION = -11

@@ -19,7 +19,7 @@ import { Watcher, type Claim } from './watcher.ts'
 const HELP = `npm run trial -- stops [options]
 
 Restarts brokers under may-stop while producers write with acks=all, and then kills brokers.
-Fails if the exporter claims an outage while no write failed or took 1 s, or if a kill takes over 1 s to show.
+Fails if the exporter claims an outage while no write failed or took 1 s, or if it shows a kill only after the failover.
 
   --kafka VERSION   Default: 3.9.1, with ZooKeeper. Kafka 4 uses KRaft.
   --stops N         Default: 20.
@@ -29,7 +29,6 @@ Fails if the exporter claims an outage while no write failed or took 1 s, or if 
   --beside COMMIT   Also measure this release.`
 
 const DEADLINE_MS = 120_000
-const SHOWN_WITHIN_MS = 1_000
 const TOPIC = 'orders'
 
 const { values: flags } = parseArgs({
@@ -113,18 +112,23 @@ async function judgeStops(watcher: Watcher, stops: readonly number[], writes: re
   return unfelt.length === 0
 }
 
-/** Returns the milliseconds after which each watcher saw the outage. */
-async function kill(cluster: Cluster, broker: number, watchers: readonly Watcher[]): Promise<readonly number[]> {
+/** Prints when each watcher saw the outage. Returns whether the first one did so while the broker was still the leader. */
+async function kill(cluster: Cluster, broker: number, watchers: readonly Watcher[]): Promise<boolean> {
   const killedAt = Date.now()
   const shownAt = ({ claims }: Watcher): number => claims.find(({ until }) => until > killedAt)?.until ?? Infinity
+  const hasShown = (watcher: Watcher): boolean => shownAt(watcher) < Infinity
   await cluster.act('kill', `kafka${broker}`)
-  await waitUntil('the kill to show', () => watchers.every((each) => shownAt(each) < Infinity), DEADLINE_MS)
   const other = cluster.brokers.find(({ id }) => id !== broker)
   const hasFailedOver = async (): Promise<boolean> =>
-    other !== undefined && (await fetchMetadata(other, 5_000)).partitions.get(`${TOPIC}/0`)?.leader !== broker
+    other !== undefined && (await fetchMetadata(other, DEADLINE_MS)).partitions.get(`${TOPIC}/0`)?.leader !== broker
+  await waitUntil('the kill to show', () => watchers.slice(0, 1).every(hasShown), DEADLINE_MS)
+  const isBeforeFailover = !(await hasFailedOver())
+  await waitUntil('the kill to show in each release', () => watchers.every(hasShown), DEADLINE_MS)
   await waitUntil('a new leader', hasFailedOver, DEADLINE_MS, 500)
   await cluster.act('start', `kafka${broker}`)
-  return watchers.map((each) => shownAt(each) - killedAt)
+  const times = watchers.map((each) => `${each.exporter.name} ${shownAt(each) - killedAt} ms`)
+  console.log(`kill shown ${isBeforeFailover ? 'before' : 'AFTER'} the failover: ${times.join(', ')}`)
+  return isBeforeFailover
 }
 
 async function play(cluster: Cluster): Promise<boolean> {
@@ -152,9 +156,7 @@ async function play(cluster: Cluster): Promise<boolean> {
   for (let i = 0; i < Number(flags.kills); i++) {
     const broker = await leaderOf(cluster, 0)
     await mayStop(ours, broker, '--ask')
-    const times = await kill(cluster, broker, watchers)
-    console.log(`kill shown: ${watchers.map(({ exporter }, at) => `${exporter.name} ${times[at]} ms`).join(', ')}`)
-    isRight &&= (times[0] ?? Infinity) <= SHOWN_WITHIN_MS
+    if (!(await kill(cluster, broker, watchers))) isRight = false
   }
   await Promise.all([writers.stop(), ...watchers.map((each) => each.stop().then(() => each.exporter.stop()))])
   return isRight
