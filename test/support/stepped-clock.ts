@@ -28,12 +28,13 @@ export function useSteppedClock(): void {
 
 /**
  * Like `useSteppedClock`, but with longer steps, for tests that wait for seconds. The clock stands still while the disk
- * works, because that takes real time and not iterations.
+ * works, because that takes real time and not iterations. A test that compares `Date` with the times of files needs
+ * `hasRealDate`.
  */
-export function useFastClock(stepMs = 20): void {
+export function useFastClock(stepMs = 20, { hasRealDate = false } = {}): void {
   let timer: NodeJS.Timeout | undefined
   beforeEach(() => {
-    vi.useFakeTimers({ toFake: [...toFake, 'Date'] })
+    vi.useFakeTimers({ toFake: hasRealDate ? [...toFake] : [...toFake, 'Date'] })
     timer = real.setInterval(() => {
       if (!process.getActiveResourcesInfo().some((name) => /^FSReq|CloseReq$/.test(name)))
         vi.advanceTimersByTime(stepMs)

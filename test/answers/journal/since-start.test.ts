@@ -6,6 +6,9 @@ import { Journal } from '../../../src/answers/journal/journal.ts'
 import { ChangeLog, lastChanges, type Change } from '../../../src/answers/status/changes.ts'
 import { killed, Restarts, stopped } from '../../support/restarts.ts'
 import { stateFileOf } from '../../support/state-file.ts'
+import { withoutDiskDeadlines } from '../../support/slow-disk.ts'
+
+withoutDiskDeadlines()
 
 function watch(store: Restarts): (pattern: RegExp) => readonly Change[] {
   const [journal, log] = [new Journal(), new ChangeLog()]

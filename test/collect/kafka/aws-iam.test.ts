@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { awsTokenProvider, signedToken, type AwsCredentials } from '../../../src/collect/kafka/aws-iam.ts'
+import { useSteppedClock } from '../../support/stepped-clock.ts'
 
 const now = new Date('2026-03-01T08:05:09Z')
 const key = { accessKeyId: 'AKIAFAKEFAKEFAKEFAKE', secretAccessKey: 'fake/secret+key' }
@@ -128,6 +129,8 @@ describe('credentials', () => {
 })
 
 describe('credentials are found', () => {
+  // The first lookup loads the SDK, which on a busy machine can take longer than the lookup's timeout.
+  useSteppedClock()
   let directory: string
   const secret = 'markerSecretThat/Is+FortyCharactersLong+'
 
@@ -265,7 +268,7 @@ describe('credentials are found', () => {
     const error = await errorOf(awsTokenProvider('eu-central-1'))
     expect(error).toContain(`${new URL(url).host} refused to issue AWS credentials (HTTP 403)`)
     expect(error).not.toContain(secret)
-  }, 10_000)
+  })
 
   it('with a token file that is missing: the error names its variable', async () => {
     vi.stubEnv('AWS_ENDPOINT_URL_STS', (await startAws((response) => response.end())).url)

@@ -1,7 +1,7 @@
 import { appendFileSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { systemClock } from '../../../src/model/time/instant.ts'
 import type { FactName } from '../../../src/model/view.ts'
 import { emptyView } from '../../../src/model/view.ts'
@@ -10,6 +10,10 @@ import { LogsSource } from '../../../src/collect/sources/logs.ts'
 import { createParser } from '../../../src/collect/logs/parse/line-parser.ts'
 import { countedEvents } from '../../../src/collect/logs/rules/all.ts'
 import { pollOf, TestCounters, paceOf } from '../../support/counters.ts'
+
+// The clock stands still, because a poll stops reading after a time that a busy machine can exceed.
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date'] }))
+afterEach(() => void vi.useRealTimers())
 
 let directory: string
 const opened: LogsSource[] = []

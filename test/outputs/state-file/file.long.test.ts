@@ -20,6 +20,9 @@ import { build, value } from '../../../testbed/scenes/exposition.ts'
 import { healthy, leaderless, totalOutage } from '../../../testbed/scenes/scenes.ts'
 import { stateFileOf } from '../../support/state-file.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
+import { withoutDiskDeadlines } from '../../support/slow-disk.ts'
+
+withoutDiskDeadlines()
 
 let directory = ''
 beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), 'state-'))))

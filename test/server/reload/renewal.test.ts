@@ -7,6 +7,9 @@ import { loadConfig } from '../../../src/config/load.ts'
 import { ConfigFiles, type Valid } from '../../../src/server/reload/config-files.ts'
 import { Renewal } from '../../../src/server/reload/renewal.ts'
 import { makeTlsMaterial } from '../../outputs/web/http/tls-material.ts'
+import { withoutDiskDeadlines } from '../../support/slow-disk.ts'
+
+withoutDiskDeadlines()
 
 const material = makeTlsMaterial()
 const pairs = [material.issue('one'), material.issue('two')].map(({ cert, key }) => ({

@@ -8,19 +8,27 @@ import {
   writeFileSync as write,
 } from 'node:fs'
 import { PassThrough } from 'node:stream'
-import { setImmediate as nextIteration, setTimeout as sleep } from 'node:timers/promises'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { localDisk, type Disk } from '../../../../src/collect/logs/follow/disk.ts'
 import type { Follower } from '../../../../src/collect/logs/follow/follower.ts'
 import { timed } from '../../../support/connections.ts'
-import { useSteppedClock } from '../../../support/stepped-clock.ts'
+import { after } from '../../../support/polls.ts'
+import { useFastClock } from '../../../support/stepped-clock.ts'
 import { FaultyDisk } from './faulty-disk.ts'
 import { nextFileTick } from './file-clock.ts'
 import { FollowerScene } from './scene.ts'
 
-useSteppedClock()
+useFastClock(5, { hasRealDate: true })
 
 const timeoutMs = 300
+
+/** Unlike `AbortSignal.timeout`, this follows the test's clock, so a slow disk cannot cut a poll short. */
+function abortedAfter(ms: number): AbortSignal {
+  const controller = new AbortController()
+  setTimeout(() => controller.abort(), ms)
+  return controller.signal
+}
 
 let scene: FollowerScene
 let log: string
@@ -114,7 +122,7 @@ describe('a disk', () => {
     write(log, '')
     const mounts = (): string => `22 1 8:1 / / rw - ext4 a rw\n23 22 0:50 / ${remote} rw - nfs4 b rw\n`
     const files = ['remote/*.log', ...names.map((name) => `remote/${name}`), 'server.log']
-    const poll = (): Promise<boolean> => follower.read(1_000_000, AbortSignal.timeout(50), scene.sink)
+    const poll = (): Promise<boolean> => follower.read(1_000_000, abortedAfter(50), scene.sink)
     for (const isFromStart of [false, true]) {
       follower = scene.follow({ files, fromStart: true }, { disk, mounts, timeoutMs })
       if (!isFromStart) await scene.read(follower)
@@ -150,7 +158,7 @@ describe('a disk', () => {
     const { release } = disk.hang(step, '')
     if (step === 'list') for (const name of names) renameSync(`${remote}/${name}`, `${remote}/${name}.1`)
     scene.now += 5_000
-    const poll = (): Promise<boolean> => follower.read(1_000_000, AbortSignal.timeout(1_000), scene.sink)
+    const poll = (): Promise<boolean> => follower.read(1_000_000, abortedAfter(1_000), scene.sink)
     for (let i = 0; i < 2; i++) await poll()
     append(log, 'here\n')
     // The follower must not wait for the hung disk in every poll.
@@ -171,7 +179,7 @@ describe('a disk', () => {
       `22 1 8:1 / / rw - ext4 a rw\n${remotes.map((remote, i) => `${23 + i} 22 0:5${i} / ${remote} rw - nfs4 b rw\n`).join('')}`
     follower = scene.follow({ files: ['one/*.log', 'two/*.log', 'server.log'] }, { disk, mounts, timeoutMs })
     await scene.read(follower)
-    const poll = (): Promise<boolean> => follower.read(1_000_000, AbortSignal.timeout(50), scene.sink)
+    const poll = (): Promise<boolean> => follower.read(1_000_000, abortedAfter(50), scene.sink)
     const hanging = remotes.flatMap((remote) => ['1.log', '2.log', '3.log'].map((name) => `${remote}/${name}`))
     const releases = hanging.map((path) => disk.hang('stat', path).release)
     for (let i = 0; i < 8; i++) await poll()
@@ -327,7 +335,7 @@ describe('unreadable entries next to a log', () => {
   test('a slow directory listing: no line is lost', async () => {
     write(log, '')
     const list: Disk['list'] = async (path) => {
-      await sleep(2 * timeoutMs)
+      await after(2 * timeoutMs, undefined)
       return localDisk.list(path)
     }
     follower = scene.follow({}, { disk: { ...localDisk, list }, timeoutMs })
@@ -348,7 +356,7 @@ describe('unreadable entries next to a log', () => {
       const { release } = disk.hang('list', '')
       await scene.read(follower)
       release()
-      await sleep(10)
+      await after(10, undefined)
     }
     expect(scene.text).toBe('1\n')
   })

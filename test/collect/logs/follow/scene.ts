@@ -55,7 +55,8 @@ export class FollowerScene {
         },
         ...rest,
       },
-      overrides,
+      // A busy machine can exceed the default disk timeout. Tests of a hung disk set their own.
+      { timeoutMs: 60_000, ...overrides },
     )
   }
 

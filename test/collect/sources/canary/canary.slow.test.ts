@@ -11,8 +11,11 @@ import { paceOf, pollOf, TestCounters } from '../../../support/counters.ts'
 import { answer, type ReceivedRequest } from '../../../../testbed/fake-kafka/broker.ts'
 import { FakeCanaryBroker } from '../../../../testbed/fake-kafka/canary-broker.ts'
 import { layoutOf, refused, seen, topologyOf, upWith, viewOf, type PartitionFacts } from '../../../support/views.ts'
+import { useSteppedClock } from '../../../support/stepped-clock.ts'
 
-/** Deadlines that a busy machine does not miss. Only the cases in which a write hangs use `impatient`. */
+useSteppedClock()
+
+/** Deadlines that no test reaches. Only the cases in which a write hangs use `impatient`. */
 const patient = { connectMs: 30_000, replicationMs: 2_000, writeMs: 30_000, readMs: 30_000 }
 const impatient = { deadlines: { ...patient, writeMs: 500 } }
 

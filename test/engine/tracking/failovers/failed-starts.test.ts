@@ -5,6 +5,9 @@ import { nextSteps } from '../../../../src/answers/advice/next-steps.ts'
 import { logsOf } from '../../../../testbed/scenes/logs.ts'
 import { watchedCluster, type WatchedCluster } from '../../../answers/incidents/watched-cluster.ts'
 import { parseText } from '../../../collect/logs/lines.ts'
+import { withoutDiskDeadlines } from '../../../support/slow-disk.ts'
+
+withoutDiskDeadlines()
 
 const lostAndFound = 'org.apache.kafka.common.KafkaException: Found directory /data/lost+found'
 const nodeExists = 'org.apache.zookeeper.KeeperException$NodeExistsException: KeeperErrorCode = NodeExists'

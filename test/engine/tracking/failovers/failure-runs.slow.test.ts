@@ -2,6 +2,9 @@ import { expect, it } from 'vitest'
 import { headlineOf } from '../../../../src/answers/status/findings.ts'
 import { watchedCluster, type WatchedCluster } from '../../../answers/incidents/watched-cluster.ts'
 import { outcome } from '../../../../testbed/scenes/stops.ts'
+import { withoutDiskDeadlines } from '../../../support/slow-disk.ts'
+
+withoutDiskDeadlines()
 
 const crash = (cluster: WatchedCluster) => cluster.kill(3).pass(10).start(3).pass(25)
 const level = ({ store }: WatchedCluster) => headlineOf(store.state).level
