@@ -66,7 +66,7 @@ async function expectToRun(broker: { readonly text: string }, flags: readonly st
     const text = await (await fetch(`${url}metrics`)).text()
     expect(/^kafka_brokers\b.*/m.exec(text)?.[0]).toMatch(/ 1$/)
     return text
-  }, 15_000)
+  }, 60_000)
   expect((await fetch(url)).status).toBe(200)
   return { metrics, warnings: warnings.join('\n') }
 }

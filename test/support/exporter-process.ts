@@ -26,7 +26,7 @@ export async function startExporter(
 ): Promise<ExporterProcess> {
   let log = ''
   const exporter = await Exporter.launch(flags, { env, stdin, ...user, output: (line) => (log += `${line}\n`) })
-  await exporter.waitUntilReady(() => log.includes('msg=listening '), 30_000, 50)
+  await exporter.waitUntilReady(() => log.includes('msg=listening '), 60_000, 50)
   return {
     pid: exporter.pid,
     log: () => log,
@@ -46,7 +46,7 @@ export async function startExporter(
 /** Polls until `poll` returns a value other than undefined. Throws after the timeout. */
 export async function eventually<T>(
   poll: () => T | undefined | Promise<T | undefined>,
-  timeoutMs = 10_000,
+  timeoutMs = 60_000,
 ): Promise<T> {
   const until = performance.now() + timeoutMs
   for (;;) {

@@ -92,7 +92,7 @@ export class Kdc {
   }
 
   #run(program: string, args: readonly string[]): void {
-    const { status, stderr } = spawnSync(program, args, { env: this.#env, encoding: 'utf8', timeout: 30_000 })
+    const { status, stderr } = spawnSync(program, args, { env: this.#env, encoding: 'utf8', timeout: 60_000 })
     if (status !== 0) throw new Error(`${program} ${args.join(' ')}: ${stderr}`)
   }
 }

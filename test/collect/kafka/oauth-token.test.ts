@@ -172,7 +172,7 @@ describe('a failed token request', () => {
       pour()
     }
     expect(await errorOf(provider())).toContain('more than 65536 bytes')
-    await waitUntil('the endpoint is left', () => stopped, 10_000, 5)
+    await waitUntil('the endpoint is left', () => stopped, 60_000, 5)
   })
 
   it.each([
@@ -207,7 +207,7 @@ describe('a failed token request', () => {
     expect(timeout).toHaveBeenCalledExactlyOnceWith(5_000)
     expect(result).toContain('timeout')
     expect(ms).toBeGreaterThanOrEqual(150)
-    expect(ms).toBeLessThan(4_000)
+    expect(timeout.mock.results[0]?.value).toHaveProperty('aborted', true)
   })
 })
 

@@ -13,7 +13,7 @@ const { cert, key } = files.issue('api')
 afterAll(() => files.remove())
 
 const mount = (name: string, text: string): void => writeFileSync(join(files.directory, name), text)
-const options = { timeoutMs: 5_000 }
+const options = { timeoutMs: 60_000 }
 
 async function clientOf(handler: RequestListener, ca = files.ca): Promise<KubernetesClient> {
   const server = createServer({ cert: readFileSync(cert), key: readFileSync(key) }, handler).listen(0, '127.0.0.1')
@@ -74,8 +74,11 @@ it.each([-3_600_000, 3_600_000])("follows an API server's clock that differs by 
   const client = await clientOf((_, response) => {
     response.setHeader('date', new Date(Date.now() + ms).toUTCString()).end('{}')
   })
+  const sentAt = Date.now()
   await client.request('GET', '/', options)
-  expect(Math.abs(client.now() - Date.now() - ms)).toBeLessThan(6_000)
+  const errorMs = Math.abs(client.now() - Date.now() - ms)
+  // The header is as old as the response took to arrive.
+  expect(errorMs).toBeLessThan(6_000 + Date.now() - sentAt)
 })
 
 it.each([

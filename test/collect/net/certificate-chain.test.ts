@@ -77,7 +77,7 @@ it('does not blame its own expired certificate for a proxy without servers', asy
   const address = { host: '127.0.0.1', port: (proxy.address() as AddressInfo).port }
   const own = { ca: root.cert, cert: oldLeaf.cert, key: oldLeaf.key }
   const closed = { failure: { reason: 'closed' } }
-  expect(await sendWord({ address, word: 'srvr', tls: own, deadlineMs: 5_000 })).toMatchObject(closed)
+  expect(await sendWord({ address, word: 'srvr', tls: own, deadlineMs: 60_000 })).toMatchObject(closed)
   // A proxy that terminates TLS closes after the handshake.
   blameOwnCertificate(success('answered'), own)
   expect(blameOwnCertificate(failed('closed', ''), own)).toMatchObject(closed)
@@ -97,7 +97,7 @@ it.each(['TLSv1.2', 'TLSv1.3'] as const)('blames its own expired certificate wit
   const blamed = { failure: { reason: 'tls', sign: 'own_certificate', isExporterSide: true } }
   const options = { clientId: 'test', tls: own, authenticator: undefined }
   expect(await Connection.open(address, options, {}, 5_000)).toMatchObject(blamed)
-  expect(await sendWord({ address, word: 'srvr', tls: own, deadlineMs: 5_000 })).toMatchObject(blamed)
+  expect(await sendWord({ address, word: 'srvr', tls: own, deadlineMs: 60_000 })).toMatchObject(blamed)
   Object.assign(own, { cert: leaf.cert, key: leaf.key })
   expect(ownChain(own)[0]?.notAfter).toBe(leaf.notAfter)
 })

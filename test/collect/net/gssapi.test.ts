@@ -76,7 +76,7 @@ const step = vi.fn(() => Promise.resolve('token'))
 const load = () => Promise.resolve({ GSS_MECH_OID_KRB5: 9, initializeClient: () => Promise.resolve({ step }) } as never)
 const after = (minutes: number): void => void (now += minutes * 60_000)
 /** The timeout is long because a busy machine starts child processes late. */
-const eventually = (check: () => unknown) => vi.waitFor(check, { timeout: 30_000 })
+const eventually = (check: () => unknown) => vi.waitFor(check, { timeout: 60_000 })
 const errorOf = (authenticator: Promise<unknown>): Promise<string> =>
   authenticator.then(
     () => 'nothing',

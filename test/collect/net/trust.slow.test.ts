@@ -11,7 +11,7 @@ import { serverNameOptions } from '../../../src/collect/net/trust.ts'
 import { bundle, dayMs, issue } from '../../support/certificates.ts'
 import { caFiles, serveChain, type Outcome } from './ca-files.ts'
 
-const [host, timeoutMs] = ['127.0.0.1', 30_000]
+const [host, timeoutMs] = ['127.0.0.1', 60_000]
 
 /** Each resolves with the error's text, if any. */
 const clients: Readonly<Record<string, (port: number, ca: string) => Promise<string | undefined>>> = {

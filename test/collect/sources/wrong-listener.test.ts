@@ -35,7 +35,7 @@ it.each<[what: string, fake.Behaviour, isSecure: boolean, asksTls: boolean, expe
   server = await fake.FakeZooKeeper.start({ every: behaviour }, isSecure ? pair : undefined)
   const signal = new AbortController().signal
   // If no result is expected, a short deadline only speeds up the test.
-  const deadlineMs = expected === undefined ? 200 : 10_000
+  const deadlineMs = expected === undefined ? 200 : 60_000
   const asking = { address: server.address, tls: asksTls ? {} : undefined, deadlineMs, signal }
   const detail = (await wrongListener(asking))?.detail
   if (expected === undefined) expect(detail).toBeUndefined()

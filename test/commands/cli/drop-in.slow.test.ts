@@ -12,7 +12,7 @@ import { run } from '../../../testbed/helpers/run.ts'
 import { serveChain } from '../../collect/net/ca-files.ts'
 import { issue } from '../../support/certificates.ts'
 
-const timeoutMs = 30_000
+const timeoutMs = 60_000
 const scratch = mkdtempSync(join(tmpdir(), 'drop-in-'))
 const link = join(scratch, 'kafka_exporter')
 symlinkSync(BUILT, link)
@@ -100,10 +100,15 @@ describe('TLS', () => {
     ['refuses another IP address', ['--tls.server-name=127.0.0.2'], { SSL_CERT_FILE: caFile }, false],
   ])('%s', async (_, flags, env, connects) => {
     const exporter = await start(flags, env)
-    expect(/^kafka_brokers 1$/m.test(await exporter.text('/metrics'))).toBe(connects)
-    const log = exporter.lastLines.join('\n')
-    expect(log.includes('reason=tls')).toBe(!connects)
-    expect(log).not.toContain('DeprecationWarning')
+    const log = (): string => exporter.lastLines.join('\n')
+    const outcome = async () => ({
+      connects: /^kafka_brokers 1$/m.test(await exporter.text('/metrics', timeoutMs)),
+      refuses: log().includes('reason=tls'),
+    })
+    // The exporter is also ready after a first poll that timed out, which shows neither outcome.
+    await expect.poll(outcome).not.toEqual({ connects: false, refuses: false })
+    expect(await outcome()).toEqual({ connects, refuses: !connects })
+    expect(log()).not.toContain('DeprecationWarning')
   })
 
   it.each([

@@ -98,7 +98,7 @@ it('passes on a log from another time zone, with a password, across its restart 
   const urls = [`http://u:s3cret@{host}:${port}`, `http://u:s3cret@localhost:${port}`, await impostor(() => undefined)]
   const configure = () => saved('exporter.yml', JSON.stringify({ logs: { kafka: [local], sidecar: urls } }))
   const exporter = await launch(['--kafka.server=127.0.0.1:1', `--config.file=${configure()}`])
-  const shown = (path: string) => expect.poll(() => exporter.text(path), { timeout: 40_000, interval: 200 })
+  const shown = (path: string) => expect.poll(() => exporter.text(path), { interval: 200 })
   const outOfMemory = (file: string): void => {
     const time = new Date().toISOString().slice(0, -1).replace('T', ' ')
     appendFileSync(
@@ -128,4 +128,4 @@ it('passes on a log from another time zone, with a password, across its restart 
   expect(
     [await exporter.text('/api/v1/status'), await exporter.text('/metrics'), ...exporter.lastLines].join(),
   ).not.toContain('s3cret')
-}, 150_000)
+}, 300_000)

@@ -53,7 +53,7 @@ beforeAll(async () => {
   browser = await openBrowser()
   page = await browser.newPage()
 }, 60_000)
-afterAll(() => browser.close())
+afterAll(() => browser.close(), 60_000)
 
 async function show(view: Html): Promise<void> {
   const css = `${colourCss}${reportCss} body { margin: 10px; background: var(--background); font-family: system-ui, sans-serif }`

@@ -133,9 +133,9 @@ it('turns grey without JavaScript too, while the reload hangs', async () => {
   await devTools.send('Page.startScreencast', { format: 'png' })
   const viewer = (await site.open(calm(), 'runbook')).page
   const hasGreen = (): Promise<boolean | undefined> => viewer.evaluate(hasGreenPixel, frame)
-  await expect.poll(hasGreen, { timeout: 20_000 }).toBe(true)
+  await expect.poll(hasGreen).toBe(true)
   answerWith(() => undefined)
-  await expect.poll(hasGreen, { timeout: 30_000, interval: 1_000 }).toBe(false)
+  await expect.poll(hasGreen, { interval: 1_000 }).toBe(false)
 })
 
 /** Runs in the browser. undefined if there is no picture yet. */

@@ -68,6 +68,7 @@ export function useSite({ reusesTab = false } = {}): Site {
     const base = `http://127.0.0.1:${(await server.start()).port}${subPath}`
     onTestFinished(() => server.stop(0), 60_000)
     const page = await (reusesTab ? resetTab(options) : newTab(options))
+    page.setDefaultTimeout(60_000)
     collectComplaints(page, base, complaints)
     await page.goto(new URL(path, `${base}/`).href)
     return { page, complaints, answerWith: (next) => (upstream = next) }

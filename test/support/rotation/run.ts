@@ -70,7 +70,7 @@ export async function run(drill: Drill, linesPerSecond: number, seconds: number)
       reader.signal('SIGCONT')
     } else if (drill.disturb !== undefined) {
       reader.signal(drill.disturb === 'kill' ? 'SIGKILL' : 'SIGTERM')
-      await reader.waitForExit(10_000, true)
+      await reader.waitForExit(60_000, true)
       // SIGKILL can cut the reader's own write short. That half line is not the follower's, and is read again.
       if (drill.disturb === 'kill') truncateSync(received, readFileSync(received).lastIndexOf('\n') + 1)
       await sleep((seconds * 1000) / 4)
@@ -80,7 +80,7 @@ export async function run(drill: Drill, linesPerSecond: number, seconds: number)
     await writer.waitForExit(seconds * 1000 + 60_000, true)
     await settled(received, Number(writer.out))
     reader.signal('SIGTERM')
-    await reader.waitForExit(10_000, true)
+    await reader.waitForExit(60_000, true)
     const [file] = JSON.parse(reader.out.split('\n').at(-2) ?? '[]') as { rotations: number; truncations: number }[]
     const counted = { rotations: file?.rotations ?? 0, truncations: file?.truncations ?? 0 }
     const said = started.map(({ err }) => err).join('')

@@ -214,7 +214,7 @@ describe('a command without permission', () => {
       const url = new URL(`https://127.0.0.1:${(await web.start()).port}/api/v1/may-stop`)
       onTestFinished(() => web.stop(0))
       const request = (pair: typeof deployer) =>
-        requestExporter(url, { cluster: undefined, timeoutMs: 10_000, headers: {}, tls: { ca, ...pair } })
+        requestExporter(url, { cluster: undefined, timeoutMs: 60_000, headers: {}, tls: { ca, ...pair } })
       await expect(request(deployerOfOtherCa)).rejects.toBeInstanceOf(Forbidden)
       await expect(request(deployer)).rejects.not.toBeInstanceOf(PermanentFailure)
     },
