@@ -1,37 +1,51 @@
-/** The tolerances of the invariants. Each is a bound that the docs state; none may be raised to make a story pass. */
+/**
+ * The exporter's time limits, and the tolerances of the invariants. None may be raised to make a story pass.
+ * test/suites/simulator/detection.test.ts asserts the detection times.
+ */
 
 export const bounds = {
-  /** docs/reference/bench.md, "Failover and detection times": "broker stopped or killed", "new partition leader". */
+  /** A broker has exited. Its port refuses the next probe, so no deadline has to pass. */
   exitMs: 1_000,
-  /** The same table: "one ZooKeeper server down". */
+  /** A broker responds again. No socket announces that, and a broker is probed once a second at calm pace. */
+  returnMs: 1_500,
+  /** Kafka has elected a leader after a broker's loss, or has found none. The loss has started the alert pace. */
+  leaderMs: 1_000,
+  /** A ZooKeeper server has exited, with or without the quorum. Its closed socket triggers a poll. */
   voterMs: 2_000,
-  /** The same table: "broker paused; cut off". */
+  /** A broker is paused or cut off: up to 1 s until its next probe, and then two deadlines of 1.5 s. */
   silenceMs: 5_000,
-  /** The same table: "quorum restored", the longest of the bounds for a recovery. */
+  /** The quorum is back: one calm poll and a second for the election. No other recovery may take longer to show. */
   recoveryMs: 6_000,
-  /** The same table: "KRaft quorum lost by a kill". */
+  /** A KRaft quorum is lost, or any quorum by silence: one calm poll, and then two missed deadlines. */
   quorumMs: 8_000,
+  /**
+   * A KRaft quorum is lost, and the exporter can ask only brokers: one calm poll, and then 30 s without a response,
+   * because a broker also holds the request during an election.
+   */
+  forwardedQuorumMs: 36_000,
   /**
    * src/engine/questions/quorum/proof.ts: without its addresses, ZooKeeper is tested every 15 s. A poll may come just
    * too early.
    */
   unwatchedQuorumMs: 30_000,
-  /** contributing/drills.md, the oracle's "serving": writes that fail at a leader that still appends. */
+  /** Writes fail at a leader that still appends: one calm poll of the offsets, and the polls that confirm the stall. */
   stallMs: 10_000,
-  /** The same row: writes that fail at a leader through which the canary writes. */
+  /** Writes fail at a leader through which the canary writes: a write every second, with a deadline of up to 3 s. */
   canaryMs: 5_000,
-  /** contributing/drills.md, the oracle's "may-stop says yes": clients recover within the session timeout plus this. */
+  /** The cause of failing writes is named. Some causes differ only after an ISR shrink, which takes Kafka up to 45 s. */
+  causeMs: 55_000,
+  /** After an unclean exit, clients recover within the session timeout plus this: an election, and their own retries. */
   afterSessionMs: 9_000,
-  /** contributing/drills.md, the oracle's "an incident": it ends this soon after the recovery. */
+  /** An incident ends this soon after the recovery. It stays open for a while, so that a relapse belongs to it. */
   incidentEndMs: 15_000,
-  /** contributing/drills.md, the oracle's "a topic's time without writes": within 3 s or 5 % of the producer's. */
+  /** A topic's time without writes is within 3 s or 5 % of the producer's, because polls date both of its ends. */
   durationMs: 3_000,
   durationShare: 0.05,
-  /** docs/reference/verdicts.md, "How time is counted": a stall is first seen up to one calm poll of the offsets after it began. */
+  /** A stall is first seen up to one calm poll of the offsets after it began. */
   stallStartMs: 5_000,
-  /** contributing/drills.md, "False alarms": a restart justifies one second of `critical` as the broker stops. */
+  /** A restart justifies one second of `critical`: the broker's socket closes before the new leaders have been read. */
   stopMs: 1_000,
-  /** docs/reference/bench.md, "Failover and detection times": a change that closes no socket shows at "the next calm poll". */
+  /** A change that closes no socket, such as a preferred election, shows at the next calm poll. */
   calmPollMs: 5_000,
   /** src/engine/pace.ts: the polls are calm again this long after the last change, even in an outage. */
   alertPaceMs: 60_000,
@@ -40,7 +54,7 @@ export const bounds = {
    * one.
    */
   alertWaitMs: { offline: 120_000, leader_down: 30_000, leader_hung: 45_000, stalled: 45_000, rejected: 60_000 },
-  /** contributing/drills.md, "The story of an incident": faults this close may be told in either order. */
+  /** Faults this close may be reported in either order, because the sources that see them poll at different moments. */
   togetherMs: 2_000,
   /** Reports print whole seconds, so two figures for the same time may differ by that much. */
   roundingMs: 1_000,

@@ -39,7 +39,8 @@ const familyNames = new Set(
 )
 
 const config = configOf(['--kafka.server=simulated.invalid:9092'])
-const families = familiesOf(config, build).filter(({ name }) => familyNames.has(name))
+const allFamilies = familiesOf(config, build)
+const families = allFamilies.filter(({ name }) => familyNames.has(name))
 if (families.length !== familyNames.size) throw new Error('a metric family that the simulator reads is gone')
 
 export interface ExporterSetup {
@@ -172,6 +173,14 @@ export class Exporter {
         series.set(name, Number(value))
     }
     return series
+  }
+
+  /** The value of one series of any family, by its full name and labels. Undefined while the series is absent. */
+  value(series: string): number | undefined {
+    const family = allFamilies.filter(({ name }) => name === series.split('{')[0])
+    const lines = [...render(family, this.#store.state)].join('').split('\n')
+    const line = lines.find((each) => each.startsWith(`${series} `))
+    return line === undefined ? undefined : Number(line.slice(series.length))
   }
 
   /** What `check` would say with the facts that this exporter has. */

@@ -23,7 +23,7 @@ export interface PlayOptions {
 }
 
 /** In quiet times, a coarse run shows the exporter only every fourth second. Its facts stay valid for five. */
-const coarseStepMs = 4_000
+export const coarseStepMs = 4_000
 
 /** The operator looks at the restart plan before these acts. */
 const repairs: readonly Act['do'][] = ['roll', 'follow-steps', 'heal']

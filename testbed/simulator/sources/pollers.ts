@@ -24,6 +24,8 @@ interface Poller {
   polledAt: number
   triggeredAt: number
   refreshedAt?: number
+  /** The exporter's pace after the source's last poll. */
+  lastPace?: 'calm' | 'alert' | undefined
 }
 
 /** A stall is read again at once until it is confirmed, which takes this many polls. */
@@ -37,6 +39,11 @@ export class Pollers {
   readonly brokers: BrokerFacts
   /** All get the same facts. The first one sets the pace. */
   readonly exporters: Exporter[] = []
+  /**
+   * A source notices a new pace only after its next poll, as the real ones do, so a missing trigger delays it. In
+   * stories the alert pace applies at once, which stands in for the triggers that the model lacks.
+   */
+  keepsSchedule = false
   readonly #cluster: Cluster
   readonly #random: Prng
   readonly #isCoarse: boolean
@@ -124,13 +131,22 @@ export class Pollers {
     if (this.#canary?.hasLeaderMoved === true) this.#trigger('topology')
   }
 
+  /**
+   * A voter's exit closes a socket, and the real source then polls at once. Stories do not call this, so their exporter
+   * must also be right if the exit shows only at the next regular poll.
+   */
+  closeVoterSocket(): void {
+    const { mode, withoutQuorumAddresses = false } = this.#cluster.setup
+    if (!withoutQuorumAddresses) this.#trigger(mode === 'zookeeper' ? 'zookeeper' : 'quorum')
+  }
+
   /** Makes the polls that are due before `until`, in order. */
   pollUntil(until: number): void {
     for (;;) {
       const pace = this.exporters[0]?.pace ?? 'alert'
       let [next, nextAt]: [Poller | undefined, number] = [undefined, until]
       for (const poller of this.#pollers) {
-        const dueAt = this.#dueAt(poller, pace)
+        const dueAt = this.#dueAt(poller, this.keepsSchedule ? (poller.lastPace ?? pace) : pace)
         if (dueAt < nextAt) [next, nextAt] = [poller, dueAt]
       }
       this.now = Math.max(this.now, nextAt)
@@ -171,7 +187,8 @@ export class Pollers {
     const isRepeating = this.#isCoarse && name !== 'offsets' && name !== 'replicas' && name !== 'canary'
     const isQuiet = this.now - Math.max(this.#cluster.changedAt, this.#seenChangeAt) > exactAfterChangeMs
     if (isRepeating && isQuiet) return name === 'liveness' ? stepMs : calmMs
-    return pace === 'calm' ? calmMs : alertMs
+    // A real poll of the liveness probes half of the brokers, and a simulated one all.
+    return (pace === 'calm' ? calmMs : alertMs) * (name === 'liveness' ? 2 : 1)
   }
 
   #poll(poller: Poller): void {
@@ -195,6 +212,7 @@ export class Pollers {
     if (name === 'quorum' || name === 'zookeeper')
       this.#notice('quorum', `${cluster.quorumLeader} ${cluster.voters.map(({ isUp }) => isUp).join()}`)
     if (name === 'sessions') this.#notice('sessions', cluster.brokers.map(({ session }) => session?.number).join())
+    if (this.keepsSchedule) poller.lastPace = this.exporters[0]?.pace
   }
 
   #pollTopology(): void {
