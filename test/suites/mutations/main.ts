@@ -10,10 +10,15 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { optimizeLater } from '../../../testbed/helpers/v8-flags.ts'
 import { bundle } from '../../../testbed/simulator/bundle.ts'
-import { reportPlants, stopPlants, type Plant } from './plants.ts'
+import { pacePlants, reportPlants, stopPlants, triggerPlants, type Plant } from './plants.ts'
 
-/** Runs tests in the copy, and returns the first failure. It throws if they could not run. */
-type Judge = (copy: string) => Promise<string | undefined> | string | undefined
+interface Judge {
+  readonly suite: 'unit' | 'simulator'
+  /** Runs tests in the copy, and returns the first failure. It throws if they could not run. */
+  readonly run: (copy: string) => Promise<string | undefined> | string | undefined
+}
+
+type Trial = Plant & { readonly judges: readonly Judge[] }
 
 interface VitestReport {
   readonly testResults: readonly { readonly assertionResults: readonly { status: string; title: string }[] }[]
@@ -23,17 +28,18 @@ const root = fileURLToPath(new URL('../../..', import.meta.url))
 const timeout = 20 * 60_000
 const print = (text: string): void => void process.stdout.write(`${text}\n`)
 
-const judges: Readonly<Record<'unit' | 'simulator', Judge>> = {
-  unit(copy) {
-    const flags = ['--project=unit', '--bail=1', '--maxWorkers=1', '--reporter=json', '--outputFile=report.json']
+/** `paths` are parts of file names. They select the tests in whichever project without a cluster has them. */
+const vitest = (suite: Judge['suite'], ...paths: string[]): Judge => ({
+  suite,
+  run(copy) {
     const args = [
       'node_modules/vitest/vitest.mjs',
       'run',
-      ...flags,
+      ...['unit', 'slow', 'long'].map((project) => `--project=${project}`),
+      ...['--bail=1', '--maxWorkers=1', '--reporter=json', '--outputFile=report.json'],
       // Only the planted file has to be compiled again.
       '--experimental.fsModuleCache',
-      'test/answers/may-stop',
-      'test/engine/questions/what-if',
+      ...paths,
     ]
     rmSync(join(copy, 'report.json'), { force: true })
     const { status, stderr } = spawnSync(process.execPath, args, { cwd: copy, encoding: 'utf8', timeout })
@@ -43,7 +49,11 @@ const judges: Readonly<Record<'unit' | 'simulator', Judge>> = {
     if (failed === undefined) throw new Error(`the tests did not run: ${stderr}`)
     return failed.title
   },
-  async simulator(copy) {
+})
+
+const stories: Judge = {
+  suite: 'simulator',
+  async run(copy) {
     const main = join(copy, 'simulator.mjs')
     await bundle(join(copy, 'test/suites/mutations/first-violation.ts'), main)
     const found = execFileSync(process.execPath, ['--max-semi-space-size=64', ...optimizeLater, main], {
@@ -55,33 +65,41 @@ const judges: Readonly<Record<'unit' | 'simulator', Judge>> = {
   },
 }
 
-function textsOf(copy: string, { name, file, find, replace }: Plant) {
+/** Each kind of bug meets only the tests that can catch it, the quickest first. */
+const kinds: readonly { readonly plants: readonly Plant[]; readonly judges: readonly Judge[] }[] = [
+  { plants: stopPlants, judges: [vitest('unit', 'test/answers/may-stop', 'test/engine/questions/what-if'), stories] },
+  { plants: reportPlants, judges: [stories] },
+  { plants: pacePlants, judges: [vitest('simulator', 'test/suites/simulator/detection.')] },
+  { plants: triggerPlants, judges: [vitest('unit', 'test/server/triggers.')] },
+]
+
+function textsOf(copy: string, { name, file, find, replace, judges }: Trial) {
   const path = join(copy, file)
   const original = readFileSync(path, 'utf8')
   const parts = original.split(find)
   if (parts.length !== 2) throw new Error(`"${name}" no longer applies: ${file} has its text ${parts.length - 1} times`)
-  return { name, path, original, planted: parts.join(replace) }
+  return { name, judges, path, original, planted: parts.join(replace) }
 }
 
-async function firstFailure(inOrder: readonly Judge[], copy: string): Promise<string | undefined> {
-  for (const judge of inOrder) {
-    const failure = await judge(copy)
-    if (failure !== undefined) return `${judge.name}: ${failure}`
+async function firstFailure(judges: Iterable<Judge>, copy: string): Promise<string | undefined> {
+  for (const judge of judges) {
+    const failure = await judge.run(copy)
+    if (failure !== undefined) return `${judge.suite}: ${failure}`
   }
   return undefined
 }
 
-async function countCaught(inOrder: readonly Judge[], chosen: readonly Plant[], copy: string): Promise<number> {
+async function countCaught(chosen: readonly Trial[], copy: string): Promise<number> {
   for (const name of ['src', 'test', 'testbed', 'docs', 'package.json', 'tsconfig.json', 'vitest.config.ts'])
     cpSync(join(root, name), join(copy, name), { recursive: true })
   symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'))
   const edits = chosen.map((plant) => textsOf(copy, plant))
-  const unplanted = await firstFailure(inOrder, copy)
+  const unplanted = await firstFailure(new Set(chosen.flatMap(({ judges }) => judges)), copy)
   if (unplanted !== undefined) throw new Error(`the tests fail without a planted bug: ${unplanted}`)
   let caught = 0
-  for (const { name, path, original, planted } of edits) {
+  for (const { name, judges, path, original, planted } of edits) {
     writeFileSync(path, planted)
-    const failure = await firstFailure(inOrder, copy)
+    const failure = await firstFailure(judges, copy)
     writeFileSync(path, original)
     print(failure === undefined ? `MISSED  ${name}` : `caught  ${name} -- ${failure}`)
     if (failure !== undefined) caught++
@@ -92,16 +110,18 @@ async function countCaught(inOrder: readonly Judge[], chosen: readonly Plant[], 
 const args = process.argv.slice(2)
 const suite = (['unit', 'simulator'] as const).find((name) => name === args[0])
 const names = suite === undefined ? args : args.slice(1)
-// The unit tests that run here are those of may-stop.
-const plants = suite === 'unit' ? stopPlants : [...stopPlants, ...reportPlants]
-const chosen = plants.filter(({ name }) => names.length === 0 || names.some((part) => name.includes(part)))
+const chosen = kinds.flatMap((kind) => {
+  const judges = kind.judges.filter((judge) => suite === undefined || judge.suite === suite)
+  const plants = kind.plants.filter(({ name }) => names.length === 0 || names.some((part) => name.includes(part)))
+  return judges.length === 0 ? [] : plants.map((plant) => ({ ...plant, judges }))
+})
 if (chosen.length === 0) {
   print('npm run trial -- mutations [unit|simulator] [PART OF A NAME]...')
   process.exitCode = 2
 } else {
   const copy = mkdtempSync(join(tmpdir(), 'mutations-'))
   try {
-    const caught = await countCaught(suite === undefined ? Object.values(judges) : [judges[suite]], chosen, copy)
+    const caught = await countCaught(chosen, copy)
     print(`${caught} of ${chosen.length} planted bugs were caught.`)
     // One kind of test may miss a bug. The gate, which runs both, must not.
     if (suite === undefined && caught < chosen.length) process.exitCode = 1

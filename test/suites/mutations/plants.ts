@@ -189,3 +189,47 @@ export const reportPlants: readonly Plant[] = [
     replace: 'false',
   },
 ]
+
+/** Each one only delays detection, by a change to the table that the simulator's scheduler reads. */
+export const pacePlants: readonly Plant[] = [
+  {
+    name: 'delay: brokers are probed every 2 s at calm pace',
+    file: 'src/model/sources.ts',
+    find: 'calmMs: 500, alertMs: 250, deadlineMs: 1_500',
+    replace: 'calmMs: 1_000, alertMs: 250, deadlineMs: 1_500',
+  },
+  {
+    name: 'delay: offsets are read every 10 s at calm pace',
+    file: 'src/model/sources.ts',
+    find: 'offsets: source<Offsets>({\n    pace: { calmMs: 5_000',
+    replace: 'offsets: source<Offsets>({\n    pace: { calmMs: 10_000',
+  },
+  {
+    name: "delay: a broker's exit triggers no read of the leaders",
+    file: 'src/model/sources.ts',
+    find: "triggeredBy: ['liveness', 'sessions', 'quorum']",
+    replace: "triggeredBy: ['sessions', 'quorum']",
+  },
+]
+
+/** Each one only delays detection, on the path from a socket to a poll. The simulator does not run that code. */
+export const triggerPlants: readonly Plant[] = [
+  {
+    name: 'delay: a closed socket triggers no poll',
+    file: 'src/collect/kafka/prober.ts',
+    find: 'this.#setup.trigger()',
+    replace: '',
+  },
+  {
+    name: "delay: a source's trigger does not reach the scheduler",
+    file: 'src/server/running-sources.ts',
+    find: 'trigger: (name) => this.trigger(name)',
+    replace: 'trigger: () => undefined',
+  },
+  {
+    name: 'delay: a change triggers no other source',
+    file: 'src/server/cluster.ts',
+    find: 'running.pollOnChanges(before, after)',
+    replace: '',
+  },
+]
