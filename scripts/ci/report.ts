@@ -10,7 +10,6 @@ interface TestFile {
     readonly fullName: string
     readonly status: string
     readonly failureMessages?: readonly string[]
-    readonly meta?: { readonly retried?: readonly string[] }
   }[]
 }
 
@@ -19,8 +18,6 @@ export interface TestReport {
   readonly failures: readonly string[]
   /** Otherwise only the output explains a failure, such as that of a hook. */
   readonly hasFailedTest?: boolean
-  /** The drills that were tried twice, with the reasons. */
-  readonly retries: readonly string[]
 }
 
 const maxMessageLines = 12
@@ -30,21 +27,19 @@ export function readReport(path: string): TestReport {
   try {
     files = (JSON.parse(readFileSync(path, 'utf8')) as { readonly testResults: typeof files }).testResults
   } catch {
-    return { passed: 0, failures: ['vitest wrote no report'], retries: [] }
+    return { passed: 0, failures: ['vitest wrote no report'] }
   }
   const failures: string[] = []
-  const retries: string[] = []
   let passed = 0
   for (const { name, message, assertionResults } of files) {
     const file = relative(process.cwd(), name)
     if (message !== '') failures.push(`${file}: ${message}`)
-    for (const { fullName, status, failureMessages: [failure = ''] = [], meta } of assertionResults) {
+    for (const { fullName, status, failureMessages: [failure = ''] = [] } of assertionResults) {
       const lines = failure.split('\n').filter((line) => line !== '' && !line.includes('node_modules'))
       if (status === 'passed') passed++
       else failures.push([`${status}: ${file}: ${fullName}`, ...lines.slice(0, maxMessageLines)].join('\n  '))
-      if (meta?.retried !== undefined) retries.push([`tried twice: ${fullName}`, ...meta.retried].join('\n  '))
     }
   }
   const hasFailedTest = files.some((file) => file.assertionResults.some(({ status }) => status === 'failed'))
-  return { passed, hasFailedTest, failures: passed + failures.length === 0 ? ['no test ran'] : failures, retries }
+  return { passed, hasFailedTest, failures: passed + failures.length === 0 ? ['no test ran'] : failures }
 }

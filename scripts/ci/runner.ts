@@ -97,20 +97,18 @@ async function runStep(step: Step, yields: boolean): Promise<Result> {
   const output = stripVTControlCharacters(readFileSync(join(directory, 'output.txt'), 'utf8'))
   writeFileSync(join(directory, 'output.txt'), output)
   const report = step.hasReport ? readReport(join(directory, 'report.json')) : undefined
-  const { failures = [], retries = [] } = report ?? {}
+  const failures = report?.failures ?? []
   const took = durationSince(startedAt)
   if (exit === 0 && failures.length === 0) {
-    if (retries.length === 0) rmSync(problems)
-    else writeFileSync(problems, `${retries.join('\n')}\n`)
+    rmSync(problems)
     const tests = report === undefined ? '' : `, tests: ${report.passed}`
-    return { hasPassed: true, line: `${step.name} passed in ${took}${tests}`, details: retries }
+    return { hasPassed: true, line: `${step.name} passed in ${took}${tests}`, details: [] }
   }
   const details = [
     ...(report?.hasFailedTest === true ? [] : output.trimEnd().split('\n').slice(-outputLinesShown)),
     performance.now() - startedAt >= deadlineMinutes * 60_000
       ? `stopped at the deadline of ${deadlineMinutes} minutes`
       : `exit code or signal: ${exit}`,
-    ...retries,
     ...failures.slice(0, maxFailuresShown),
   ]
   writeFileSync(problems, `${details.join('\n')}\n`)

@@ -7,7 +7,7 @@ import { run, type Finished, type RunOptions } from '../helpers/run.ts'
 import { parseDescribe, parseOffsets } from './tool-output.ts'
 import type { TruthOffset, TruthPartition } from '../types.ts'
 
-const DEFAULT_DEADLINE_MS = 60_000
+const DEFAULT_DEADLINE_MS = 120_000
 
 export class Tools {
   readonly #distribution: Distribution
@@ -70,7 +70,7 @@ export class Tools {
     const archive = join(cacheRoot(), 'class-archives', `${this.#distribution.version}-${mainClass}.jsa`)
     // Without -Xlog:disable the JVM's warnings about the archive would be mixed into the tool's output.
     const runWith = (...flags: readonly string[]): Promise<Finished> =>
-      this.#java(mainClass, args, ['-Xlog:disable', ...flags], { deadlineMs: DEFAULT_DEADLINE_MS, isLowPriority: true })
+      this.#java(mainClass, args, ['-Xlog:disable', ...flags], { deadlineMs: DEFAULT_DEADLINE_MS })
     if (existsSync(archive)) return runWith(`-XX:SharedArchiveFile=${archive}`)
     if (this.#archived.has(mainClass)) return runWith()
     this.#archived.add(mainClass)

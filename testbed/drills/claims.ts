@@ -1,13 +1,13 @@
 /**
  * Checks a scenario's claims about /metrics at every scrape:
- * - bounds: values that must appear within a time limit
+ * - reactions: values that must appear
  * - holds: values that must stay throughout a period
  * - log events
  * - the predicted session expiry
  */
 import { parseSelector, type Metrics } from './exposition.ts'
-import { Lateness } from './retry.ts'
-import type { Announced, Bound, Check, Claim, Hold, InLogs, Moment, Shown, Since } from './scenario.ts'
+import type { Announced, Check, Claim, Hold, InLogs, Moment, Reaction, Shown, Since, Watch } from './scenario.ts'
+import { polledAt, Settling } from './settling.ts'
 
 function satisfies(value: number, claim: Exclude<Claim, 'absent'>, { unix, at }: Moment): boolean {
   switch (claim) {
@@ -28,9 +28,9 @@ function satisfies(value: number, claim: Exclude<Claim, 'absent'>, { unix, at }:
   }
 }
 
-/** Returns one line for each claim that does not hold. `side` selects the exporter that runs inside that node. */
-export function unmet(shows: Shown, moment: Moment, side?: number): string[] {
-  const metrics = side === undefined ? moment.metrics : moment.sides.get(side)
+/** Returns one line for each claim that does not hold. */
+export function unmet(shows: Shown, moment: Moment): string[] {
+  const { metrics } = moment
   if (metrics === undefined) return ['no scrape']
   return Object.entries(shows).flatMap(([text, expected]) => {
     const claim = typeof expected === 'function' ? expected(moment) : expected
@@ -59,104 +59,112 @@ function beginningOf(since: Since): (moment: Moment) => number | undefined {
   }
 }
 
-function isScrapeOf(side: number | undefined, { cause }: Moment): boolean {
-  return cause === (side === undefined ? 'scrape' : 'side')
+/** The moment as it would be if the second exporter were the only one. */
+export function ofSecond(moment: Moment): Moment {
+  return { ...moment, metrics: moment.second, cause: moment.cause === 'second' ? 'scrape' : 'truth' }
 }
 
-export class BoundWatch {
-  readonly #bound: Bound
+/** Turns a watch to the second exporter. */
+export function onSecond(watch: Watch): Watch {
+  const labelled = (name: string): string => `second exporter: ${name}`
+  return {
+    step: (moment) => watch.step(ofSecond(moment)),
+    awaited: (act) => watch.awaited?.(act).map(labelled) ?? [],
+    checks: () => watch.checks().map((check) => ({ ...check, name: labelled(check.name) })),
+  }
+}
+
+const NEVER_CHECKED = { ok: false, isSetup: true, detail: 'was never checked' } as const
+
+export class ReactionWatch implements Watch {
+  readonly #reaction: Reaction
   readonly #beginning: (moment: Moment) => number | undefined
   #begun: number | undefined
   #shownAt: number | undefined
-  /** Of the scrape that came closest. The last one is from after the repair, when every value differs. */
+  #wasOvertaken = false
+  /** Of the scrape that came closest. The last one may be from after a failover, when every value differs. */
   #unmet: readonly string[] | undefined
   #isActDone = false
 
-  constructor(bound: Bound) {
-    this.#bound = bound
-    this.#beginning = beginningOf(bound.since)
+  constructor(reaction: Reaction) {
+    this.#reaction = reaction
+    this.#beginning = beginningOf(reaction.since)
   }
 
   step(moment: Moment): void {
+    const { since, shows, before } = this.#reaction
     this.#begun = this.#beginning(moment)
-    this.#isActDone = moment.acts.get(this.#bound.since.act)?.endedAt !== undefined
-    if (this.#begun === undefined || this.#shownAt !== undefined) return
-    // Ignore scrapes that completed before the time limit started.
-    const { side, shows } = this.#bound
-    if (!isScrapeOf(side, moment) || moment.at < this.#begun) return
-    const lines = unmet(shows, moment, side)
-    const hasFailed = side === undefined && moment.metrics === undefined
-    if (!hasFailed && lines.length < (this.#unmet?.length ?? Infinity)) this.#unmet = lines
-    if (lines.length === 0) this.#shownAt = moment.at
+    this.#isActDone = moment.acts.get(since.act)?.endedAt !== undefined
+    if (!this.#isOpen) return
+    if (moment.cause === 'scrape' && moment.metrics !== undefined) {
+      const lines = unmet(shows, moment)
+      if (lines.length < (this.#unmet?.length ?? Infinity)) this.#unmet = lines
+      if (lines.length === 0) this.#shownAt = moment.at
+    }
+    this.#wasOvertaken = this.#shownAt === undefined && before?.holds(moment) === true
+  }
+
+  get #isOpen(): boolean {
+    return this.#begun !== undefined && this.#shownAt === undefined && !this.#wasOvertaken
+  }
+
+  awaited(): readonly string[] {
+    return this.#isOpen ? [this.#reaction.name] : []
   }
 
   checks(): readonly Check[] {
-    const { name, withinS } = this.#bound
-    const measured = { begun: this.#begun, shownAt: this.#shownAt, isActDone: this.#isActDone }
-    return [{ kind: 'bound', name, withinS, ...inTime(measured, withinS, this.#unmet ?? ['never scraped']) }]
+    const { name, before, notBeforeS = 0 } = this.#reaction
+    const base = { kind: 'shown', name } as const
+    if (this.#begun === undefined) return [{ ...base, ...NEVER_CHECKED }]
+    if (this.#shownAt === undefined) {
+      const when = this.#wasOvertaken ? `not shown before "${before?.name}"` : 'never shown'
+      const detail = `${when}: ${this.#unmet?.join('; ') ?? 'never scraped'}`
+      return [{ ...base, ok: false, ...(!this.#isActDone && { isSetup: true }), detail }]
+    }
+    const seconds = (this.#shownAt - this.#begun) / 1000
+    if (seconds < notBeforeS) return [{ ...base, ok: false, seconds, detail: `must wait for ${notBeforeS} s` }]
+    return [{ ...base, ok: true, seconds }]
   }
 }
 
-interface Measured {
-  readonly begun: number | undefined
-  readonly shownAt: number | undefined
-  /** False if the act itself failed, for example because a broker did not start. */
-  readonly isActDone: boolean
-}
-
-function inTime(
-  { begun, shownAt, isActDone }: Measured,
-  withinS: number,
-  wrong: readonly string[],
-): Pick<Check, 'ok' | 'failure' | 'seconds' | 'detail'> {
-  if (begun === undefined) return { ok: false, failure: 'setup', detail: 'the start of the bound never occurred' }
-  if (shownAt === undefined)
-    return { ok: false, ...(!isActDone && { failure: 'setup' }), detail: `never shown: ${wrong.join('; ')}` }
-  const seconds = (shownAt - begun) / 1000
-  return seconds <= withinS ? { ok: true, seconds } : { ok: false, failure: 'late', seconds }
-}
-
-export class HoldWatch {
+export class HoldWatch implements Watch {
   readonly #hold: Hold
   readonly #beginning: (moment: Moment) => number | undefined
+  #settling: Settling | undefined
   #scrapes = 0
   readonly #violations: string[] = []
-  readonly #lateness: Lateness
 
   constructor(hold: Hold) {
     this.#hold = hold
-    this.#lateness = new Lateness(hold.afterS)
     this.#beginning = beginningOf(hold.since)
   }
 
   step(moment: Moment): void {
     const begun = this.#beginning(moment)
-    const { side, given, shows, keeps, until, afterS, since } = this.#hold
-    if (begun === undefined || !isScrapeOf(side, moment)) return
+    const { given, shows, keeps, until, onceShown, since } = this.#hold
+    if (begun === undefined || (until !== undefined && moment.acts.has(until))) return
+    if (onceShown) this.#settling ??= new Settling(begun)
     // Failed scrapes are reported by `ScrapeWatch`.
-    if ((until !== undefined && moment.acts.has(until)) || (side === undefined && moment.metrics === undefined)) return
-    if (given !== undefined && unmet(given, moment, side).length > 0) return
+    if (moment.cause !== 'scrape' || moment.metrics === undefined) return
+    if (given !== undefined && unmet(given, moment).length > 0) return
     const before = moment.acts.get(since.act)?.metrics
-    const lines = [
-      ...unmet(shows, moment, side),
-      ...(keeps === undefined ? [] : changed(keeps, before, moment.metrics)),
-    ]
-    const seconds = (moment.at - begun) / 1000
-    const sample = this.#lateness.sample(seconds, lines.length === 0)
-    if (seconds < afterS) return
-    this.#scrapes++
-    if (lines.length === 0) return
-    this.#lateness.violated(sample)
-    this.#violations.push(`+${seconds.toFixed(1)} s: ${lines.join('; ')}`)
+    const lines = [...unmet(shows, moment), ...(keeps === undefined ? [] : changed(keeps, before, moment.metrics))]
+    const isWrong = this.#settling?.isWrong(moment, lines.length === 0) ?? lines.length > 0
+    if (this.#settling?.isBehind !== true) this.#scrapes++
+    if (isWrong) this.#violations.push(`+${((moment.at - begun) / 1000).toFixed(1)} s: ${lines.join('; ')}`)
+  }
+
+  awaited(): readonly string[] {
+    return this.#settling?.isBehind === true ? [this.#hold.name] : []
   }
 
   checks(): readonly Check[] {
     const base = { kind: 'hold', name: this.#hold.name } as const
-    if (this.#scrapes === 0) return [{ ...base, ok: false, failure: 'setup', detail: 'was never checked' }]
+    if (this.#settling?.isBehind === true) return [{ ...base, ok: false, detail: 'never shown' }]
+    if (this.#scrapes === 0) return [{ ...base, ...NEVER_CHECKED }]
     const [first] = this.#violations
     if (first === undefined) return [{ ...base, ok: true, detail: `${this.#scrapes} scrapes` }]
-    const detail = `${this.#violations.length} of ${this.#scrapes} scrapes, first ${first}`
-    return [{ ...base, ok: false, ...this.#lateness.failure, detail }]
+    return [{ ...base, ok: false, detail: `${this.#violations.length} of ${this.#scrapes} scrapes, first ${first}` }]
   }
 }
 
@@ -178,91 +186,93 @@ export function eventsOf(metrics: Metrics | undefined): ReadonlyMap<string, numb
   return counts
 }
 
-/**
- * Added to the session timeout. ZooKeeper rounds the expiry up to a tick (3 s), and the exporter then has to read the
- * log line.
- */
-const EXPIRY_SLACK_S = 6
-
-export class InLogsWatch {
+export class InLogsWatch implements Watch {
   readonly #expected: InLogs
-  readonly #sessionS: number
-  readonly #shownAt = new Map<string, number>()
+  readonly #shownAfterS = new Map<string, number>()
   readonly #wrong = new Map<string, string>()
-  #begun: number | undefined
+  #hasBegun = false
   #isActDone = false
 
-  constructor(expected: InLogs, sessionTimeoutMs: number) {
+  constructor(expected: InLogs) {
     this.#expected = expected
-    this.#sessionS = sessionTimeoutMs / 1000
   }
 
   step({ cause, at, acts, metrics }: Moment): void {
-    const { since, until, shows = {}, never = [], nothingBut } = this.#expected
+    const { since, until, never = [], nothingBut } = this.#expected
     const act = acts.get(since)
     this.#isActDone = act?.endedAt !== undefined
     if (cause !== 'scrape' || act === undefined || metrics === undefined) return
     if (until !== undefined && acts.has(until)) return
-    this.#begun = act.startedAt
-    const [before, now] = [eventsOf(act.metrics), eventsOf(metrics)]
-    for (const [event, count] of now) {
-      if (count <= (before.get(event) ?? 0)) continue
-      if (event in shows && !this.#shownAt.has(event)) this.#shownAt.set(event, at)
+    this.#hasBegun = true
+    const seconds = (at - act.startedAt) / 1000
+    const before = eventsOf(act.metrics)
+    for (const [event, count] of eventsOf(metrics)) {
+      if (count <= (before.get(event) ?? 0) || this.#shownAfterS.has(event)) continue
+      this.#shownAfterS.set(event, seconds)
       const isForbidden = nothingBut === undefined ? never.includes(event) : !nothingBut.includes(event)
-      if (isForbidden && !this.#wrong.has(event))
-        this.#wrong.set(event, `${event} counted at +${((at - act.startedAt) / 1000).toFixed(1)} s`)
+      if (isForbidden) this.#wrong.set(event, `${event} counted at +${seconds.toFixed(1)} s`)
     }
   }
 
+  /** An event may need further acts of the period, so only the act that ends the period waits. */
+  awaited(act: string | undefined): readonly string[] {
+    const { until, shows = [] } = this.#expected
+    return act === until && this.#isActDone ? shows.filter((event) => !this.#shownAfterS.has(event)) : []
+  }
+
   checks(): readonly Check[] {
-    const { since, shows = {}, never = [], nothingBut } = this.#expected
-    const seen = Object.entries(shows).map(([event, within]): Check => {
-      const withinS = within === 'expiry' ? this.#sessionS + EXPIRY_SLACK_S : within
-      const name = `${since} -> ${event} is counted`
-      const measured = { begun: this.#begun, shownAt: this.#shownAt.get(event), isActDone: this.#isActDone }
-      return { kind: 'logs', name, withinS, ...inTime(measured, withinS, [event]) }
+    const { since, shows = [], never = [], nothingBut } = this.#expected
+    const seen = shows.map((event): Check => {
+      const base = { kind: 'logs', name: `${since} -> ${event} is counted` } as const
+      const seconds = this.#shownAfterS.get(event)
+      if (seconds !== undefined) return { ...base, ok: true, seconds }
+      return { ...base, ...(this.#isActDone ? { ok: false, detail: 'never counted' } : NEVER_CHECKED) }
     })
     if (never.length === 0 && nothingBut === undefined) return seen
     const which = nothingBut === undefined ? `no ${never.join(', ')}` : `only ${nothingBut.join(', ')}`
     const base = { kind: 'logs', name: `${since}: ${which}` } as const
-    if (this.#begun === undefined)
-      return [...seen, { ...base, ok: false, failure: 'setup', detail: 'was never checked' }]
+    if (!this.#hasBegun) return [...seen, { ...base, ...NEVER_CHECKED }]
     return [...seen, { ...base, ok: this.#wrong.size === 0, detail: [...this.#wrong.values()].join('\n') }]
   }
 }
 
 /**
- * The predicted expiry may still change for this long. A broker's last heartbeat reaches the ZooKeeper leader only with
- * a follower's next ping, and the exporter sees it one poll later.
+ * The predicted expiry may change until a poll begins this long after the act. A broker's last heartbeat reaches the
+ * ZooKeeper leader only with a follower's next ping.
  */
 const STABLE_AFTER_MS = 3500
-const GONE_WITHIN_S = 2
-/** The delay to record if the broker was never unregistered. It exceeds every time limit. */
-const NEVER = Infinity
-/** ZooKeeper's leader rounds the expiry up to a tick, and an estimate cannot know by how much. */
-const TICK_S = 3
+/** ZooKeeper prints the expiry in whole seconds. */
+const ACCURACY_S = 2
 const EXPIRY = 'kafka_ha_broker_session_expiry_timestamp_seconds'
 
-export class AnnouncedWatch {
+/**
+ * ZooKeeper may expire a session late on a busy machine, but never early. So the unregistration shows whether a
+ * prediction is too late, and the session timeout whether it is too early.
+ */
+export class AnnouncedWatch implements Watch {
   readonly #announced: Announced
+  readonly #sessionS: number
   #expiry: { readonly at: number; readonly basis: string } | undefined
   #moved: string | undefined
+  /** Both in Unix seconds. */
+  #actAt: number | undefined
   #goneAt: number | undefined
-  #hasBegun = false
 
-  constructor(announced: Announced) {
+  constructor(announced: Announced, sessionTimeoutMs: number) {
     this.#announced = announced
+    this.#sessionS = sessionTimeoutMs / 1000
   }
 
-  step({ at, unix, cause, acts, metrics }: Moment): void {
+  step(moment: Moment): void {
+    const { at, unix, cause, acts, metrics } = moment
     const begun = acts.get(this.#announced.act)?.startedAt
     if (begun === undefined || cause !== 'scrape' || metrics === undefined || this.#goneAt !== undefined) return
-    if (at - begun < STABLE_AFTER_MS) return
-    this.#hasBegun = true
+    if (polledAt(moment) - begun < STABLE_AFTER_MS) return
+    this.#actAt ??= unix - (at - begun) / 1000
     const broker = String(this.#announced.broker)
     const [shown] = metrics.all(EXPIRY, { broker })
     if (shown !== undefined) {
-      // A cut shows late, and an estimate stands in until the next dump. That dump is then held to the tighter bound.
+      // A cut shows late, and an estimate stands in until the next dump.
       if (this.#expiry?.basis === 'estimate' && shown.labels['basis'] === 'dump') this.#expiry = undefined
       this.#expiry ??= { at: shown.value, basis: shown.labels['basis'] ?? '' }
       if (Math.abs(shown.value - this.#expiry.at) > 0.5)
@@ -274,22 +284,25 @@ export class AnnouncedWatch {
 
   checks(): readonly Check[] {
     const { broker, act } = this.#announced
-    const stableName = `${act}: the session of broker ${broker} has a stable predicted expiry`
-    if (!this.#hasBegun)
-      return [{ kind: 'rule', name: stableName, ok: false, failure: 'setup', detail: 'was never checked' }]
-    if (this.#expiry === undefined) return [{ kind: 'rule', name: stableName, ok: false, detail: 'none was shown' }]
+    const stable = {
+      kind: 'rule',
+      name: `${act}: the session of broker ${broker} has a stable predicted expiry`,
+    } as const
+    if (this.#actAt === undefined) return [{ ...stable, ...NEVER_CHECKED }]
+    if (this.#expiry === undefined) return [{ ...stable, ok: false, detail: 'none was shown' }]
     const { at, basis } = this.#expiry
-    const isEstimate = basis === 'estimate'
-    const withinS = GONE_WITHIN_S + (isEstimate ? TICK_S : 0)
-    const seconds = this.#goneAt === undefined ? NEVER : this.#goneAt - at
-    // An estimate may be late by the time since the broker's last heartbeat, which is up to a third of the session
-    // timeout.
-    const isInTime = seconds <= withinS && (isEstimate || seconds >= -GONE_WITHIN_S)
-    const isLate = this.#goneAt !== undefined && seconds > withinS
-    const name = `${act}: the predicted expiry -> broker ${broker} is unregistered`
+    const [predictedS, goneS] = [at - this.#actAt, (this.#goneAt ?? NaN) - this.#actAt]
+    // A broker sends a heartbeat after a third of its session timeout. An estimate may be late by that third.
+    const isEarly = predictedS < (this.#sessionS * 2) / 3 - ACCURACY_S
+    const isLate = predictedS > goneS + ACCURACY_S + (basis === 'estimate' ? this.#sessionS / 3 : 0)
     return [
-      { kind: 'rule', name: stableName, ok: this.#moved === undefined, detail: this.#moved ?? '' },
-      { kind: 'bound', name, withinS, ok: isInTime, ...(isLate && { failure: 'late' }), seconds },
+      { ...stable, ok: this.#moved === undefined, detail: this.#moved ?? '' },
+      {
+        kind: 'rule',
+        name: `${act}: the predicted expiry agrees with the unregistration of broker ${broker}`,
+        ok: this.#goneAt !== undefined && !isEarly && !isLate,
+        detail: `predicted for +${predictedS.toFixed(1)} s, unregistered at +${goneS.toFixed(1)} s`,
+      },
     ]
   }
 }

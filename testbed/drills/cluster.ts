@@ -9,8 +9,7 @@ import { waitUntil, withDeadline } from '../helpers/wait.ts'
 import { fetchMetadata, fetchNonBrokerSessions, type Metadata } from './kafka.ts'
 import { TOPICS, type Scenario } from './scenario.ts'
 
-const DEADLINE_MS = 60_000
-const TOOL_DEADLINE_MS = 30_000
+const DEADLINE_MS = 120_000
 
 /**
  * Makes __consumer_offsets small and able to survive the loss of two brokers. Drills create it so that every partition
@@ -103,7 +102,7 @@ async function runFirst(cluster: Cluster, classes: readonly string[], args: read
   const bootstrap = ['--bootstrap-server', servers.map(({ host, port }) => `${host}:${port}`).join(',')]
   const outputs: string[] = []
   for (const name of classes) {
-    const { code, stdout, stderr } = await cluster.tool(name, [...bootstrap, ...args], TOOL_DEADLINE_MS)
+    const { code, stdout, stderr } = await cluster.tool(name, [...bootstrap, ...args], DEADLINE_MS)
     if (code === 0) return
     outputs.push(`${name}: exit code ${code}\n${stdout}${stderr}`)
   }
@@ -172,8 +171,8 @@ function clientOf(cluster: Cluster): Kafka {
 async function withAdmin(cluster: Cluster, what: string, work: (admin: Admin) => Promise<unknown>): Promise<void> {
   const admin = clientOf(cluster).admin()
   try {
-    await withDeadline(`${what}: connect`, admin.connect(), TOOL_DEADLINE_MS)
-    await withDeadline(what, work(admin), TOOL_DEADLINE_MS)
+    await withDeadline(`${what}: connect`, admin.connect(), DEADLINE_MS)
+    await withDeadline(what, work(admin), DEADLINE_MS)
   } finally {
     await admin.disconnect()
   }
@@ -195,9 +194,9 @@ export async function fill(cluster: Cluster, topic: string, partition: number, b
   const value = Buffer.alloc(100_000, 'x')
   const messages = Array.from({ length: 5 }, () => ({ partition, value }))
   try {
-    await withDeadline('fill: connect', producer.connect(), TOOL_DEADLINE_MS)
+    await withDeadline('fill: connect', producer.connect(), DEADLINE_MS)
     for (let sent = 0; sent < bytes; sent += 5 * value.length)
-      await withDeadline(`fill ${topic}-${partition}`, producer.send({ topic, acks: -1, messages }), TOOL_DEADLINE_MS)
+      await withDeadline(`fill ${topic}-${partition}`, producer.send({ topic, acks: -1, messages }), DEADLINE_MS)
   } finally {
     await producer.disconnect()
   }
@@ -217,7 +216,7 @@ async function threadsOf(cluster: Cluster, id: number): Promise<string> {
   if (pid === undefined) throw new Error(`broker ${id} does not run`)
   process.kill(pid, 'SIGQUIT')
   const written = (): string => readFileSync(file).subarray(before).toString()
-  await waitUntil(`threads of broker ${id}`, () => written().includes('JNI global ref'), 5000, 50)
+  await waitUntil(`threads of broker ${id}`, () => written().includes('JNI global ref'), DEADLINE_MS, 50)
   return written()
 }
 

@@ -5,8 +5,8 @@
 import type { Metrics } from './exposition.ts'
 import type { Metadata, Partition } from './kafka.ts'
 import type { Condition, Moment } from './scenario.ts'
-import { agreed, answers, hasMajority, leadingNode, type Truth } from './truth.ts'
-import { lasted, longest, stalledNow, STALLED_MS } from './writers.ts'
+import { agreed, answers, controllerOf, hasMajority, leadingNode, type Truth } from './truth.ts'
+import { longest, stalledNow, STALLED_MS } from './writers.ts'
 
 const partitionsOf = ({ partitions }: Metadata): readonly Partition[] => [...partitions.values()]
 
@@ -185,40 +185,33 @@ export function flowsAgain(...partitions: readonly string[]): Condition {
   }
 }
 
-/** Since the act, each partition has had at least `minWrites` writes, and all succeeded within a second. */
-export function writesQuick(act: string, minWrites = 10): Condition {
+/** Each partition has acknowledged `count` writes that began at least `afterS` seconds after the act. */
+export function written(act: string, count: number, afterS = 0): Condition {
   return {
-    name: `every acks=all write since ${act} succeeds within ${STALLED_MS / 1000} s`,
-    holds: ({ writes, acts, at }) => {
-      const since = acts.get(act)?.startedAt
-      return [...writes.values()].every((all) => {
-        const later = all.filter(({ from }) => since !== undefined && from >= since)
-        return (
-          later.length >= minWrites &&
-          later.every((write) => write.error === undefined && lasted(write, at) < STALLED_MS)
-        )
-      })
+    name: `${count} acks=all writes to each partition since ${act}`,
+    holds: ({ writes, acts }) => {
+      const since = (acts.get(act)?.startedAt ?? Infinity) + afterS * 1000
+      return [...writes.values()].every(
+        (all) => all.filter(({ from, offset }) => from >= since && offset !== undefined).length >= count,
+      )
     },
-    detail: ({ writes, at }) => longest(writes, at),
-    failure: 'late',
   }
 }
 
-/** Since the act, every running broker has responded to each Metadata request in time. */
-export function neverSilent(act: string): Condition {
-  const since = ({ acts, silences }: Moment): Moment['silences'] => {
-    const startedAt = acts.get(act)?.startedAt
-    return startedAt === undefined ? [] : silences.filter(({ at }) => at >= startedAt)
-  }
-  return {
-    name: `since ${act} every running broker has responded within a second`,
-    holds: (moment) => moment.acts.has(act) && since(moment).length === 0,
-    detail: (moment) =>
-      since(moment)
-        .map(({ broker, at }) => `broker ${broker} +${(at / 1000).toFixed(1)} s`)
-        .join(', '),
-    failure: 'late',
-  }
+export const noWriteFailed: Condition = {
+  name: 'no acks=all write has failed',
+  holds: ({ writes }) => [...writes.values()].flat().every(({ error }) => error === undefined),
+  detail: ({ writes, at }) => longest(writes, at),
+}
+
+/** The brokers agree on a controller, or the voters on a leader. */
+export function hasSingle(what: 'controller' | 'leader'): Condition {
+  return { name: `there is a single ${what}`, holds: ({ truth }) => nodeOf(what, truth) !== -1 }
+}
+
+export function nodeOf(what: 'controller' | 'leader', truth: Truth): number {
+  const isEnsemble = truth.coordinators.kind === 'zookeeper'
+  return what === 'controller' && isEnsemble ? controllerOf(truth) : (leadingNode(truth) ?? -1)
 }
 
 /**

@@ -1,6 +1,5 @@
 /** Runs one scenario on one cluster: starts an exporter, performs the steps, and stops the exporter. */
 import { rmSync } from 'node:fs'
-import { constants, setPriority } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { flagsOf } from '../exporter/exporter-flags.ts'
@@ -8,26 +7,32 @@ import { commandOf, Exporter } from '../exporter/exporter.ts'
 import type { Cluster, Unit, Verb } from '../types.ts'
 import { membersOf } from '../servers/units.ts'
 import { waitUntil } from '../helpers/wait.ts'
-import { serving } from './conditions.ts'
+import { hasSingle, nodeOf, serving } from './conditions.ts'
 import { CHECKS } from './degraded/judge.ts'
 import type { Outage } from './degraded/outage.ts'
 import { playOutage } from './degraded/play.ts'
-import type { FailoverRecord } from './failovers.ts'
-import type { Check, Condition, Failure, RunningDrill, Scenario, Stage, Step, Target } from './scenario.ts'
+import { hasCause, type FailoverRecord } from './failovers.ts'
+import { actOf } from './scenario.ts'
+import type {
+  Check,
+  Condition,
+  Recorded,
+  RunningDrill,
+  Scenario,
+  SecondExporter,
+  Stage,
+  Step,
+  Target,
+} from './scenario.ts'
 import { Session } from './session.ts'
+import { SHOWN_DEADLINE_S } from './settling.ts'
 import { checkStage } from './stage.ts'
 import type { Report, Row } from './timeline.ts'
-import { controllerOf, leadingNode, type UnitState } from './truth.ts'
+import { areAllDead, leadingNode, type UnitState } from './truth.ts'
 import { longest } from './writers.ts'
 
-const EXPORTER_DEADLINE_S = 15
-const FOLLOWS_DEADLINE_S = 60
-/** How long the exporter gets to read the last log lines. */
-const LOGS_DEADLINE_S = 5
-/** How long scrapes may continue after the last step. It exceeds every time limit of `LeaderWatch`. */
-const SETTLED_DEADLINE_S = 12
-/** How long the exporter gets to close its last failover record after the cluster has recovered. */
-const FAILOVERS_DEADLINE_MS = 15_000
+/** Only ends a drill in which the cluster never reaches a state. */
+const CLUSTER_DEADLINE_S = 180
 
 /** A step failed because of the exporter, not because of the cluster or the machine. */
 class ExporterError extends Error {}
@@ -61,6 +66,8 @@ class Drill {
   readonly #session: Session
   readonly #checks: Check[] = []
   #exporter: Exporter | undefined
+  #second: Exporter | undefined
+  /** Includes the second one. */
   readonly #further: Exporter[] = []
 
   constructor(scenario: Scenario, cluster: Cluster, options: DrillOptions) {
@@ -80,9 +87,10 @@ class Drill {
       if (!hasExporter) await this.#startExporter()
       for (const step of steps) await this.#step(step)
       await this.#compareFailovers()
+      await this.#catchUp(undefined)
     } catch (error) {
-      const failure = error instanceof ExporterError ? undefined : 'setup'
-      this.#check('every step completes', false, error instanceof Error ? error.message : String(error), failure)
+      const detail = error instanceof Error ? error.message : String(error)
+      this.#check('every step completes', false, detail, !(error instanceof ExporterError))
     } finally {
       await this.#end()
       this.#scenario.cleanUp?.(this.#cluster)
@@ -126,35 +134,38 @@ class Drill {
     }
   }
 
-  #check(name: string, ok: boolean, detail: string, failure?: Failure): void {
+  #check(name: string, ok: boolean, detail: string, isSetup = false): void {
     this.#session.print('act', `${name}: ${ok ? 'yes' : 'NO'}`)
-    this.#checks.push({ kind: 'step', name, ok, detail, ...(!ok && failure !== undefined && { failure }) })
+    this.#checks.push({ kind: 'step', name, ok, detail, ...(isSetup && { isSetup }) })
   }
 
   async #step(step: Step): Promise<void> {
     const cluster = this.#cluster
+    const act = actOf(step)
+    if (act !== undefined) await this.#catchUp(act)
     if ('stage' in step) await this.#stage(step)
-    else if ('act' in step) await this.#act(step.act, step.on, step.as)
-    else if ('find' in step) this.#find(step.find)
+    else if ('act' in step) await this.#act(step.act, step.on, act)
+    else if ('find' in step) await this.#find(step.find)
     else if ('follower' in step) await this.#makeFollower(step.follower)
     else if ('split' in step) await this.#splitOff(step.split)
     else if ('rejoin' in step) await this.#during('rejoin', () => cluster.rejoin())
     else if ('exporter' in step) await this.#startExporter()
     else if ('restartExporter' in step) await this.#restartExporter(step.restartExporter, step.as)
-    else if ('exporterIn' in step) await this.#startInside(step.exporterIn)
+    else if ('secondExporter' in step) await this.#startSecond(step.secondExporter)
     else if ('furtherExporters' in step) await this.#startFurther(step.furtherExporters)
     else if ('change' in step) await this.#during(step.change, () => step.run(cluster))
-    else if ('until' in step) await this.#until(step.until, step.deadlineS)
+    else if ('until' in step) await this.#until(step.until)
+    else if ('recorded' in step) await this.#recorded(step.recorded)
     else if ('writes' in step) await this.#write(step.writes)
     else if ('calm' in step) await this.#during(step.calm, () => sleep(this.#options.calmMs))
     else if ('outage' in step) await this.#playOutage(step.outage)
     else if ('claim' in step) {
-      const { name, holds, detail, failure } = step.claim
+      const { name, holds, detail } = step.claim
       const { moment } = this.#session
-      this.#check(name, holds(moment), detail?.(moment) ?? '', failure)
+      this.#check(name, holds(moment), detail?.(moment) ?? '')
     } else if ('examine' in step) {
-      const { ok, detail, failure } = await step.inspect(cluster, this.#running)
-      this.#check(step.examine, ok, detail, failure)
+      const { ok, detail } = await step.inspect(cluster, this.#running)
+      this.#check(step.examine, ok, detail)
     } else await sleep(step.seconds * 1000)
   }
 
@@ -177,12 +188,32 @@ class Drill {
     this.#session.actEnds(name)
   }
 
-  async #until({ name, holds }: Condition, deadlineS: number): Promise<void> {
+  async #until({ name, holds }: Condition, deadlineS = CLUSTER_DEADLINE_S): Promise<void> {
     const end = this.#session.now + deadlineS * 1000
     while (!holds(this.#session.moment)) {
       if (this.#session.now > end) throw new Error(`${name}: not within ${deadlineS} s`)
       await sleep(20)
     }
+  }
+
+  /**
+   * Waits until the exporter has shown all that is due, and has read the logs. Otherwise a slow exporter would miss a
+   * state that the next act ends, or count a line for the wrong act. `act` is undefined after the last step.
+   */
+  async #catchUp(act: string | undefined): Promise<void> {
+    const session = this.#session
+    if (this.#exporter === undefined) return
+    const readsLogs = this.#scenario.withoutLogs !== true
+    if (readsLogs) session.logs.mark()
+    const awaited = (): readonly string[] => {
+      const open = session.awaited(act)
+      return open.length > 0 || !readsLogs ? open : session.logs.misread(session.moment)
+    }
+    await this.#until({ name: 'caught up', holds: () => awaited().length === 0 }, SHOWN_DEADLINE_S).catch(() => {
+      throw new ExporterError(`before ${act ?? 'the end'}, the exporter has not shown: ${awaited().join('; ')}`)
+    })
+    if (readsLogs && act === undefined)
+      this.#checks.push({ kind: 'logs', name: 'every byte of the logs is read once', ok: true })
   }
 
   async #write(partitions: readonly string[] | 'end'): Promise<void> {
@@ -225,25 +256,24 @@ class Drill {
   }
 
   /** Resolves the placeholders of `Target` to node numbers, for later steps. */
-  #find(what: 'controller' | 'leader'): void {
+  async #find(what: 'controller' | 'leader'): Promise<void> {
+    await this.#until(hasSingle(what))
     const { truth, names } = this.#session
-    const isEnsemble = truth.coordinators.kind === 'zookeeper'
-    const node = what === 'controller' && isEnsemble ? controllerOf(truth) : (leadingNode(truth) ?? -1)
-    if (node === -1) throw new Error(`there is no single ${what}`)
+    const node = nodeOf(what, truth)
     names.set(what, node)
     const [other = NaN, last = NaN] = truth.brokerIds.filter((id) => id !== node)
-    if (!isEnsemble) names.set('other', other).set('last', last)
+    if (truth.coordinators.kind === 'kraft') names.set('other', other).set('last', last)
     this.#session.print('act', `the ${what} is on node ${node}`)
   }
 
   /** Restarts the node's ZooKeeper server if it is the leader, so that another server takes over. */
   async #makeFollower(node: number): Promise<void> {
     const all = serving(this.#cluster.zookeepers.length)
-    await this.#until(all, FOLLOWS_DEADLINE_S)
+    await this.#until(all)
     if (leadingNode(this.#session.truth) === node) {
       for (const verb of ['stop', 'start'] as const)
         await this.#act(verb, [`zk${node}`], `${verb} the leader zk${node}`)
-      await this.#until(all, FOLLOWS_DEADLINE_S)
+      await this.#until(all)
     }
     this.#session.print('act', `zk${node} follows`)
   }
@@ -255,9 +285,6 @@ class Drill {
   }
 
   async #startExporter(): Promise<void> {
-    const { truth } = this.#session
-    // An exporter that starts while all brokers are down cannot know the earlier leaders.
-    if (truth.brokers.size === 0) truth.named.clear()
     await this.#during('start exporter', () => this.#launchExporter())
   }
 
@@ -272,11 +299,13 @@ class Drill {
 
   async #launchExporter(): Promise<void> {
     const session = this.#session
-    const { exporterKnows: knows, hasStateFile, withoutLogs } = this.#scenario
+    const { hasStateFile, withoutLogs } = this.#scenario
+    // An exporter that starts while all brokers are down cannot know the earlier leaders.
+    if (hasStateFile !== true && areAllDead(session.truth)) session.truth.named.clear()
     session.logs.begin()
     const stateFile = hasStateFile === true ? this.#stateFile : undefined
     const { hasCanary } = this.#options
-    const exporter = await Exporter.launch(flagsOf(this.#cluster, { knows, stateFile, withoutLogs, hasCanary }), {
+    const exporter = await Exporter.launch(flagsOf(this.#cluster, { stateFile, withoutLogs, hasCanary }), {
       output: session.evidence.exporterLog,
     })
     this.#exporter = exporter
@@ -285,53 +314,59 @@ class Drill {
       if (!exporter.isRunning) throw new Error(`the exporter has exited:\n${exporter.lastLines.join('\n')}`)
       return metrics !== undefined
     }
-    await this.#until({ name: 'the exporter responds', holds: answers }, EXPORTER_DEADLINE_S).catch(blameExporter)
+    await this.#until({ name: 'the exporter responds', holds: answers }, SHOWN_DEADLINE_S).catch(blameExporter)
+  }
+
+  /** The oldest first. */
+  async #failovers(): Promise<readonly FailoverRecord[]> {
+    const answer = await (this.#second ?? this.#runningExporter).json('/api/v1/failovers').catch(blameExporter)
+    return (answer as { readonly failovers: readonly FailoverRecord[] }).failovers.toReversed()
+  }
+
+  /** `#compareFailovers` reports a record that never gets there. */
+  async #recorded(wanted: Recorded): Promise<void> {
+    if (this.#exporter === undefined) return
+    const isRecorded = async (): Promise<boolean> => {
+      const records = await this.#failovers()
+      if (wanted === 'closed') return records.every(({ until }) => until !== undefined)
+      return wanted.brokers.every((broker) => hasCause(records.at(-1), broker, wanted.cause))
+    }
+    await waitUntil('the failover record', isRecorded, SHOWN_DEADLINE_S * 1000, 250).catch(() => undefined)
   }
 
   async #compareFailovers(): Promise<void> {
-    const exporter = this.#exporter
-    if (this.#scenario.failovers === undefined || exporter === undefined) return
-    const read = async (): Promise<readonly FailoverRecord[]> => {
-      const answer = await exporter.json('/api/v1/failovers').catch(blameExporter)
-      return (answer as { readonly failovers: readonly FailoverRecord[] }).failovers.toReversed()
-    }
-    const end = this.#session.now + FAILOVERS_DEADLINE_MS
-    let records = await read()
-    while (records.some(({ until }) => until === undefined) && this.#session.now < end) {
-      await sleep(250)
-      records = await read()
-    }
-    this.#checks.push(...this.#session.failovers.compare(records))
+    if (this.#scenario.failovers === undefined || this.#exporter === undefined) return
+    await this.#recorded('closed')
+    this.#checks.push(...this.#session.failovers.compare(await this.#failovers()))
   }
 
   async #startFurther(count: number): Promise<void> {
     await this.#during(`start ${count} further exporters`, async () => {
-      // Their requests to the brokers are under test. Their use of the CPU must not delay the exporter that is scraped.
       for (let n = 0; n < count; n++) {
         const exporter = await Exporter.launch(flagsOf(this.#cluster, { withoutLogs: true }))
-        setPriority(exporter.pid, constants.priority.PRIORITY_BELOW_NORMAL)
         this.#further.push(exporter)
         const hasVerdict = async (): Promise<boolean> =>
           ((await exporter.json('/api/v1/status')) as { readonly level: string }).level !== 'unknown'
-        await waitUntil('a further exporter has a verdict', hasVerdict, FOLLOWS_DEADLINE_S * 1000)
+        await waitUntil('a further exporter has a verdict', hasVerdict, CLUSTER_DEADLINE_S * 1000)
       }
     })
   }
 
-  async #startInside(node: number): Promise<void> {
-    const { namespace } = this.#cluster.brokers.find(({ id }) => id === node) ?? {}
-    if (namespace === undefined) throw new Error(`node ${node} has no network namespace`)
-    await this.#during(`exporter in node ${node}`, async () => {
-      const command = ['ip', 'netns', 'exec', namespace, ...commandOf()]
-      const exporter = await Exporter.launch(flagsOf(this.#cluster), { command })
-      this.#further.push(exporter)
-      this.#session.scrapeInside(node, namespace, exporter.url)
+  async #startSecond({ inNode, knows }: SecondExporter): Promise<void> {
+    const { namespace } = this.#cluster.brokers.find(({ id }) => id === inNode) ?? {}
+    if (inNode !== undefined && namespace === undefined) throw new Error(`node ${inNode} has no network namespace`)
+    await this.#during('start a second exporter', async () => {
+      const command = namespace === undefined ? undefined : ['ip', 'netns', 'exec', namespace, ...commandOf()]
+      this.#second = await Exporter.launch(flagsOf(this.#cluster, { knows, withoutLogs: true }), { command })
+      this.#further.push(this.#second)
+      this.#session.scrapeSecond(this.#second.url, namespace)
     })
   }
 
   /** Stops the exporters and runs the final checks. */
   async #end(): Promise<void> {
     const session = this.#session
+    session.stop()
     if (this.#further.length > 0) {
       const exited = this.#further.filter(({ isRunning }) => !isRunning)
       const detail = exited.flatMap(({ lastLines }) => lastLines.slice(-5)).join('\n')
@@ -341,16 +376,6 @@ class Drill {
     const exporter = this.#exporter
     // Producers that a failed step has left running would write into the next drill.
     await session.writers.stop().catch(() => undefined)
-    if (exporter !== undefined && this.#scenario.withoutLogs !== true) {
-      session.logs.end()
-      const areRead: Condition = { name: 'the logs are read', holds: (moment) => session.logs.check(moment).ok }
-      await this.#until(areRead, LOGS_DEADLINE_S).catch(() => undefined)
-      this.#checks.push(session.logs.check(session.moment))
-    }
-    // The last step may have caused an election. `LeaderWatch` fails a leader that is late or still missing at the deadline.
-    const areSettled: Condition = { name: 'the watches are settled', holds: () => session.isSettled }
-    await this.#until(areSettled, SETTLED_DEADLINE_S).catch(() => undefined)
-    session.stop()
     if (exporter === undefined) return
     const ran = exporter.isRunning
     const code = await exporter.stop()

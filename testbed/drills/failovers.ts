@@ -2,8 +2,8 @@
  * Compares the exporter's failover records with the faults that the drill injected. Also compares the records'
  * timestamps with the brokers' own metadata.
  */
-import { MAX_LATE_S } from './retry.ts'
-import type { Check, ExpectedFailover, ExpectedLoss, Moment } from './scenario.ts'
+import { unmet } from './claims.ts'
+import type { Check, ExpectedFailover, ExpectedLoss, LossCause, Moment, Shown } from './scenario.ts'
 import { answers, type Truth } from './truth.ts'
 
 /** The part of `/api/v1/failovers` that is compared. Written out here, so that a change of the JSON fails the drill. */
@@ -27,18 +27,31 @@ interface PhaseRule {
   readonly name: string
   readonly after: 'broken' | 'repaired'
   readonly isReached: (truth: Truth, broker: number) => boolean
+  /** How /metrics shows the phase. */
+  readonly shows: (broker: number) => Shown
 }
+
+const ofBroker =
+  (family: string, value: number): PhaseRule['shows'] =>
+  (broker) => ({ [`kafka_ha_broker_${family}{broker="${broker}"}`]: value })
 
 const others = ({ brokers }: Truth, broker: number) =>
   [...brokers].flatMap(([id, metadata]) => (id === broker ? [] : metadata))
 
 const PHASES: readonly PhaseRule[] = [
-  { phase: 'lostAt', name: 'stops responding', after: 'broken', isReached: (truth, id) => !truth.brokers.has(id) },
+  {
+    phase: 'lostAt',
+    name: 'stops responding',
+    after: 'broken',
+    isReached: (truth, id) => !truth.brokers.has(id),
+    shows: ofBroker('up', 0),
+  },
   {
     phase: 'givenUpAt',
     name: 'is unregistered',
     after: 'broken',
     isReached: (truth, id) => others(truth, id).some(({ brokers }) => !brokers.includes(id)),
+    shows: ofBroker('registered', 0),
   },
   {
     phase: 'electedAt',
@@ -46,8 +59,9 @@ const PHASES: readonly PhaseRule[] = [
     after: 'broken',
     isReached: (truth, id) =>
       !truth.brokers.has(id) && [...truth.named.values()].every(({ leader }) => leader !== id && leader !== -1),
+    shows: (id) => ({ ...ofBroker('leaders', 0)(id), kafka_ha_leaderless_partitions: 0 }),
   },
-  { phase: 'backAt', name: 'responds again', after: 'repaired', isReached: answers },
+  { phase: 'backAt', name: 'responds again', after: 'repaired', isReached: answers, shows: ofBroker('up', 1) },
   {
     phase: 'overAt',
     name: 'is in sync again',
@@ -57,32 +71,49 @@ const PHASES: readonly PhaseRule[] = [
       others(truth, id).some(({ partitions }) =>
         [...partitions.values()].every(({ replicas, isr }) => !replicas.includes(id) || isr.includes(id)),
       ),
+    shows: (id) => ({ ...ofBroker('up', 1)(id), kafka_ha_under_replicated_partitions: 0 }),
   },
 ]
 
-/**
- * Timestamps may differ by this much, because the exporter polls up to once a second and the drill five times a second.
- */
+/** The exporter dates some phases by the poll before or after them, and polls up to once a second. */
 const TOLERANCE_S = 2
+
+/**
+ * What the drill knows about the time of a phase, in Unix seconds. It came after `pendingAt`, and the exporter knew of
+ * it at `shownAt`. A busy machine only moves the two apart.
+ */
+interface Window {
+  pendingAt: number
+  isReached?: true
+  shownAt?: number
+}
 
 export class FailoverWatch {
   readonly #expected: readonly ExpectedFailover[]
-  /** For each expected broker failure, when each phase of its failover was reached (Unix seconds). */
-  readonly #reached = new Map<ExpectedLoss, Map<Phase, number>>()
+  /** For each expected broker failure, the window of each phase of its failover. */
+  readonly #windows = new Map<ExpectedLoss, Map<Phase, Window>>()
 
   constructor(expected: readonly ExpectedFailover[]) {
     this.#expected = expected
   }
 
-  step({ acts, truth, unix }: Moment): void {
+  step(moment: Moment): void {
+    const { acts, truth, at, unix, sampledAt } = moment
+    const unixOf = (time: number): number => unix - (at - time) / 1000
     for (const [broker, loss] of this.#expected.flatMap(({ brokers }) => Object.entries(brokers))) {
       if (loss.between === undefined) continue
       const [broken, repaired] = loss.between
-      const reached = this.#reached.get(loss) ?? new Map<Phase, number>()
-      this.#reached.set(loss, reached)
-      for (const { phase, after, isReached } of PHASES) {
-        const hasBegun = acts.has(after === 'broken' ? broken : repaired)
-        if (hasBegun && !reached.has(phase) && isReached(truth, Number(broker))) reached.set(phase, unix)
+      const windows = this.#windows.get(loss) ?? new Map<Phase, Window>()
+      this.#windows.set(loss, windows)
+      for (const { phase, after, isReached, shows } of PHASES) {
+        const act = acts.get(after === 'broken' ? broken : repaired)
+        if (act === undefined) continue
+        const window = windows.get(phase) ?? { pendingAt: unixOf(act.startedAt) }
+        windows.set(phase, window)
+        if (window.shownAt !== undefined) continue
+        if (window.isReached || isReached(truth, Number(broker))) window.isReached = true
+        else window.pendingAt = Math.max(window.pendingAt, unixOf(sampledAt))
+        if (window.isReached && unmet(shows(Number(broker)), moment).length === 0) window.shownAt = unix
       }
     }
   }
@@ -120,17 +151,21 @@ export class FailoverWatch {
     // A controlled shutdown moves the leaders before the broker exits, so the record has no election time.
     const phases = PHASES.filter(({ phase }) => phase !== 'electedAt' || member.cause !== 'clean_stop')
     return phases.map(({ phase, name }): Check => {
-      const base = { kind: 'bound', name: `${broken}: broker ${member.id} ${name} -> ${phase}` } as const
-      const [reached, recorded] = [this.#reached.get(loss)?.get(phase), member[phase]]
-      if (reached === undefined) return { ...base, ok: false, failure: 'setup', detail: 'the drill did not see it' }
+      const base = { kind: 'step', name: `${broken}: broker ${member.id} ${name} -> ${phase}` } as const
+      const { pendingAt = NaN, isReached, shownAt } = this.#windows.get(loss)?.get(phase) ?? {}
+      if (!isReached) return { ...base, ok: false, isSetup: true, detail: 'the drill did not see it' }
+      if (shownAt === undefined) return { ...base, ok: false, detail: '/metrics never showed it' }
+      const recorded = member[phase]
       if (recorded === undefined) return { ...base, ok: false, detail: 'the record has no such time' }
-      const seconds = Date.parse(recorded) / 1000 - reached
-      const timed = { ...base, seconds, withinS: TOLERANCE_S }
-      // A slightly late time may come from a busy machine. An early time is always a false statement.
-      if (seconds > TOLERANCE_S && seconds <= TOLERANCE_S + MAX_LATE_S) return { ...timed, ok: false, failure: 'late' }
-      return { ...timed, ok: Math.abs(seconds) <= TOLERANCE_S }
+      const [intoS, windowS] = [Date.parse(recorded) / 1000 - pendingAt, shownAt - pendingAt]
+      const detail = `${intoS.toFixed(1)} s into a window of ${windowS.toFixed(1)} s`
+      return { ...base, ok: intoS >= -TOLERANCE_S && intoS <= windowS + TOLERANCE_S, detail }
     })
   }
+}
+
+export function hasCause(record: FailoverRecord | undefined, broker: number, cause: LossCause): boolean {
+  return record?.members.some((one) => one.kind === 'broker' && one.id === `${broker}` && one.cause === cause) === true
 }
 
 function fits(member: Member, { cause, reason, losses = 1 }: ExpectedLoss): boolean {

@@ -3,7 +3,7 @@ import { readdirSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { logFilesOf } from '../servers/log-files.ts'
 import type { Cluster } from '../types.ts'
-import type { Check, Moment } from './scenario.ts'
+import type { Moment } from './scenario.ts'
 
 /** The total size and number of a log file and its rotated copies. Both only grow. */
 interface Extent {
@@ -38,8 +38,8 @@ export class LogFiles {
    */
   #first: ReadonlyMap<string, Extent> | undefined
   #last: ReadonlyMap<string, Extent> | undefined
-  /** The logs' sizes and file counts after the drill's last step. */
-  #atEnd: ReadonlyMap<string, Extent> | undefined
+  /** The logs' sizes and file counts at the last call of `mark`. */
+  #marked: ReadonlyMap<string, Extent> | undefined
 
   constructor(cluster: Cluster) {
     const { kafka, zookeeper } = logFilesOf(cluster)
@@ -57,32 +57,30 @@ export class LogFiles {
   }
 
   /** The exporter has to read at least what has been written until now. */
-  end(): void {
-    this.#atEnd = this.#extents()
+  mark(): void {
+    this.#marked = this.#extents()
   }
 
   /**
-   * Checks the exporter's counters against a range, because servers keep writing (ZooKeeper 3.5 logs every probe). The
-   * exporter must have read at least what was written when `end` was called, and at most what is written now.
+   * Lists the exporter's counters that are outside a range. It is a range because servers keep writing (ZooKeeper 3.5
+   * logs every probe): the exporter must have read at least what was written at `mark`, and at most what is written now.
    */
-  check({ metrics }: Pick<Moment, 'metrics'>): Check {
+  misread({ metrics }: Pick<Moment, 'metrics'>): readonly string[] {
     const shown = (family: string, file: string): number =>
       metrics?.value(`kafka_ha_log_${family}_total`, { file }) ?? 0
-    const wrong = [...this.#extents()].flatMap(([file, { bytes, generations }]) => {
-      const [first, last, atEnd] = [this.#first?.get(file), this.#last?.get(file), this.#atEnd?.get(file)]
-      if (first === undefined || last === undefined || atEnd === undefined) return [`${file} was never open`]
+    return [...this.#extents()].flatMap(([file, { bytes, generations }]) => {
+      const [first, last, marked] = [this.#first?.get(file), this.#last?.get(file), this.#marked?.get(file)]
+      if (first === undefined || last === undefined || marked === undefined) return [`${file} was never open`]
       const isWithin = (value: number, from: number, to: number): boolean => value >= from && value <= to
       const [read, rotations] = [shown('bytes', file), shown('rotations', file)]
       const lines: string[] = []
-      if (!isWithin(read, atEnd.bytes - last.bytes, bytes - first.bytes))
-        lines.push(`${file}: ${read} bytes read of ${atEnd.bytes - last.bytes} to ${bytes - first.bytes} written`)
-      if (!isWithin(rotations, atEnd.generations - last.generations, generations - first.generations))
+      if (!isWithin(read, marked.bytes - last.bytes, bytes - first.bytes))
+        lines.push(`${file}: ${read} bytes read of ${marked.bytes - last.bytes} to ${bytes - first.bytes} written`)
+      if (!isWithin(rotations, marked.generations - last.generations, generations - first.generations))
         lines.push(`${file}: ${rotations} rotations counted, ${generations - last.generations} happened`)
       if (shown('truncations', file) > 0) lines.push(`${file}: truncations counted, none happened`)
       return lines
     })
-    const detail = wrong.length > 0 ? wrong.join('\n') : `${this.#files.length} files`
-    return { kind: 'logs', name: 'every byte of the logs is read once', ok: wrong.length === 0, detail }
   }
 
   #extents(): ReadonlyMap<string, Extent> {

@@ -7,7 +7,6 @@ import { beginPreferred, drillCluster, waitForAbandonedSessions, type Kind } fro
 import { tableOf } from './degraded/table.ts'
 import { runDrill } from './drill.ts'
 import { HELP, parseOptions, sessionTimeoutOf, UsageError, versionsFor, type Options } from './options.ts'
-import { withRetry } from './retry.ts'
 import { hasOutage, type Scenario } from './scenario.ts'
 import { SCENARIOS } from './scenarios/index.ts'
 import { formatChecks, formatRow, header, verdict, type Report } from './timeline.ts'
@@ -75,9 +74,8 @@ async function drill({ scenario, kind }: Job, shared: SharedCluster, { calmMs }:
     hasCanary,
     print: (row) => console.log(formatRow(row)),
   })
-  // Reuse the cluster if the drill only missed time limits, because it then ran its repair steps. After any other
-  // failure, discard the cluster: it may be broken.
-  if (report.checks.some(({ ok, failure }) => !ok && failure !== 'late')) await shared.drop()
+  // A failed drill may have left the cluster broken.
+  if (!report.ok) await shared.drop()
   return report
 }
 
@@ -92,7 +90,7 @@ function withoutCluster({ scenario, kind }: Job, error: unknown): Report {
     sessionTimeoutMs,
     ok: false,
     seconds: 0,
-    checks: [{ kind: 'step', name: 'the cluster starts', ok: false, failure: 'setup', detail }],
+    checks: [{ kind: 'step', name: 'the cluster starts', ok: false, isSetup: true, detail }],
     exporterLog: [],
     timeline: [],
   }
@@ -110,10 +108,8 @@ async function runAll(options: Options): Promise<boolean> {
   const reports: Report[] = []
   try {
     for (const job of jobsOf(options)) {
-      const attempt = async (): Promise<Report> => printed(await drill(job, shared, options))
-      const report = await (options.mayRetry ? withRetry(attempt) : attempt())
+      const report = printed(await drill(job, shared, options))
       reports.push(report)
-      for (const line of report.retried ?? []) console.log(line)
       if (options.json !== undefined) writeFileSync(options.json, JSON.stringify({ reports }, null, 2))
       // Print the result after writing the JSON report, because the test suite reads the report when it sees this line.
       console.log(verdict(report))

@@ -24,7 +24,6 @@ Breaks a real cluster as a scenario describes, and checks every scrape of the ex
   --whitelist all|default  Four-letter words that ZooKeeper allows: "all" (used unless you set this flag),
                            or "default" for ZooKeeper's own default, which is only srvr.
   --minutes N              Duration of the scenario CALM. Default: 10.
-  --retry                  Retry a drill once after a failed set-up or a late bound, never after a wrong value.
   --json FILE              Write a JSON report, updated after each drill.
   --list                   List the scenarios.
   --help                   Show this text.
@@ -51,7 +50,6 @@ export interface Options {
   readonly whitelist: Kind['whitelist']
   readonly calmMs: number
   readonly withKraft: boolean
-  readonly mayRetry: boolean
 }
 
 function parse(argv: readonly string[]) {
@@ -67,7 +65,6 @@ function parse(argv: readonly string[]) {
         whitelist: { type: 'string', default: 'all' },
         minutes: { type: 'string', default: '10' },
         kraft: { type: 'boolean', default: false },
-        retry: { type: 'boolean', default: false },
         list: { type: 'boolean' },
         help: { type: 'boolean', short: 'h' },
       },
@@ -81,7 +78,7 @@ export function parseOptions(argv: readonly string[], all: readonly Scenario[]):
   const { values, positionals } = parse(argv)
   const mode = values.help === true ? 'help' : values.list === true ? 'list' : 'run'
   if (mode === 'run' && positionals.length === 0) throw new UsageError('name a scenario; --list shows them')
-  const { whitelist, kafka, json, minutes, kraft, retry } = values
+  const { whitelist, kafka, json, minutes, kraft } = values
   if (whitelist !== 'all' && whitelist !== 'default')
     throw new UsageError(`--whitelist ${whitelist}: must be all or default`)
   const timeout = values['session-timeout']
@@ -108,7 +105,6 @@ export function parseOptions(argv: readonly string[], all: readonly Scenario[]):
     whitelist,
     calmMs: above0('minutes', minutes) * 60_000,
     withKraft: kraft,
-    mayRetry: retry,
   }
 }
 

@@ -17,24 +17,24 @@ export interface Scenario {
   readonly mode?: 'kraft'
   /** With KRaft: combined nodes (default), or separate controllers if the quorum must survive the loss of two brokers. */
   readonly controllers?: 'combined' | 'separate'
-  /** `brokers`: the exporter gets no addresses of ZooKeeper servers or controllers. By default it gets all addresses. */
-  readonly exporterKnows?: 'brokers'
   /** The exporter has a state file, which lasts as long as the drill. */
   readonly hasStateFile?: true
   /** The exporter follows no logs, so that it has to find causes through Kafka's and ZooKeeper's APIs. */
   readonly withoutLogs?: true
   /** A fixed session timeout, for scenarios whose timing depends on it. */
   readonly sessionTimeoutMs?: number
-  /** How soon /metrics must show a new leader; default 1 s. Raise it if no closed socket triggers an immediate poll. */
-  readonly leaderWithinS?: number
   readonly steps: readonly Step[]
-  readonly bounds: readonly Bound[]
+  readonly reactions?: readonly Reaction[]
   readonly holds?: readonly Hold[]
   readonly announced?: readonly Announced[]
   /** The log events that the exporter must count, or must not count. */
   readonly logs?: readonly InLogs[]
-  /** Every record that `/api/v1/failovers` must have at the end, the oldest first. */
+  /**
+   * Every record that `/api/v1/failovers` must have at the end, the oldest first. The second exporter is asked if there
+   * is one, because it follows no logs.
+   */
   readonly failovers?: readonly ExpectedFailover[]
+  readonly costs?: readonly Cost[]
   /** Always runs after the drill, to undo anything that would prevent removing the cluster. */
   readonly cleanUp?: (cluster: Cluster) => void
 }
@@ -50,8 +50,10 @@ export type Target = Unit | `${'kafka' | 'node' | 'controller'}$${'controller' |
 /**
  * One step of a scenario.
  * - `follower`: makes this node's ZooKeeper server a follower, by a restart if needed.
- * - `exporterIn`: starts another exporter inside this node's network namespace.
+ * - `secondExporter`: starts another exporter, which follows no logs and is scraped too.
  * - `furtherExporters`: starts this many more exporters, which are not scraped, and waits for their first verdicts.
+ * - `until`: waits for a condition of the cluster.
+ * - `recorded`: waits until the newest failover record is closed, or has this cause for these brokers.
  * - `claim`: checks a condition at this moment.
  * - `writes`: starts continuous acks=all writes to these partitions, or stops them.
  * - `calm`: does nothing for `--minutes`.
@@ -65,10 +67,11 @@ export type Step =
   | { readonly rejoin: true }
   | { readonly exporter: 'start' }
   | { readonly restartExporter: 'SIGTERM' | 'SIGKILL'; readonly as: string }
-  | { readonly exporterIn: number }
+  | { readonly secondExporter: SecondExporter }
   | { readonly furtherExporters: number }
   | { readonly change: string; readonly run: (cluster: Cluster) => Promise<void> }
-  | { readonly until: Condition; readonly deadlineS: number }
+  | { readonly until: Condition }
+  | { readonly recorded: Recorded }
   | { readonly claim: Condition }
   | { readonly examine: string; readonly inspect: (cluster: Cluster, drill: RunningDrill) => Promise<Finding> }
   | { readonly writes: readonly string[] | 'end' }
@@ -76,6 +79,29 @@ export type Step =
   | { readonly calm: string }
   | { readonly outage: Outage }
   | Stage
+
+export type Recorded = 'closed' | { readonly cause: LossCause; readonly brokers: readonly number[] }
+
+/** The name by which claims refer to a step. Undefined for a step that changes nothing. */
+export function actOf(step: Step): string | undefined {
+  if ('act' in step) return step.as ?? `${step.act} ${step.on.join(' ')}`
+  if ('change' in step) return step.change
+  if ('calm' in step) return step.calm
+  if ('restartExporter' in step) return step.as
+  if ('writes' in step) return step.writes === 'end' ? 'writes end' : 'writes'
+  return 'split' in step ? 'split' : 'rejoin' in step ? 'rejoin' : undefined
+}
+
+export interface SecondExporter {
+  /** It runs inside this node's network namespace, and so sees the node's side of a cut. */
+  readonly inNode?: number
+  /** `brokers`: it gets no addresses of ZooKeeper servers or controllers. */
+  readonly knows?: 'brokers'
+}
+
+export function secondExporterOf({ steps }: Scenario): SecondExporter | undefined {
+  return steps.find((step) => 'secondExporter' in step)?.secondExporter
+}
 
 export function hasOutage({ steps }: Scenario): boolean {
   return steps.some((step) => 'outage' in step)
@@ -94,7 +120,7 @@ export interface RunningDrill {
   readonly hasCanary: boolean
 }
 
-export type Finding = Pick<Check, 'ok' | 'failure'> & { readonly detail: string }
+export type Finding = { readonly ok: boolean; readonly detail: string }
 
 /** A check of a settled cluster: /metrics agrees with Kafka's own tools on every partition, and shows the claimed values. */
 export interface Stage {
@@ -102,8 +128,8 @@ export interface Stage {
   /** `topic/partition` -> what Kafka's tools must print. `none` skips the tools in states in which they would hang. */
   readonly kafkaTools?: Readonly<Record<string, ExpectedPartition>> | 'none'
   readonly shows?: Shown
-  /** Node -> what the exporter inside it must show. */
-  readonly sides?: Readonly<Record<number, Shown>>
+  /** What the second exporter must show. */
+  readonly secondShows?: Shown
 }
 
 /** What kafka-topics and GetOffsetShell must print for one partition. */
@@ -122,64 +148,68 @@ export type Claim = number | 'absent' | '> 0' | '< 0' | '<= 0' | '>= 0' | 'prese
  */
 export type Shown = Readonly<Record<string, Claim | ((moment: Moment) => number)>>
 
-/**
- * When a time limit starts: at the start or end of an act. If `truth` is set, the limit starts at the first moment
- * after that at which `truth` holds.
- */
+/** The start or end of an act. If `truth` is set, the first moment after that at which `truth` holds. */
 export interface Since {
   readonly act: string
   readonly edge?: 'start' | 'end'
   readonly truth?: Condition
 }
 
-/** Values that /metrics must show within a time limit, for example within 1 s after `kill kafka1`. */
-export interface Bound {
+/** Values that /metrics must come to show, for example after `kill kafka1`. The next act waits for them. */
+export interface Reaction {
   readonly name: string
   readonly since: Since
-  readonly withinS: number
   readonly shows: Shown
-  /** Check the exporter that runs inside this node. */
-  readonly side?: number
+  /** They must appear before Kafka gets this far, for example before a killed broker's session expires. */
+  readonly before?: Condition
+  /** The exporter has to wait for this long. A slow machine cannot make it early. */
+  readonly notBeforeS?: number
+  readonly of?: 'second'
 }
 
-/** Values that every scrape must show during a period, for example from 5 s after `pause kafka1` until `resume kafka1`. */
+/** Values that every scrape must show during a period, for example from `pause kafka1` until `resume kafka1`. */
 export interface Hold {
   readonly name: string
   readonly since: Since
-  readonly afterS: number
+  /** The values are news, so they must hold only once the exporter has caught up (settling.ts). */
+  readonly onceShown?: true
   /** The act that ends the period. Default: the end of the drill. */
   readonly until?: string
   /** Checks only the scrapes that show this. */
   readonly given?: Shown
   readonly shows: Shown
-  /** Check the exporter that runs inside this node. */
-  readonly side?: number
+  readonly of?: 'second'
   /** The series of these families must keep the values that they had when the act began. */
   readonly keeps?: RegExp
 }
 
-/**
- * After the act, the broker's predicted session expiry must stay constant, and the broker must be unregistered within 2
- * s of it.
- */
+/** After the act, the broker's predicted session expiry must stay constant, and agree with its unregistration. */
 export interface Announced {
   readonly broker: number
   readonly act: string
 }
 
 export interface InLogs {
-  /** The act from whose start the time limits count. */
+  /** The act that begins the period. */
   readonly since: string
   /** The act that ends the period. Default: the end of the drill. */
   readonly until?: string
   /** The mode in which these log lines exist. Default: both modes. */
   readonly only?: Mode
-  /** Event -> the seconds within which its counter must increase. `expiry` means the session timeout plus some slack. */
-  readonly shows?: Readonly<Record<string, number | 'expiry'>>
+  /** Events whose counters must increase. */
+  readonly shows?: readonly string[]
   /** Events whose counters must not increase. */
   readonly never?: readonly string[]
   /** The only events whose counters may increase. */
   readonly nothingBut?: readonly string[]
+}
+
+/** `kafka_ha_topic_unwritable_seconds_total` of a topic with one partition, to which the drill writes. */
+export interface Cost {
+  readonly topic: string
+  readonly minIsr: number
+  /** The acts that begin and end the period. */
+  readonly between: readonly [since: string, until: string]
 }
 
 /** One failover record. */
@@ -212,8 +242,6 @@ export interface Condition {
   readonly holds: (moment: Moment) => boolean
   /** Extra text for the report when the condition is used as a claim. */
   readonly detail?: (moment: Moment) => string
-  /** The kind of failure if the claim does not hold. Default: a wrong value. */
-  readonly failure?: Failure
 }
 
 /** Everything known at one instant. */
@@ -222,23 +250,20 @@ export interface Moment {
   readonly at: number
   /** The same instant in Unix seconds. */
   readonly unix: number
-  /**
-   * What caused this moment: a scrape of the main exporter, a scrape of an exporter inside a node (`side`), or new
-   * ground truth.
-   */
-  readonly cause: 'scrape' | 'side' | 'truth'
+  /** What caused this moment: a scrape of the main exporter, a scrape of the second one, or new ground truth. */
+  readonly cause: 'scrape' | 'second' | 'truth'
   readonly truth: Truth
+  /** The drill has asked every running server since this time, so `truth` has all that happened before it. */
+  readonly sampledAt: number
   /** The newest scrape; undefined before the first, and when the newest failed. */
   readonly metrics: Metrics | undefined
-  /** Node -> the newest scrape of the exporter that runs inside it. */
-  readonly sides: ReadonlyMap<number, Metrics>
+  /** The newest scrape of the second exporter. */
+  readonly second: Metrics | undefined
   readonly acts: ReadonlyMap<string, Act>
   /** The values of placeholders: `$controller` is a node that a `find` step resolved, `$zk1` and `$kafka1` are addresses. */
   readonly names: ReadonlyMap<string, number | string>
   /** `topic/partition` -> the drill's own acks=all writes to it. */
   readonly writes: ReadonlyMap<string, Writes>
-  /** The times at which a running broker failed to respond to the drill's Metadata request. */
-  readonly silences: readonly { readonly broker: number; readonly at: number }[]
 }
 
 export interface Act {
@@ -252,25 +277,24 @@ export interface Act {
   readonly leaders: readonly number[]
 }
 
-/**
- * The kinds of failure after which a drill is retried:
- * - `late`: the right value appeared after its time limit.
- * - `setup`: the cluster did not do what the scenario needs, so nothing was measured.
- * Every other failure is a wrong value.
- */
-export type Failure = 'late' | 'setup'
-
 /** The result of one assertion in the report. */
 export interface Check {
-  readonly kind: 'stage' | 'bound' | 'hold' | 'rule' | 'step' | 'logs'
+  readonly kind: 'stage' | 'shown' | 'hold' | 'rule' | 'step' | 'logs'
   readonly name: string
   readonly ok: boolean
-  /** A failed check without this field has found a wrong value. */
-  readonly failure?: Failure
-  /** Measured seconds; absent where none was measured. */
+  /** The cluster did not do what the scenario needs, so the failure says nothing about the exporter. */
+  readonly isSetup?: true
+  /** For readers and for `npm run bench -- detection`. No verdict depends on it. */
   readonly seconds?: number
-  readonly withinS?: number
   readonly detail?: string
+}
+
+/** Judges the moments of a drill. */
+export interface Watch {
+  step(moment: Moment): void
+  /** What the exporter has yet to show before the drill may go on with this act, or end (undefined). */
+  awaited?(act: string | undefined): readonly string[]
+  checks(): readonly Check[]
 }
 
 export const TEST_TOPIC = 'test-topic'

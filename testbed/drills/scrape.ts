@@ -8,7 +8,9 @@ import { fetchText } from '../exporter/fetch-text.ts'
 import { Metrics, parseExposition } from './exposition.ts'
 
 const EVERY_MS = 100
-export const SCRAPE_DEADLINE_MS = 1000
+const MAX_PAUSE_MS = 500
+/** Only ends a scrape that hangs. */
+const SCRAPE_DEADLINE_MS = 60_000
 
 export interface Scrape {
   /** performance.now() when the scrape completed or failed. */
@@ -42,7 +44,8 @@ export function scrapeContinuously(
     if (isOver) return
     const tookMs = performance.now() - began
     onResponse({ tookMs, ...response })
-    setTimeout(() => void scrapeOnce(), Math.max(0, everyMs - tookMs))
+    // On a busy machine, scrapes without a pause would take the CPU from the servers.
+    setTimeout(() => void scrapeOnce(), Math.max(everyMs - tookMs, Math.min(tookMs, MAX_PAUSE_MS)))
   }
   void scrapeOnce()
   return () => {

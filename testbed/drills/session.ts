@@ -1,13 +1,23 @@
 /** The state of a running drill. Polls the servers, scrapes /metrics, and passes each moment to every watch. */
 import type { Cluster, Server } from '../types.ts'
-import { AnnouncedWatch, BoundWatch, HoldWatch, InLogsWatch } from './claims.ts'
+import { AnnouncedWatch, HoldWatch, InLogsWatch, ofSecond, onSecond, ReactionWatch } from './claims.ts'
+import { CostWatch } from './costs.ts'
 import { Evidence } from './evidence.ts'
 import type { Metrics } from './exposition.ts'
 import { FailoverWatch } from './failovers.ts'
 import { fetchControllerRole, fetchMetadata, fetchZooKeeperRole, type Metadata, type Part } from './kafka.ts'
+import { LeaderWatch } from './leaders.ts'
 import { LogFiles } from './logs.ts'
-import { LeaderWatch, RuleWatch, rules, ScrapeWatch } from './rules.ts'
-import { hasOutage, type Act, type Check, type Moment, type Scenario } from './scenario.ts'
+import { RuleWatch, rules, ScrapeWatch } from './rules.ts'
+import {
+  hasOutage,
+  secondExporterOf,
+  type Act,
+  type Check,
+  type Moment,
+  type Scenario,
+  type Watch,
+} from './scenario.ts'
 import { scrapeContinuously, scrapeInNamespace, scrapeOf, type ScrapeResponse } from './scrape.ts'
 import { KafkaChanges, metricChanges, type Row } from './timeline.ts'
 import { controllerOf, truthOf, type Truth, type UnitState } from './truth.ts'
@@ -15,25 +25,27 @@ import { Writers } from './writers.ts'
 
 const BROKERS_EVERY_MS = 200
 const MEMBERS_EVERY_MS = 250
-/** These drills measure seconds, and also poll the status and may-stop. */
-const OUTAGE_SCRAPES_EVERY_MS = 300
-
-interface Watch {
-  /** False while the watch needs further scrapes to judge what it has seen. */
-  readonly isSettled?: boolean
-  step(moment: Moment): void
-  checks(): readonly Check[]
-}
+/** Saves CPU time for a second exporter, and in drills that also poll the status and may-stop. */
+const SLOW_SCRAPES_EVERY_MS = 300
 
 function watchesOf(scenario: Scenario, sessionTimeoutMs: number, mode: Cluster['mode']): readonly Watch[] {
-  const { bounds, holds = [], announced = [], logs = [], leaderWithinS = 1, exporterKnows } = scenario
+  const { reactions = [], holds = [], announced = [], logs = [], costs = [] } = scenario
+  const second = secondExporterOf(scenario)
+  const invariants = (knowsControllers: boolean): readonly Watch[] => [
+    ...rules(knowsControllers).map((rule) => new RuleWatch(rule)),
+    new LeaderWatch(),
+  ]
+  const on = (exporter: 'second' | undefined, watch: Watch): Watch => (exporter === 'second' ? onSecond(watch) : watch)
+  // The drill's truth is that of its own side of a cut.
+  const sharesTruth = second !== undefined && second.inNode === undefined
   return [
-    ...bounds.map((bound) => new BoundWatch(bound)),
-    ...holds.map((hold) => new HoldWatch(hold)),
-    ...announced.map((expiry) => new AnnouncedWatch(expiry)),
-    ...rules(exporterKnows !== 'brokers').map((rule) => new RuleWatch(rule)),
-    new LeaderWatch(leaderWithinS),
-    ...logs.filter(({ only = mode }) => only === mode).map((expected) => new InLogsWatch(expected, sessionTimeoutMs)),
+    ...reactions.map((reaction) => on(reaction.of, new ReactionWatch(reaction))),
+    ...holds.map((hold) => on(hold.of, new HoldWatch(hold))),
+    ...announced.map((expiry) => new AnnouncedWatch(expiry, sessionTimeoutMs)),
+    ...costs.map((cost) => new CostWatch(cost)),
+    ...invariants(true),
+    ...(sharesTruth ? invariants(second.knows !== 'brokers').map(onSecond) : []),
+    ...logs.filter(({ only = mode }) => only === mode).map((expected) => new InLogsWatch(expected)),
   ]
 }
 
@@ -49,15 +61,15 @@ export class Session {
   readonly #scrapeEveryMs: number | undefined
   readonly #began = performance.now()
   /** Unit -> the samplers that poll its server. */
-  readonly #samplers = new Map<string, { start(): void; stop(): void }[]>()
+  readonly #samplers = new Map<string, Pick<Sampler<unknown>, 'start' | 'stop' | 'askedAt'>[]>()
   readonly #scrapes = new ScrapeWatch()
   readonly #watches: readonly Watch[]
   readonly #acts = new Map<string, Act>()
-  readonly #silences: { readonly broker: number; readonly at: number }[] = []
   readonly #kafkaChanges = new KafkaChanges()
-  readonly #sides = new Map<number, Metrics>()
-  readonly #stops: (() => void)[] = []
+  readonly #hasSecond: boolean
+  #second: Metrics | undefined
   #endScrapes: (() => void) | undefined
+  #endSecondScrapes: (() => void) | undefined
   #metrics: Metrics | undefined
   /** The last successful scrape. */
   #lastGoodScrape: Metrics | undefined
@@ -65,7 +77,8 @@ export class Session {
   constructor(scenario: Scenario, cluster: Cluster, sessionTimeoutMs: number, print: (row: Row) => void) {
     this.#print = print
     this.evidence = new Evidence(`${scenario.name}-${cluster.kafka}`)
-    this.#scrapeEveryMs = hasOutage(scenario) ? OUTAGE_SCRAPES_EVERY_MS : undefined
+    this.#scrapeEveryMs = hasOutage(scenario) ? SLOW_SCRAPES_EVERY_MS : undefined
+    this.#hasSecond = secondExporterOf(scenario) !== undefined
     this.truth = truthOf(cluster)
     this.logs = new LogFiles(cluster)
     this.failovers = new FailoverWatch(scenario.failovers ?? [])
@@ -100,10 +113,8 @@ export class Session {
 
   #onBrokerResult(id: number): (metadata: Metadata | undefined, error: string) => void {
     return (response, error) => {
-      if (response === undefined) {
-        if (this.truth.states.get(`kafka${id}`) === 'up') this.#silences.push({ broker: id, at: this.now })
-        this.truth.brokers.delete(id)
-      } else this.truth.hear(id, response, this.now)
+      if (response === undefined) this.truth.brokers.delete(id)
+      else this.truth.hear(id, response, this.now)
       for (const line of this.#kafkaChanges.linesFor(id, response, error, this.truth.coordinators.kind))
         this.print('kafka', line)
     }
@@ -130,24 +141,25 @@ export class Session {
 
   #momentOf(cause: Moment['cause']): Moment {
     const at = this.now
+    const askedAt = [...this.#samplers.values()].flat().map((sampler) => sampler.askedAt - this.#began)
     return {
       at,
       unix: (performance.timeOrigin + this.#began + at) / 1000,
       cause,
       truth: this.truth,
+      sampledAt: Math.min(at, ...askedAt),
       metrics: this.#metrics,
-      sides: this.#sides,
+      second: this.#second,
       acts: this.#acts,
       names: this.names,
       writes: this.writers.writes,
-      silences: this.#silences,
     }
   }
 
   #step(cause: Moment['cause']): void {
     const moment = this.#momentOf(cause)
     this.logs.step(moment)
-    this.failovers.step(moment)
+    this.failovers.step(this.#hasSecond ? ofSecond(moment) : moment)
     for (const watch of this.#watches) watch.step(moment)
   }
 
@@ -158,8 +170,8 @@ export class Session {
   /** Stops all polling and scraping. */
   stop(): void {
     for (const sampler of [...this.#samplers.values()].flat()) sampler.stop()
-    for (const end of this.#stops) end()
     this.#endScrapes?.()
+    this.#endSecondScrapes?.()
   }
 
   /** Stops scraping for a restart of the exporter, until the next call of `scrape`. */
@@ -189,25 +201,23 @@ export class Session {
     this.#endScrapes = scrapeContinuously(url, onResponse, this.#scrapeEveryMs)
   }
 
-  /** Scrapes an exporter inside a node's network namespace, also while the node is cut off. */
-  scrapeInside(node: number, namespace: string, url: string): void {
-    const end = scrapeInNamespace(namespace, url, (response) => {
+  /** With a `namespace`, the scrapes go on while that node is cut off. */
+  scrapeSecond(url: string, namespace: string | undefined): void {
+    const onResponse = (response: ScrapeResponse): void => {
       const scrape = scrapeOf(response)
-      this.evidence.addScrape(this.now, scrape, `scrapes-in-node-${node}.txt`)
-      const { metrics } = scrape
-      if (metrics === undefined) {
-        this.#sides.delete(node)
-        return
-      }
-      for (const line of metricChanges(this.#sides.get(node), metrics))
-        this.print('metrics', `in node ${node}: ${line}`)
-      this.#sides.set(node, metrics)
-      this.#step('side')
-    })
-    this.#stops.push(end)
+      this.evidence.addScrape(this.now, scrape, 'second-scrapes.txt')
+      if (scrape.metrics !== undefined)
+        for (const line of metricChanges(this.#second, scrape.metrics)) this.print('metrics', `second: ${line}`)
+      this.#second = scrape.metrics
+      this.#step('second')
+    }
+    this.#endSecondScrapes =
+      namespace === undefined
+        ? scrapeContinuously(url, onResponse, SLOW_SCRAPES_EVERY_MS)
+        : scrapeInNamespace(namespace, url, onResponse)
   }
 
-  /** Records the start of an act, from which bounds can be measured. */
+  /** Records the start of an act, to which claims refer. */
   actBegins(name: string, text = name): void {
     this.#acts.set(name, {
       startedAt: this.now,
@@ -252,8 +262,9 @@ export class Session {
     this.#step('truth')
   }
 
-  get isSettled(): boolean {
-    return this.#watches.every(({ isSettled = true }) => isSettled)
+  /** What an exporter has yet to show before this act, or before the end. */
+  awaited(act: string | undefined): readonly string[] {
+    return this.#watches.flatMap((watch) => watch.awaited?.(act) ?? [])
   }
 
   checks(): readonly Check[] {
@@ -268,6 +279,8 @@ class Sampler<Answer> {
   readonly #onResult: (answer: Answer | undefined, error: string) => void
   #timer: NodeJS.Timeout | undefined
   #run = 0
+  /** When the newest finished request began. Infinity while stopped, so that nothing waits for this server. */
+  askedAt = Infinity
 
   constructor(
     everyMs: number,
@@ -281,12 +294,14 @@ class Sampler<Answer> {
 
   start(): void {
     this.stop()
+    this.askedAt = -Infinity
     void this.#poll(this.#run)
   }
 
   stop(): void {
     clearTimeout(this.#timer)
     this.#run++
+    this.askedAt = Infinity
   }
 
   async #poll(run: number): Promise<void> {
@@ -296,6 +311,7 @@ class Sampler<Answer> {
       (failure: unknown) => [undefined, String(failure)] as const,
     )
     if (run !== this.#run) return
+    this.askedAt = began
     this.#onResult(answer, error)
     this.#timer = setTimeout(() => void this.#poll(run), Math.max(0, began + this.#everyMs - performance.now()))
   }

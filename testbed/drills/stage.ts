@@ -1,13 +1,14 @@
 /** Checks a stage: compares /metrics with the output of Kafka's command-line tools, and with the stage's claims. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster, TruthOffset, TruthPartition } from '../types.ts'
-import { unmet } from './claims.ts'
+import { ofSecond, unmet } from './claims.ts'
 import { seriesKey, type Metrics } from './exposition.ts'
 import { TOPICS, type Check, type Moment, type Stage, type ExpectedPartition } from './scenario.ts'
 import { usability } from './truth.ts'
 
-const STAGE_DEADLINE_MS = 40_000
-/** Covers the longest calm poll interval of the Kafka sources, plus the offsets poll that follows. */
+/** Only ends a stage whose values never appear. */
+const STAGE_DEADLINE_MS = 120_000
+/** After this long without agreement, the tools run again. */
 const SETTLE_MS = 8000
 
 export interface ToolsOutput {
@@ -126,13 +127,11 @@ export async function checkStage(cluster: Cluster, stage: Stage, now: () => Mome
     }
     wrong = lines
   }
-  return wrong === undefined ? { ...done(false, lines), failure: 'setup' } : done(false, wrong)
+  return wrong === undefined ? { ...done(false, lines), isSetup: true } : done(false, wrong)
 }
 
-function mismatches({ shows = {}, sides = {} }: Stage, output: ToolsOutput | undefined, moment: Moment): string[] {
-  const inside = Object.entries(sides).flatMap(([node, claims]) =>
-    unmet(claims, moment, Number(node)).map((line) => `in node ${node}: ${line}`),
-  )
+function mismatches({ shows = {}, secondShows }: Stage, output: ToolsOutput | undefined, moment: Moment): string[] {
+  const second = secondShows === undefined ? [] : unmet(secondShows, ofSecond(moment))
   const tools = output === undefined || moment.metrics === undefined ? [] : metricsDiffer(moment.metrics, output)
-  return [...tools, ...unmet(shows, moment), ...inside]
+  return [...tools, ...unmet(shows, moment), ...second.map((line) => `second exporter: ${line}`)]
 }

@@ -1,10 +1,9 @@
 /** Formats a drill's output: a timeline of acts, changes in Kafka and changes on /metrics, followed by the checks. */
-import { count } from '../../src/model/text/text.ts'
 import type { Mode } from '../types.ts'
 import { eventsOf } from './claims.ts'
 import type { Metrics, Series } from './exposition.ts'
 import type { Metadata } from './kafka.ts'
-import type { Check, Failure } from './scenario.ts'
+import type { Check } from './scenario.ts'
 
 export interface Row {
   /** ms since the drill began. */
@@ -171,8 +170,6 @@ export interface Report {
   readonly ok: boolean
   readonly seconds: number
   readonly checks: readonly Check[]
-  /** Set after a retry: why the first attempt failed, and which late bounds were forgiven in the second. */
-  readonly retried?: readonly string[]
   /** The exporter's last log lines, which are printed if the drill fails. */
   readonly exporterLog: readonly string[]
   readonly timeline: readonly Row[]
@@ -180,17 +177,17 @@ export interface Report {
   readonly evidence?: string | undefined
 }
 
-export function failureName(failure: Failure | undefined): string {
-  return failure === undefined ? 'wrong value' : { late: 'missed time limit', setup: 'failed set-up' }[failure]
+export function failureName({ isSetup }: Check): string {
+  return isSetup ? 'failed set-up' : 'wrong value'
 }
 
-/** The table of what was asserted: kind, name, measured seconds with their bound, verdict. */
+/** The table of what was asserted: kind, name, measured seconds, verdict. */
 export function formatChecks(checks: readonly Check[]): string[] {
   const width = Math.max(...checks.map(({ name }) => name.length), 0)
-  return checks.flatMap(({ kind, name, ok, failure, seconds, withinS, detail = '' }) => {
+  return checks.flatMap((check) => {
+    const { kind, name, ok, seconds, detail = '' } = check
     const measured = seconds === undefined ? '' : `${seconds.toFixed(2)} s`
-    const bound = seconds === undefined || withinS === undefined ? '' : ` (< ${withinS} s)`
-    const text = `${kind.padEnd(5)}  ${name.padEnd(width)}  ${`${measured}${bound}`.padStart(18)}  ${ok ? 'ok' : `FAILED (${failureName(failure)})`}`
+    const text = `${kind.padEnd(5)}  ${name.padEnd(width)}  ${measured.padStart(8)}  ${ok ? 'ok' : `FAILED (${failureName(check)})`}`
     const lines = detail.split('\n').filter((detailLine) => detailLine !== '')
     if (ok) return [lines.length === 1 ? `${text}  ${lines.join('')}` : text]
     return [text, ...lines.map((detailLine) => `         ${detailLine}`)]
@@ -198,8 +195,6 @@ export function formatChecks(checks: readonly Check[]): string[] {
 }
 
 export function verdict({ scenario, kafka, ok, checks, seconds }: Report): string {
-  const failed = checks.filter((check) => !check.ok).map(({ failure }) => failureName(failure))
-  const byName = [...new Set(failed)].map((name) => count(failed.filter((each) => each === name).length, name))
-  const counts = [`${checks.length - failed.length} passed`, ...byName].join(', ')
+  const counts = `${checks.filter((check) => check.ok).length} of ${checks.length} checks passed`
   return `drill ${scenario} on ${kafka}: ${ok ? 'PASSED' : 'FAILED'} (${counts}, ${seconds.toFixed(0)} s)`
 }

@@ -31,8 +31,6 @@ export class Truth {
   readonly members = new Map<number, Part>()
   /** `topic/partition` -> its leader. */
   readonly named = new Map<string, Named>()
-  /** When any broker last responded, in ms of the drill's clock. */
-  answeredAt = -Infinity
 
   constructor(coordinators: Coordinators, units: ReadonlyMap<string, UnitState>) {
     this.coordinators = coordinators
@@ -47,7 +45,6 @@ export class Truth {
   hear(broker: number, metadata: Metadata, at: number): void {
     const before = this.brokers.get(broker)
     this.brokers.set(broker, metadata)
-    this.answeredAt = at
     for (const [key, { leader, epoch }] of metadata.partitions) {
       const [known, previous] = [this.named.get(key), before?.partitions.get(key)]
       if (previous?.epoch === epoch && previous.leader === leader) continue
@@ -72,6 +69,10 @@ export function truthOf(cluster: Cluster): Truth {
 
 export function isDead(truth: Truth, unit: string): boolean {
   return ['stopped', 'paused', 'cut'].includes(truth.states.get(unit) ?? '')
+}
+
+export function areAllDead(truth: Truth): boolean {
+  return truth.brokerIds.every((id) => isDead(truth, `kafka${id}`))
 }
 
 export function answers(truth: Truth, broker: number): boolean {

@@ -11,7 +11,7 @@ export const STALLED_MS = 1000
 /** Every write to one partition, oldest first; all times in ms of the drill's clock. */
 export type Writes = readonly Write[]
 
-export function lasted({ from, to }: Write, now: number): number {
+function lasted({ from, to }: Write, now: number): number {
   return (to ?? now) - from
 }
 
@@ -22,11 +22,11 @@ export function stalledNow({ writes, at }: Moment): readonly string[] {
     .map(([key]) => key)
 }
 
-/** Seconds since `since` in which a client could not write: the gaps of more than a second between two acknowledgements. */
-export function stalledSeconds(writes: Writes, since: number): number {
+/** The periods in which a client could not write: the gaps of more than a second between two acknowledgements. */
+export function stallsOf(writes: Writes, since: number, until: number): readonly { from: number; to: number }[] {
   const acknowledged = writes.flatMap(({ to, error }) => (to === undefined || error !== undefined ? [] : [to]))
-  const gaps = acknowledged.map((to, i) => to - Math.max(acknowledged[i - 1] ?? to, since))
-  return gaps.filter((gap) => gap > STALLED_MS).reduce((sum, gap) => sum + gap, 0) / 1000
+  const times = [since, ...acknowledged.filter((to) => to > since && to < until), until]
+  return times.map((to, i) => ({ from: times[i - 1] ?? to, to })).filter(({ from, to }) => to - from > STALLED_MS)
 }
 
 /**

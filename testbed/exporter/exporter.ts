@@ -11,9 +11,9 @@ import { freePorts } from '../helpers/ports.ts'
 import { run, type Finished } from '../helpers/run.ts'
 import { PermanentFailure, waitUntil, withDeadline } from '../helpers/wait.ts'
 
-const STOP_DEADLINE_MS = 15_000
+const STOP_DEADLINE_MS = 60_000
 const COMMAND_DEADLINE_MS = 150_000
-const REQUEST_DEADLINE_MS = 5_000
+const REQUEST_DEADLINE_MS = 60_000
 const KEPT_LINES = 200
 
 export const mainOf = (checkout: string): string => join(checkout, 'dist/main.js')

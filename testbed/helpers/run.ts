@@ -1,6 +1,5 @@
 /** Runs short-lived programs with a deadline. */
 import { spawn, spawnSync } from 'node:child_process'
-import { setPriority } from 'node:os'
 import { atExit } from './at-exit.ts'
 
 export interface Finished {
@@ -13,23 +12,12 @@ export interface Finished {
 export interface RunOptions {
   readonly deadlineMs: number
   readonly cwd?: string
-  /** For a tool that runs while the exporter's latency is measured. On a busy machine it can miss any deadline. */
-  readonly isLowPriority?: boolean
-}
-
-function lowerPriority(pid: number | undefined): void {
-  try {
-    if (pid !== undefined) setPriority(pid, 15)
-  } catch {
-    // The tool has already exited, or this process itself runs at a lower priority.
-  }
 }
 
 /** Runs a program to completion. Rejects if it cannot be started. Kills it and rejects at the deadline. */
 export function run(command: string, args: readonly string[], options: RunOptions): Promise<Finished> {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { cwd: options.cwd, stdio: ['ignore', 'pipe', 'pipe'] })
-    if (options.isLowPriority === true) lowerPriority(child.pid)
     const cancelCleanUp = atExit(() => child.kill('SIGKILL'))
     let stdout = ''
     let stderr = ''

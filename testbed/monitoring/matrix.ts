@@ -15,7 +15,7 @@ import { beginPreferred, type Kind } from '../drills/cluster.ts'
 import { runDrill } from '../drills/drill.ts'
 import type { Scenario, Step, Target } from '../drills/scenario.ts'
 import { SCENARIOS } from '../drills/scenarios/index.ts'
-import { RESTARTS } from '../drills/scenarios/restarts.ts'
+import { FOR_ALERTS } from '../drills/scenarios/for-alerts.ts'
 import { reexecInObserver } from '../observer.ts'
 import type { Mode } from '../types.ts'
 import { waitUntil } from '../helpers/wait.ts'
@@ -47,8 +47,9 @@ Scenarios: ${outagesOf('zookeeper')
 npm run trial -- alerts [--beside DIR]... [--out DIR] STORY... | stories
 npm run trial -- alerts --judge DIR
 
-Plays an outage until five minutes after its repair. Prints and judges the messages that PagerDuty, Slack and a webhook would
-show, by each route: the recommended rules, the full rules, the direct webhook, and direct alerts. Needs no root.
+Plays an outage until seven minutes after its repair. Prints and judges the messages that PagerDuty, Slack and a webhook would
+show, by each route: the recommended rules, the same with a stock Alertmanager, the full rules,
+the direct webhook, and direct alerts. Needs no root.
 
   --beside DIR  Let this built checkout watch the same cluster. Its result does not change the exit code.
   --out DIR     Where the logs, deliveries and transcripts go. Default: a new temporary directory.
@@ -103,7 +104,7 @@ export interface Report {
  * repair.
  */
 function withLongOutage({ steps, ...scenario }: Scenario, seconds: number): Scenario {
-  const kept = steps.filter((step) => !['stage', 'exporterIn'].some((kind) => kind in step))
+  const kept = steps.filter((step) => !['stage', 'secondExporter'].some((kind) => kind in step))
   const repair = kept.findIndex((step) => 'act' in step && REPAIRS.includes(step.act))
   const [, ...later] = kept.slice(0, Math.max(0, repair)).filter((step) => 'act' in step)
   const wait: readonly Step[] = seconds === 0 ? [] : [{ seconds, why: 'for alerts to fire' }]
@@ -111,7 +112,7 @@ function withLongOutage({ steps, ...scenario }: Scenario, seconds: number): Scen
   const isNext = (step: Step): boolean => seconds > 0 && 'act' in step && later.includes(step)
   return {
     ...scenario,
-    bounds: [],
+    reactions: [],
     holds: [],
     logs: [],
     steps: acts.flatMap((step) => (isNext(step) ? [BETWEEN, step] : [step])),
@@ -142,7 +143,6 @@ function withoutExporter(seconds: number, { start, stop }: Site): Scenario {
     name: 'EXPORTER',
     title: 'the only exporter stopped',
     plan: 'loopback',
-    bounds: [],
     steps: [
       { change: 'stop the exporter', run: stop },
       { seconds, why: 'for alerts to fire' },
@@ -165,7 +165,7 @@ interface Options {
 }
 
 function scenarioOf(name: string, mode: Mode): Scenario | undefined {
-  const drill = [...SCENARIOS, ...RESTARTS].find((candidate) => candidate.name === name)
+  const drill = [...FOR_ALERTS, ...SCENARIOS].find((candidate) => candidate.name === name)
   return drill && mode === 'kraft' ? withKraft(drill) : drill
 }
 

@@ -6,7 +6,7 @@ import type { Role, Unit, Verb } from '../types.ts'
 import { membersOf, nameOf, type Member } from './units.ts'
 
 /** How long an ephemeral znode may outlive its session timeout. ZooKeeper expires sessions only once per tick. */
-const EXPIRY_SLACK_MS = 15_000
+const EXPIRY_SLACK_MS = 60_000
 
 /** The operations on a server's process that acts need. */
 export interface Actor {

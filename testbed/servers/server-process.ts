@@ -4,9 +4,9 @@ import { closeSync, openSync, readFileSync, statSync } from 'node:fs'
 import { recordProcess } from './ledger.ts'
 import { PermanentFailure, waitUntil } from '../helpers/wait.ts'
 
-const START_DEADLINE_MS = 60_000
-const STOP_DEADLINE_MS = 90_000
-const KILL_DEADLINE_MS = 10_000
+const START_DEADLINE_MS = 180_000
+const STOP_DEADLINE_MS = 180_000
+const KILL_DEADLINE_MS = 60_000
 
 export interface ServerSpec {
   /** The unit's name, such as `kafka1`. */

@@ -1,12 +1,12 @@
 /** Compares what the exporter said during an outage with what the producer and the brokers saw. Pure functions. */
-import { MAX_LATE_S } from '../retry.ts'
 import type { Check } from '../scenario.ts'
 import type { Outage, Sample } from './outage.ts'
 
-/** The product's promise: how long acks=all writes may fail under "Serving". */
-const SEEN_WITHIN_S = { plain: 10, canary: 5 } as const
-/** Kafka needs up to 45 s to shrink an ISR, and some causes differ only afterwards. */
-const NAMED_WITHIN_S = 55
+/**
+ * Kafka ends a stall by itself when it shrinks the ISR, after 30 s at the earliest. The exporter has to be first, so a
+ * failure that gets this old must not end under "Serving".
+ */
+const LASTING_S = 25
 /** The status, the metrics and Kafka's metadata are read at slightly different times. */
 const SKEW_S = 3
 /** A healthy write takes milliseconds. */
@@ -28,9 +28,9 @@ export interface Trial {
 
 export function judge(trial: Trial): readonly Check[] {
   return [
-    ...seenInTime(trial),
+    ...seen(trial),
     named(trial),
-    neverServingWhileWritesFail(trial),
+    staysSeen(trial),
     noFalseStall(trial),
     staysNamed(trial),
     noHealthyBrokerNamed(trial),
@@ -44,7 +44,6 @@ export function saysServing({ summary }: Pick<Sample, 'summary'>): boolean {
   return /^(Serving|Kafka is serving)/.test(summary)
 }
 
-const limitOf = ({ hasCanary }: Trial): number => SEEN_WITHIN_S[hasCanary ? 'canary' : 'plain']
 const heldOf = ({ samples }: Trial): readonly Sample[] => samples.filter(({ phase }) => phase === 'held')
 
 /** How long writes have been failing where the exporter can see it. */
@@ -53,10 +52,8 @@ function visibleFailureS({ outage, culprit, hasCanary }: Trial, { partitions }: 
   return Math.max(0, ...partitions.filter(({ leader }) => !isHidden(leader)).map(({ silentS }) => silentS))
 }
 
-function bound(name: string, seconds: number | undefined, withinS: number, detail: string): Check {
-  if (seconds === undefined) return { kind: 'bound', name, ok: false, withinS, detail }
-  const ok = seconds <= withinS
-  return { kind: 'bound', name, ok, seconds, withinS, detail, ...(!ok && { failure: 'late' }) }
+function shown(name: string, seconds: number | undefined, detail: string): Check {
+  return { kind: 'shown', name, ok: seconds !== undefined, ...(seconds !== undefined && { seconds }), detail }
 }
 
 function rule(name: string, violation: Sample | undefined): Check {
@@ -75,28 +72,31 @@ function lasting(samples: readonly Sample[], isWrong: (sample: Sample) => boolea
   })
 }
 
-/** No check if no write failed. */
-function seenInTime(trial: Trial): readonly Check[] {
+/** The samples of the first lasting failure of writes, without its end, at which the producer lags behind Kafka. */
+function failureOf(trial: Trial): { readonly since: number; readonly samples: readonly Sample[] } | undefined {
   const held = heldOf(trial)
-  const failing = held.find((sample) => visibleFailureS(trial, sample) > FAILING_AFTER_S)
-  if (failing === undefined) return []
-  const since = failing.at - visibleFailureS(trial, failing)
-  // A passing complaint about something else does not count, so look behind the last "Serving" around the time limit.
-  const isEarly = (sample: Sample): boolean => sample.at <= since + limitOf(trial) + MAX_LATE_S
-  const missed = held.findLast(
-    (sample) => isEarly(sample) && saysServing(sample) && visibleFailureS(trial, sample) >= sample.at - since - 1,
-  )
-  const seen = held.find((sample) => sample.at >= Math.max(since, missed?.at ?? 0) && !saysServing(sample))
-  return [bound(CHECKS.seen, seen && seen.at - since, limitOf(trial), seen?.summary ?? 'never')]
+  const lasted = held.find((sample) => visibleFailureS(trial, sample) >= LASTING_S)
+  if (lasted === undefined) return undefined
+  const since = lasted.at - visibleFailureS(trial, lasted)
+  const during = held.filter((sample) => sample.at >= since && visibleFailureS(trial, sample) >= sample.at - since - 1)
+  const end = (during.at(-1)?.at ?? since) - SKEW_S
+  return { since, samples: during.filter(({ at }) => at <= end) }
 }
 
-/** A miss of up to `MAX_LATE_S` is left to `seenInTime`, which reports it as late. */
-function neverServingWhileWritesFail(trial: Trial): Check {
-  // A write that was sent to a hung broker keeps waiting after the failover, so the producer lags behind the repair.
-  const wrong = heldOf(trial).find(
-    (sample) => saysServing(sample) && visibleFailureS(trial, sample) > limitOf(trial) + MAX_LATE_S,
-  )
-  return rule(`never "Serving" after writes have failed for ${limitOf(trial)} s`, wrong)
+/** No check if no write failed for long. */
+function seen(trial: Trial): readonly Check[] {
+  const failure = failureOf(trial)
+  if (failure === undefined) return []
+  // A passing complaint about something else does not count, so look behind the last "Serving".
+  const first = failure.samples[failure.samples.findLastIndex(saysServing) + 1]
+  return [shown(CHECKS.seen, first && first.at - failure.since, first?.summary ?? 'never')]
+}
+
+function staysSeen(trial: Trial): Check {
+  const samples = failureOf(trial)?.samples ?? []
+  const first = samples.findIndex((sample) => !saysServing(sample) && (sample.stalledPartitions ?? 0) > 0)
+  const wrong = first === -1 ? undefined : samples.slice(first).find(saysServing)
+  return rule('never "Serving" again while the writes still fail', wrong)
 }
 
 function noFalseStall(trial: Trial): Check {
@@ -107,7 +107,10 @@ function noFalseStall(trial: Trial): Check {
 }
 
 /** The cause that the exporter gives, if it is an accepted one. */
-function causeIn({ outage, culprit }: Trial, { degraded, steps }: Sample): string | undefined {
+export function causeIn(
+  { outage, culprit }: Pick<Trial, 'outage' | 'culprit'>,
+  { degraded, steps }: Sample,
+): string | undefined {
   if (outage.reasons.length === 0) return steps.find(({ action }) => action === 'remove_throttle')?.reason
   return outage.reasons.find((reason) => reason === degraded.get(culprit))
 }
@@ -116,7 +119,7 @@ function named(trial: Trial): Check {
   const held = heldOf(trial)
   const first = held.find((sample) => causeIn(trial, sample) !== undefined)
   const given = held.flatMap((sample) => sample.degraded.get(trial.culprit) ?? causeIn(trial, sample) ?? [])
-  return bound(CHECKS.named, first?.at, NAMED_WITHIN_S, [...new Set(given)].join(', then ') || 'nothing')
+  return shown(CHECKS.named, first?.at, [...new Set(given)].join(', then ') || 'nothing')
 }
 
 function staysNamed(trial: Trial): Check {

@@ -10,17 +10,17 @@ import { NumberedProducer } from '../../clients/witness/numbered.ts'
 import { healthy as isHealthy } from '../conditions.ts'
 import type { Check, RunningDrill } from '../scenario.ts'
 import { controllerOf } from '../truth.ts'
-import { CHECKS, FAILING_AFTER_S, judge, saysServing } from './judge.ts'
+import { causeIn, CHECKS, FAILING_AFTER_S, judge, saysServing } from './judge.ts'
 import { askMayStop, describeStep, Operator } from './operator.ts'
 import { PARTITIONS, REPLICAS, TOPIC, type Outage, type PartitionTruth, type Sample, type Site } from './outage.ts'
 
 const SAMPLE_EVERY_MS = 400
-const CALM_DEADLINE_MS = 60_000
 /** Kafka removes a follower from the ISR after 30 to 45 s, but never if the leader cannot reach the controller. */
 const SHRINK_DEADLINE_S = 55
 /** Time for two polls at calm pace, and for a trend. */
 const SETTLE_S = 15
-const RECOVERY_DEADLINE_S = 90
+/** Only ends a hang. */
+const DEADLINE_S = 180
 
 export async function playOutage(outage: Outage, cluster: Cluster, drill: RunningDrill): Promise<readonly Check[]> {
   const { truth } = drill.moment()
@@ -54,7 +54,7 @@ class Play {
     await waitUntil(
       'the exporter reports a calm cluster',
       async () => this.#isCalm(await this.#status()),
-      CALM_DEADLINE_MS,
+      DEADLINE_S * 1000,
     )
     await this.#outage.begin(this.#site)
     this.#beganAt = performance.now()
@@ -81,12 +81,10 @@ class Play {
     const hasLostFollowers = (): boolean =>
       this.#partitions().some(({ leader, isr }) => leader === this.#site.culprit && isr.length < REPLICAS)
     const isNamed = (): boolean =>
-      this.#outage.reasons.length === 0 || this.#samples.at(-1)?.degraded.has(this.#site.culprit) === true
-    await this.#watch(
-      'held',
-      SHRINK_DEADLINE_S,
-      () => hasShrunk() && (this.#outage.losesFollowers !== true || hasLostFollowers()) && isNamed(),
-    )
+      this.#samples.slice(-1).some((sample) => causeIn({ outage: this.#outage, culprit: this.#site.culprit }, sample))
+    const isShrunk = (): boolean => hasShrunk() && (this.#outage.losesFollowers !== true || hasLostFollowers())
+    await this.#watch('held', SHRINK_DEADLINE_S, isShrunk)
+    await this.#watch('held', DEADLINE_S, isNamed)
     await this.#watch('held', SETTLE_S)
     const { worsen } = this.#outage
     if (worsen !== undefined) await Promise.all([worsen(this.#site), this.#watch('held', SETTLE_S)])
@@ -97,7 +95,7 @@ class Play {
     const from = this.#seconds
     let isOver = false
     const work = async (): Promise<void> => {
-      while (!isOver && operator.complaints.length === 0 && this.#seconds - from < RECOVERY_DEADLINE_S) {
+      while (!isOver && operator.complaints.length === 0 && this.#seconds - from < DEADLINE_S) {
         const status = await this.#status()
         const doWritesFail = this.#partitions().some(({ silentS }) => silentS > FAILING_AFTER_S)
         isOver =

@@ -1,6 +1,6 @@
 /** Summarizes the drills of degraded brokers as a Markdown table. */
 import type { Check } from '../scenario.ts'
-import type { Report } from '../timeline.ts'
+import { failureName, type Report } from '../timeline.ts'
 import { CHECKS } from './judge.ts'
 
 const COLUMNS = ['drill', 'Kafka', 'canary', 'seen', 'named', 'as', 'steps', 'healthy after', 'lost', 'result']
@@ -19,7 +19,7 @@ function rowOf({ scenario, kafka, hasCanary, checks, ok }: Report): readonly str
     return measured === undefined ? 'never' : `${measured.toFixed(1)} s`
   }
   const detail = (key: keyof typeof CHECKS): string => check(key)?.detail?.split('\n')[0] ?? 'not checked'
-  const failures = checks.filter((one) => !one.ok).map(({ failure }) => failure ?? 'wrong value')
+  const failures = checks.filter((one) => !one.ok).map(failureName)
   return [
     scenario,
     kafka,

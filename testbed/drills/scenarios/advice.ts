@@ -18,7 +18,7 @@ function mayStop(broker: number): Step {
       const { code, stdout } = await command(['may-stop', String(broker), '--wait=2m'])
       // Query the brokers again. Metadata spreads with a delay, so it is enough if one broker reports a full ISR.
       const asked = await Promise.all(
-        cluster.brokers.map((server) => fetchMetadata(server, 5000).catch(() => undefined)),
+        cluster.brokers.map((server) => fetchMetadata(server, 60_000).catch(() => undefined)),
       )
       const answers = asked.filter((answer) => answer !== undefined)
       const lagging = [...(answers[0]?.partitions.keys() ?? [])].filter((key) =>
@@ -49,7 +49,7 @@ function restartedByTheGate(broker: 1 | 2 | 3): readonly Step[] {
     mayStop(broker),
     mayNotStop(next, `while broker ${broker} has the turn`),
     { act: 'stop', on: [`kafka${broker}`] },
-    { until: unregistered(broker), deadlineS: 30 },
+    { until: unregistered(broker) },
     { change: `write without broker ${broker}`, run: (cluster) => fill(cluster, 'backlog', 0, BACKLOG_BYTES) },
     mayNotStop(next, `while broker ${broker} is stopped`),
     { act: 'start', on: [`kafka${broker}`] },
@@ -84,21 +84,17 @@ const MAY_STOP: Scenario = {
     ...restartedByTheGate(1),
     ...restartedByTheGate(2),
     ...restartedByTheGate(3),
-    { until: healthy, deadlineS: 60 },
+    { until: healthy },
     { writes: 'end' },
     nothingLost,
     ...deletedTopic('orders'),
     ...deletedTopic('backlog'),
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [],
-  // A controlled shutdown moves leaders before any socket closes, so the exporter polls at calm pace.
-  leaderWithinS: 6,
   holds: [
     {
       name: 'every partition keeps a leader or an electable replica, and no outage is reported',
       since: { act: 'stop kafka1' },
-      afterS: 0,
       until: 'writes end',
       shows: {
         'kafka_ha_broker_failure_margin{guarantee="leader",scope="all"}': '>= 0',
@@ -130,17 +126,17 @@ const ELECTION_LOSS: Scenario = {
     { exporter: 'start' },
     { stage: 'both replicas are in sync', kafkaTools: 'none', shows: { [endOffset]: REPLICATED, [countedLoss]: 0 } },
     { act: 'stop', on: ['kafka2'] },
-    { until: unregistered(2), deadlineS: 30 },
+    { until: unregistered(2) },
     { change: 'write to broker 1 alone', run: (cluster) => cluster.produce('behind', 0, MISSED) },
     { stage: 'broker 2 is behind', kafkaTools: 'none', shows: { [endOffset]: REPLICATED + MISSED } },
     { act: 'kill', on: ['kafka1'] },
-    { until: hasLeader('behind/0', -1), deadlineS: 60 },
-    { until: unregistered(1), deadlineS: 60 },
+    { until: hasLeader('behind/0', -1) },
+    { until: unregistered(1) },
     { act: 'start', on: ['kafka2'] },
-    { until: caughtUp, deadlineS: 60 },
+    { until: caughtUp },
     { stage: 'only the stale replica runs', kafkaTools: 'none', shows: { [predictedLoss]: MISSED } },
     { change: 'unclean election', run: (cluster) => electUnclean(cluster, 'behind', 0) },
-    { until: hasLeader('behind/0', 2), deadlineS: 30 },
+    { until: hasLeader('behind/0', 2) },
     {
       examine: `Kafka's own tools confirm that ${MISSED} records are lost`,
       inspect: async (cluster) => {
@@ -154,12 +150,10 @@ const ELECTION_LOSS: Scenario = {
       shows: { [endOffset]: REPLICATED, [predictedLoss]: 'absent', [countedLoss]: MISSED },
     },
     { act: 'start', on: ['kafka1'] },
-    { until: healthy, deadlineS: 90 },
+    { until: healthy },
     ...deletedTopic('behind'),
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [],
-  leaderWithinS: 6,
 }
 
 export const ADVICE: readonly Scenario[] = [MAY_STOP, ELECTION_LOSS]

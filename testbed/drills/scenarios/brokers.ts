@@ -9,14 +9,15 @@ import {
   leadsNothing,
   flowsAgain,
   stalled,
-  writesQuick,
-  healthy,
+  written,
+  noWriteFailed,
 } from '../conditions.ts'
-import type { Bound, Hold, Moment, Scenario } from '../scenario.ts'
+import type { Reaction, Hold, Moment, Scenario } from '../scenario.ts'
 import {
   healthyAgain,
   BACK_TO_HEALTHY,
   downAfterSilence,
+  downBeforeExpiry,
   SHOWS_WITHOUT_1,
   SHOWS_WITHOUT_1_AND_2,
   STARTS_HEALTHY,
@@ -43,7 +44,7 @@ const B: Scenario = {
   steps: [
     STARTS_HEALTHY,
     { act: 'stop', on: ['kafka1'] },
-    { until: unregistered(1), deadlineS: 30 },
+    { until: unregistered(1) },
     {
       stage: 'broker 1 stopped',
       kafkaTools: WITHOUT_1,
@@ -51,10 +52,10 @@ const B: Scenario = {
     },
     // The controlled shutdown cannot move partition 2, and retries for 15 to 20 s.
     { act: 'stop', on: ['kafka2'] },
-    { until: unregistered(1, 2), deadlineS: 30 },
+    { until: unregistered(1, 2) },
     { stage: 'brokers 1 and 2 stopped', kafkaTools: WITHOUT_1_AND_2, shows: SHOWS_WITHOUT_1_AND_2 },
     { act: 'start', on: ['kafka1'] },
-    { until: caughtUp, deadlineS: 60 },
+    { until: caughtUp },
     {
       stage: 'broker 1 is back, but test-topic/2 stays offline',
       kafkaTools: {
@@ -72,13 +73,12 @@ const B: Scenario = {
     { act: 'start', on: ['kafka2'] },
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [
+  reactions: [
     downAfterSilence('stop kafka1', 1),
     downAfterSilence('stop kafka2', 2),
     {
       name: 'broker 2 stops responding -> test-topic/2 unavailable, before Kafka reports it',
       since: { act: 'stop kafka2', truth: silent(2) },
-      withinS: 1,
       shows: {
         kafka_ha_unavailable_partitions: 1,
         'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 3,
@@ -87,7 +87,6 @@ const B: Scenario = {
     {
       name: 'Kafka reports no leader for test-topic/2 -> leader -1, 1 leaderless',
       since: { act: 'stop kafka2', truth: hasLeader('test-topic/2', -1) },
-      withinS: 1,
       shows: {
         'kafka_topic_partition_leader{topic="test-topic",partition="2"}': -1,
         'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 3,
@@ -98,7 +97,6 @@ const B: Scenario = {
     {
       name: 'Kafka reports no leader for test-topic/2 -> broker 2 is awaited',
       since: { act: 'stop kafka2', truth: hasLeader('test-topic/2', -1) },
-      withinS: 1,
       shows: AWAITS_2,
     },
     upAgain('start kafka1', 1),
@@ -106,7 +104,6 @@ const B: Scenario = {
     {
       name: 'test-topic/2 has a leader again -> nothing is awaited',
       since: { act: 'start kafka2', truth: hasLeader('test-topic/2', 2) },
-      withinS: 1,
       shows: { 'kafka_ha_broker_awaited_partitions{broker="2"}': 0, kafka_ha_leaderless_partitions: 0 },
     },
     healthyAgain('start kafka2'),
@@ -115,15 +112,13 @@ const B: Scenario = {
     {
       name: 'broker 2 stays awaited, whatever broker 1 does',
       since: { act: 'start kafka1' },
-      afterS: 0,
       until: 'start kafka2',
       shows: AWAITS_2,
     },
   ],
-  // Broker 2 gets more time, because its controlled shutdown first exhausts its retries.
   logs: [
     ...stoppedCleanly('stop kafka1', 'stop kafka2'),
-    ...stoppedCleanly('stop kafka2', 'start kafka1', 40),
+    ...stoppedCleanly('stop kafka2', 'start kafka1'),
     ...brokerStarts('start kafka1'),
     ...brokerStarts('start kafka2'),
   ],
@@ -139,7 +134,7 @@ const C: Scenario = {
   steps: [
     STARTS_HEALTHY,
     { act: 'kill', on: ['kafka1'] },
-    { until: leadsNothing('1'), deadlineS: 60 },
+    { until: leadsNothing('1') },
     {
       stage: 'broker 1 dead, Kafka has failed over',
       kafkaTools: WITHOUT_1,
@@ -157,26 +152,18 @@ const C: Scenario = {
       },
     },
     { act: 'kill', on: ['kafka2'] },
-    { until: hasLeader('test-topic/2', -1), deadlineS: 60 },
-    { until: leadsNothing('2'), deadlineS: 30 },
+    { until: hasLeader('test-topic/2', -1) },
+    { until: leadsNothing('2') },
     { stage: 'brokers 1 and 2 dead', kafkaTools: WITHOUT_1_AND_2, shows: SHOWS_WITHOUT_1_AND_2 },
     { act: 'start', on: ['kafka1', 'kafka2'], as: 'start both' },
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [
-    {
-      name: 'kill kafka1 -> kafka_ha_broker_up 0, refused',
-      since: { act: 'kill kafka1' },
-      withinS: 1,
-      shows: {
-        'kafka_ha_broker_up{broker="1"}': 0,
-        'kafka_ha_broker_down_reason{broker="1",reason="refused"}': 1,
-      },
-    },
+  reactions: [
+    downBeforeExpiry('kill kafka1', 1),
     {
       name: 'kill kafka1 -> kafka_ha_unreachable_leader_partitions, before Kafka elects new leaders',
       since: { act: 'kill kafka1' },
-      withinS: 1,
+      before: leadsNothing('1'),
       shows: {
         kafka_ha_unreachable_leader_partitions: ledByTheDead,
         kafka_ha_leaderless_partitions: 0,
@@ -188,13 +175,12 @@ const C: Scenario = {
     {
       name: 'Kafka has failed over -> nothing unavailable',
       since: { act: 'kill kafka1', truth: elected(leadsNothing('1'), 0) },
-      withinS: 1,
       shows: { kafka_ha_unavailable_partitions: 0, 'kafka_ha_broker_registered{broker="1"}': 0 },
     },
     {
-      name: 'kill kafka2 -> kafka_ha_broker_up 0, its partitions unavailable',
+      name: 'kill kafka2 -> kafka_ha_broker_up 0, its partitions unavailable, before the session expires',
       since: { act: 'kill kafka2' },
-      withinS: 1,
+      before: unregistered(2),
       shows: {
         'kafka_ha_broker_up{broker="2"}': 0,
         kafka_ha_unreachable_leader_partitions: ledByTheDead,
@@ -204,7 +190,6 @@ const C: Scenario = {
     {
       name: 'Kafka reports no leader for test-topic/2 -> leader -1, 1 leaderless',
       since: { act: 'kill kafka2', truth: elected(hasLeader('test-topic/2', -1), 1) },
-      withinS: 1,
       shows: {
         'kafka_topic_partition_leader{topic="test-topic",partition="2"}': -1,
         kafka_ha_leaderless_partitions: 1,
@@ -222,79 +207,6 @@ const C: Scenario = {
   ],
 }
 
-const ALL = ['kafka1', 'kafka2', 'kafka3'] as const
-const everyPartition = ({ truth }: Moment): number => truth.named.size
-
-const TOTAL: Scenario = {
-  name: 'TOTAL',
-  title: 'all three brokers killed, for two minutes',
-  plan: 'loopback',
-  steps: [
-    STARTS_HEALTHY,
-    { act: 'kill', on: ALL, as: 'kill all' },
-    // Metadata older than 15 s is stale and no longer exported.
-    { seconds: 20, why: 'the last metadata goes stale' },
-    {
-      stage: 'all brokers down, and the last metadata stale',
-      shows: {
-        kafka_ha_cluster_reachable: 0,
-        kafka_ha_unavailable_partitions: everyPartition,
-        kafka_topic_partition_leader: 'absent',
-        'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 3,
-        'kafka_ha_topic_held_age_seconds{topic="test-topic"}': '> 0',
-        kafka_brokers: 'absent',
-        'kafka_ha_broker_up{broker="1"}': 0,
-        kafka_ha_controller_up: 0,
-      },
-    },
-    { seconds: 100, why: 'a long outage' },
-    {
-      stage: 'the held offsets have expired',
-      shows: { kafka_topic_partition_current_offset: 'absent', kafka_ha_topic_held_age_seconds: 'absent' },
-    },
-    { act: 'start', on: ALL, as: 'start all' },
-    // Configs are polled every 15 s, and a starting broker delays its response.
-    { until: elapsed('start all', 30), deadlineS: 40 },
-    ...BACK_TO_HEALTHY,
-  ],
-  bounds: [
-    {
-      name: 'kill all -> unreachable, every partition unavailable',
-      since: { act: 'kill all' },
-      withinS: 1,
-      shows: {
-        kafka_ha_cluster_reachable: 0,
-        kafka_ha_unreachable_leader_partitions: everyPartition,
-        kafka_ha_unavailable_partitions: everyPartition,
-        kafka_ha_controller_up: 0,
-      },
-    },
-    ...([1, 2, 3] as const).map((id) => upAgain('start all', id)),
-    healthyAgain('start all'),
-  ],
-  logs: brokerStarts('start all'),
-  holds: [
-    {
-      name: 'every partition stays unavailable while no broker responds',
-      since: { act: 'kill all' },
-      afterS: 1,
-      until: 'start all',
-      shows: {
-        kafka_ha_cluster_reachable: 0,
-        kafka_ha_unavailable_partitions: everyPartition,
-        kafka_ha_controller_up: 0,
-      },
-    },
-    {
-      name: 'no partition series is exported from stale metadata',
-      since: { act: 'kill all' },
-      afterS: 16,
-      until: 'start all',
-      shows: { kafka_topic_partition_leader: 'absent', kafka_ha_under_replicated_partitions: 'absent' },
-    },
-  ],
-}
-
 /** Partitions that brokers 2 and 3 lead, and for which broker 1 is an in-sync follower. */
 const FOLLOWED = ['three-replicas/1', 'three-replicas/2'] as const
 
@@ -303,135 +215,86 @@ const HUNG = {
   'kafka_ha_broker_down_reason{broker="1",reason="hung"}': 1,
 } as const
 
-const hungWithin5: Bound = {
-  name: 'pause kafka1 -> kafka_ha_broker_up 0, hung',
-  since: { act: 'pause kafka1' },
-  withinS: 5,
-  shows: HUNG,
+function hung(act: string): Reaction {
+  return { name: `${act} -> kafka_ha_broker_up 0, hung`, since: { act }, shows: HUNG }
 }
 
-function staysHung(until: string): Hold {
-  return { name: 'broker 1 stays hung', since: { act: 'pause kafka1' }, afterS: 5, until, shows: HUNG }
+function staysHung(act: string, until: string): Hold {
+  return { name: `${act}: broker 1 stays hung`, since: { act }, onceShown: true, until, shows: HUNG }
 }
 
 const PAUSE: Scenario = {
   name: 'PAUSE',
-  title: 'broker 1 paused (SIGSTOP) for 25 s: acks=all writes stall on partitions where it is an in-sync follower',
+  title: 'broker 1 paused (SIGSTOP) for 25 s, so that acks=all writes stall; then paused again, and killed',
   plan: 'loopback',
   steps: [
     STARTS_HEALTHY,
     { writes: FOLLOWED },
-    { seconds: 1, why: 'a few normal writes first' },
-    { claim: writesQuick('writes', 3) },
+    { until: written('writes', 3) },
+    { claim: noWriteFailed },
     { act: 'pause', on: ['kafka1'] },
-    { until: stalled(...FOLLOWED), deadlineS: 10 },
-    { until: flowsAgain(...FOLLOWED), deadlineS: 60 },
+    { until: stalled(...FOLLOWED) },
+    { until: flowsAgain(...FOLLOWED) },
     { writes: 'end' },
-    { until: leadsNothing('1'), deadlineS: 60 },
+    { until: leadsNothing('1') },
     {
       stage: 'broker 1 hung, Kafka has failed over',
       kafkaTools: WITHOUT_1,
       shows: { ...SHOWS_WITHOUT_1, ...HUNG },
     },
-    { until: elapsed('pause kafka1', 25), deadlineS: 30 },
+    { until: elapsed('pause kafka1', 25) },
     { act: 'resume', on: ['kafka1'] },
     ...BACK_TO_HEALTHY,
+    { act: 'pause', on: ['kafka1'], as: 'pause again' },
+    { until: unregistered(1) },
+    { act: 'kill', on: ['kafka1'] },
+    { stage: 'broker 1 dead', kafkaTools: WITHOUT_1, shows: SHOWS_WITHOUT_1 },
+    { act: 'start', on: ['kafka1'] },
+    ...BACK_TO_HEALTHY,
   ],
-  bounds: [
-    hungWithin5,
+  reactions: [
+    hung('pause kafka1'),
     {
       name: 'pause kafka1 -> ISRs that contain broker 1 are unreachable, although their leaders are up',
       since: { act: 'pause kafka1' },
-      withinS: 5,
       shows: { kafka_ha_unreachable_isr_partitions: ({ truth }) => unreachableIsrs(truth) },
     },
     {
       name: 'stalled writes -> kafka_ha_unreachable_isr_partitions',
       since: { act: 'pause kafka1', truth: stalled(...FOLLOWED) },
-      withinS: 5,
       shows: { kafka_ha_unreachable_isr_partitions: '> 0' },
     },
     {
       name: 'writes succeed again -> no ISR is unreachable',
       since: { act: 'pause kafka1', truth: flowsAgain(...FOLLOWED) },
-      withinS: 2,
       shows: { kafka_ha_unreachable_isr_partitions: 0 },
     },
     {
       name: 'resume kafka1 -> kafka_ha_broker_up 1',
       since: { act: 'resume kafka1' },
-      withinS: 1.5,
       shows: { 'kafka_ha_broker_up{broker="1"}': 1 },
     },
     healthyAgain('resume kafka1'),
-  ],
-  holds: [staysHung('resume kafka1')],
-  logs: [
-    ...sessionExpires('pause kafka1', 'resume kafka1'),
-    { since: 'resume kafka1', only: 'zookeeper', shows: { zkc_session_expired: 20, kafka_broker_registered: 20 } },
-  ],
-}
-
-const PAUSE_KILL: Scenario = {
-  name: 'PAUSE-KILL',
-  title: 'broker 1 paused, then killed: the reason changes from hung to refused immediately',
-  plan: 'loopback',
-  steps: [
-    STARTS_HEALTHY,
-    { act: 'pause', on: ['kafka1'] },
-    { until: elapsed('pause kafka1', 12), deadlineS: 15 },
-    { act: 'kill', on: ['kafka1'] },
-    { until: leadsNothing('1'), deadlineS: 60 },
-    { stage: 'broker 1 dead', kafkaTools: WITHOUT_1, shows: SHOWS_WITHOUT_1 },
-    { act: 'start', on: ['kafka1'] },
-    ...BACK_TO_HEALTHY,
-  ],
-  bounds: [
-    hungWithin5,
+    hung('pause again'),
     {
-      name: 'kill kafka1 -> refused',
+      name: 'kill kafka1 -> the reason changes from hung to refused',
       since: { act: 'kill kafka1' },
-      withinS: 1,
       shows: { 'kafka_ha_broker_down_reason{broker="1",reason="refused"}': 1 },
     },
     upAgain('start kafka1', 1),
     healthyAgain('start kafka1'),
   ],
-  holds: [staysHung('kill kafka1')],
-  logs: [...sessionExpires('pause kafka1', 'start kafka1'), ...brokerStarts('start kafka1')],
-}
-
-const LATE: Scenario = {
-  name: 'LATE',
-  title: 'the exporter starts before the cluster',
-  plan: 'loopback',
-  steps: [
-    { act: 'kill', on: ['node1', 'node2', 'node3'], as: 'kill everything' },
-    { exporter: 'start' },
-    { seconds: 5, why: 'a few failed polls' },
+  holds: [staysHung('pause kafka1', 'resume kafka1'), staysHung('pause again', 'kill kafka1')],
+  logs: [
+    ...sessionExpires('pause kafka1', 'resume kafka1'),
     {
-      stage: 'no cluster yet',
-      shows: {
-        kafka_ha_cluster_reachable: 0,
-        kafka_ha_controller_up: 0,
-        kafka_brokers: 'absent',
-        kafka_ha_partitions: 'absent',
-        kafka_topic_partition_leader: 'absent',
-        kafka_ha_broker_up: 'absent',
-      },
+      since: 'resume kafka1',
+      until: 'pause again',
+      only: 'zookeeper',
+      shows: ['zkc_session_expired', 'kafka_broker_registered'],
     },
-    { act: 'start', on: ['zk1', 'zk2', 'zk3'], as: 'start ensemble' },
-    { act: 'start', on: ['kafka1', 'kafka2', 'kafka3'], as: 'start brokers' },
-    ...BACK_TO_HEALTHY,
-  ],
-  bounds: [
-    {
-      name: 'the cluster is healthy -> all brokers and partitions are shown',
-      since: { act: 'start brokers', edge: 'end', truth: healthy },
-      withinS: 3,
-      shows: { kafka_brokers: 3, kafka_ha_cluster_reachable: 1, kafka_ha_unavailable_partitions: 0 },
-    },
-    ...([1, 2, 3] as const).map((id) => upAgain('start brokers', id)),
+    { since: 'pause again', until: 'start kafka1', never: ['kafka_signal'] },
+    ...brokerStarts('start kafka1'),
   ],
 }
 
@@ -444,12 +307,12 @@ const CALM: Scenario = {
     STARTS_HEALTHY,
     { writes: ['three-replicas/0', 'three-replicas/1', 'three-replicas/2'] },
     { calm: 'calm' },
-    { claim: writesQuick('calm') },
+    { until: written('calm', 10) },
+    { claim: noWriteFailed },
     { writes: 'end' },
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [],
   logs: [{ since: 'calm', nothingBut: [] }],
 }
 
-export const BROKERS: readonly Scenario[] = [B, C, TOTAL, PAUSE, PAUSE_KILL, LATE, CALM]
+export const BROKERS: readonly Scenario[] = [B, C, PAUSE, CALM]

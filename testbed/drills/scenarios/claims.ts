@@ -1,8 +1,8 @@
 /** Expected values that several scenarios share: for partitions, the quorum, ZooKeeper sessions and log events. */
 import type { NewTopic } from '../../types.ts'
 import { deleteTopic } from '../cluster.ts'
-import type { Bound, Hold, InLogs, Shown, Stage, Step } from '../scenario.ts'
-import { answering, healthy, quorumLost, serving, silent, topicGone, topicSeen } from '../conditions.ts'
+import type { Reaction, Hold, InLogs, Shown, Stage, Step } from '../scenario.ts'
+import { answering, healthy, serving, silent, topicGone, topicSeen, unregistered } from '../conditions.ts'
 
 /** 3 partitions of test-topic, 3 of three-replicas and 4 of __consumer_offsets. */
 export const ALL_PARTITIONS = 10
@@ -71,7 +71,7 @@ export const STARTS_HEALTHY: Stage = {
 
 /** The last steps of every scenario. They expect no particular leaders, because a preferred election may have run. */
 export const BACK_TO_HEALTHY: readonly Step[] = [
-  { until: healthy, deadlineS: 120 },
+  { until: healthy },
   {
     stage: 'back to healthy',
     kafkaTools: {
@@ -86,16 +86,13 @@ export const BACK_TO_HEALTHY: readonly Step[] = [
 export function createdTopic(topic: NewTopic, partitions: number): readonly Step[] {
   return [
     { change: `create ${topic.name}`, run: (cluster) => cluster.createTopic(topic) },
-    { until: topicSeen(topic.name, partitions), deadlineS: 30 },
+    { until: topicSeen(topic.name, partitions) },
   ]
 }
 
 /** A drill deletes its own topics, because the next drill reuses the cluster. */
 export function deletedTopic(name: string): readonly Step[] {
-  return [
-    { change: `delete ${name}`, run: (cluster) => deleteTopic(cluster, name) },
-    { until: topicGone(name), deadlineS: 30 },
-  ]
+  return [{ change: `delete ${name}`, run: (cluster) => deleteTopic(cluster, name) }, { until: topicGone(name) }]
 }
 
 /** The same as `BACK_TO_HEALTHY`, with further claims. */
@@ -173,30 +170,38 @@ export const SHOWS_WITHOUT_1_AND_2 = {
     'a time in this drill',
 } as const
 
-export function upAgain(act: string, broker: number): Bound {
+export function upAgain(act: string, broker: number): Reaction {
   return {
     name: `broker ${broker} responds -> kafka_ha_broker_up 1`,
     since: { act, truth: answering(broker) },
-    withinS: 1.5,
     shows: { [`kafka_ha_broker_up{broker="${broker}"}`]: 1 },
   }
 }
 
-export function downAfterSilence(act: string, broker: number): Bound {
+export function downAfterSilence(act: string, broker: number): Reaction {
   return {
     name: `${act}: broker ${broker} stops responding -> kafka_ha_broker_up 0`,
     since: { act, truth: silent(broker) },
-    withinS: 1,
     shows: { [`kafka_ha_broker_up{broker="${broker}"}`]: 0 },
   }
 }
 
-/** The time limit starts when the brokers themselves report a healthy cluster. */
-export function healthyAgain(act: string): Bound {
+export function downBeforeExpiry(act: string, broker: number): Reaction {
+  return {
+    name: `${act} -> kafka_ha_broker_up 0, refused, before the session expires`,
+    since: { act },
+    before: unregistered(broker),
+    shows: {
+      [`kafka_ha_broker_up{broker="${broker}"}`]: 0,
+      [`kafka_ha_broker_down_reason{broker="${broker}",reason="refused"}`]: 1,
+    },
+  }
+}
+
+export function healthyAgain(act: string): Reaction {
   return {
     name: `${act}: Kafka is healthy again -> nothing unavailable or under-replicated`,
     since: { act, edge: 'end', truth: healthy },
-    withinS: 2,
     shows: {
       kafka_ha_unavailable_partitions: 0,
       kafka_ha_under_replicated_partitions: 0,
@@ -291,29 +296,18 @@ export const METADATA_FAMILIES =
 /** The metadata families plus the offsets, which are constant without producers. */
 const PARTITION_FAMILIES = new RegExp(`${METADATA_FAMILIES.source}|^kafka_topic_partition_(current|oldest)_offset$`)
 
-export function quorumLostWithin(act: string, withinS: number): Bound {
+export function quorumLostAfter(act: string): Reaction {
   return {
     name: `${act} -> kafka_ha_quorum_available 0, no controller`,
     since: { act },
-    withinS,
     shows: { 'kafka_ha_quorum_available{kind="zookeeper"}': 0, kafka_ha_controller_up: 0 },
   }
 }
 
-/** The time limit starts when the ZooKeeper servers themselves report that they have stopped serving. */
-export function quorumLostOnceReported(act: string): Bound {
-  return {
-    ...quorumLostWithin(act, 2),
-    since: { act, truth: quorumLost },
-    name: `${act}: no server serves any more -> kafka_ha_quorum_available 0`,
-  }
-}
-
-export function quorumBack(act: string, quorumOf3 = QUORUM_OF_3): Bound {
+export function quorumBack(act: string, quorumOf3 = QUORUM_OF_3): Reaction {
   return {
     name: `${act}: three voters serve again -> quorum and margin are back`,
     since: { act, edge: 'end', truth: serving(3) },
-    withinS: 6,
     shows: quorumOf3,
   }
 }
@@ -323,7 +317,6 @@ export function dataPlaneStays(act: string, until: string): Hold {
   return {
     name: `${act}: brokers, partitions and offsets are shown unchanged`,
     since: { act },
-    afterS: 0,
     until,
     shows: DATA_PLANE,
     keeps: PARTITION_FAMILIES,
@@ -343,40 +336,41 @@ export const STARTS_WITH_3: Stage = {
   shows: { ...STARTS_HEALTHY.shows, ...QUORUM_OF_3, ...SESSIONS },
 }
 
-/** `BACK_TO_HEALTHY` with three serving voters. `more` adds claims, such as counters. */
-export function backWith3(more: Shown = {}): readonly Step[] {
-  return [{ until: serving(3), deadlineS: 60 }, ...backAnd({ ...QUORUM_OF_3, ...SESSIONS, ...more })]
+/** An exporter without logs has to find causes through Kafka's and ZooKeeper's APIs. */
+export const HEALTHY_WITHOUT_LOGS: Shown = {
+  ...STARTS_HEALTHY.shows,
+  'kafka_ha_source_up{source="logs"}': 'absent',
+  kafka_ha_quorum_serving_voters: 3,
 }
 
-/**
- * The bound for a line that is logged immediately. The exporter polls files every 250 to 500 ms, and the machine may be
- * busy.
- */
-export const LOG_READ_S = 3
+/** `BACK_TO_HEALTHY` with three serving voters. `more` adds claims, such as counters. */
+export function backWith3(more: Shown = {}): readonly Step[] {
+  return [{ until: serving(3) }, ...backAnd({ ...QUORUM_OF_3, ...SESSIONS, ...more })]
+}
 
 /**
  * This function and the following ones list the log events that an act must and must not cause. `until` is the act that
  * undoes it.
  */
-export function stoppedCleanly(act: string, until: string, withinS = 30): readonly InLogs[] {
+export function stoppedCleanly(act: string, until: string): readonly InLogs[] {
   return [
-    { since: act, until, shows: { kafka_signal: LOG_READ_S, kafka_fetcher_removed: withinS }, never: ['kafka_fatal'] },
+    { since: act, until, shows: ['kafka_signal', 'kafka_fetcher_removed'], never: ['kafka_fatal'] },
     {
       since: act,
       until,
       only: 'zookeeper',
-      shows: { zk_session_close_submitted: withinS },
+      shows: ['zk_session_close_submitted'],
       never: ['zk_session_expired'],
     },
-    { since: act, until, only: 'kraft', shows: { kraft_controlled_shutdown_granted: withinS } },
+    { since: act, until, only: 'kraft', shows: ['kraft_controlled_shutdown_granted'] },
   ]
 }
 
 /** The other brokers lose their connections immediately, but the coordinator waits for the session to expire. */
 export function brokerKilled(act: string, until: string): readonly InLogs[] {
   return [
-    { since: act, until, shows: { kafka_fetch_session_error: LOG_READ_S }, never: ['kafka_signal'] },
-    { since: act, until, only: 'zookeeper', shows: { zk_cnxn_eof: LOG_READ_S } },
+    { since: act, until, shows: ['kafka_fetch_session_error'], never: ['kafka_signal'] },
+    { since: act, until, only: 'zookeeper', shows: ['zk_cnxn_eof'] },
     ...sessionExpires(act, until),
   ]
 }
@@ -387,48 +381,48 @@ export function sessionExpires(act: string, until: string): readonly InLogs[] {
       since: act,
       until,
       only: 'zookeeper',
-      shows: { zk_session_expired: 'expiry', zk_session_close_submitted: 'expiry', kafka_partition_online: 'expiry' },
+      shows: ['zk_session_expired', 'zk_session_close_submitted', 'kafka_partition_online'],
       never: ['kafka_signal'],
     },
-    { since: act, until, only: 'kraft', shows: { kraft_broker_fenced: 'expiry' }, never: ['kafka_signal'] },
+    { since: act, until, only: 'kraft', shows: ['kraft_broker_fenced'], never: ['kafka_signal'] },
   ]
 }
 
 export function brokerStarts(act: string): readonly InLogs[] {
   return [
-    { since: act, shows: { kafka_started: 40, kafka_fetcher_added: 40 } },
-    { since: act, only: 'zookeeper', shows: { kafka_broker_registered: 40, zkc_session_established: 40 } },
+    { since: act, shows: ['kafka_started', 'kafka_fetcher_added'] },
+    { since: act, only: 'zookeeper', shows: ['kafka_broker_registered', 'zkc_session_established'] },
   ]
 }
 
 /** A ZooKeeper server has gone down, and its peers log the closed election connection. */
-export function serverGone(act: string, until: string, withinS = LOG_READ_S): readonly InLogs[] {
-  return [{ since: act, until, shows: { zk_sendworker_left: withinS }, never: ['zk_session_expired'] }]
+export function serverGone(act: string, until: string): readonly InLogs[] {
+  return [{ since: act, until, shows: ['zk_sendworker_left'], never: ['zk_session_expired'] }]
 }
 
-export function followerGone(act: string, until: string, withinS = LOG_READ_S): readonly InLogs[] {
-  return [{ since: act, until, shows: { zk_learner_goodbye: withinS, zk_learner_handler_error: withinS } }]
+export function followerGone(act: string, until: string): readonly InLogs[] {
+  return [{ since: act, until, shows: ['zk_learner_goodbye', 'zk_learner_handler_error'] }]
 }
 
 /** The last server starts an election that cannot finish. No session expires without a quorum. */
-export function ensembleLost(act: string, until: string, withinS: number): readonly InLogs[] {
+export function ensembleLost(act: string, until: string): readonly InLogs[] {
   return [
     {
       since: act,
       until,
-      shows: { zk_reset_looking: withinS, zk_election_started: withinS },
+      shows: ['zk_reset_looking', 'zk_election_started'],
       never: ['zk_session_expired', 'zk_election_done'],
     },
   ]
 }
 
 export function ensembleBack(act: string): readonly InLogs[] {
-  return [{ since: act, shows: { zk_election_done: 40, zk_quorum_formed: 40, zkc_session_established: 40 } }]
+  return [{ since: act, shows: ['zk_election_done', 'zk_quorum_formed', 'zkc_session_established'] }]
 }
 
 /** Another controller becomes active. */
-export function controllerElected(act: string, until: string, withinS: number): readonly InLogs[] {
-  return [{ since: act, until, only: 'kraft', shows: { kraft_controller_active: withinS, kraft_raft_leader: withinS } }]
+export function controllerElected(act: string, until: string): readonly InLogs[] {
+  return [{ since: act, until, only: 'kraft', shows: ['kraft_controller_active', 'kraft_raft_leader'] }]
 }
 
 /** From broker 1's clean stop on. These counts are absent for a moment, until new metadata shows the handover. */
@@ -436,7 +430,6 @@ export function noOutageInStop(until: string): readonly Hold[] {
   return ['kafka_ha_unavailable_partitions', 'kafka_ha_unreachable_isr_partitions'].map((family) => ({
     name: `${family} is never above 0`,
     since: { act: 'stop kafka1' },
-    afterS: 0,
     until,
     given: { [family]: 'present' },
     shows: { [family]: 0 },

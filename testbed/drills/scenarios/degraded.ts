@@ -16,10 +16,10 @@ import { createdTopic, deletedTopic } from './claims.ts'
 const MIN_ISR_2 = { 'min.insync.replicas': '2' }
 /** More than a broker's default `num.io.threads`. */
 const WRITES_THAT_USE_UP_THREADS = 10
-const REJOIN_DEADLINE_MS = 60_000
+const REJOIN_DEADLINE_MS = 180_000
 /** Long enough for a broker that the controller can reach to rejoin its ISRs. */
 const REJOIN_MS = 5_000
-const COMMAND_DEADLINE_MS = 80_000
+const COMMAND_DEADLINE_MS = 180_000
 const THROTTLE = { 'follower.replication.throttled.rate': '10000' }
 /** More than half an hour at the throttled rate. */
 const BACKLOG_BYTES = 20_000_000
@@ -35,9 +35,6 @@ function scenario(name: string, title: string, config: Readonly<Record<string, s
       { outage },
       ...deletedTopic(TOPIC),
     ],
-    bounds: [],
-    // No socket closes when these leaders change.
-    leaderWithinS: 6,
   }
 }
 

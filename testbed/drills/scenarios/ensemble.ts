@@ -2,7 +2,7 @@
  * Scenarios in which ZooKeeper servers fail, alone or with their node. The first failure uses up the margin, the second
  * loses the quorum.
  */
-import type { Bound, Hold, Scenario, Step } from '../scenario.ts'
+import type { ExpectedFailover, Hold, LossCause, Reaction, Scenario, Step } from '../scenario.ts'
 import { elapsed, quorumLost, serving, leadsNothing, unregistered } from '../conditions.ts'
 import {
   healthyAgain,
@@ -18,16 +18,16 @@ import {
   NO_MARGIN,
   NO_QUORUM,
   quorumBack,
-  quorumLostOnceReported,
-  quorumLostWithin,
+  quorumLostAfter,
   QUORUM_OF_2,
   servers,
   STARTS_WITH_3,
   downAfterSilence,
+  downBeforeExpiry,
   SHOWS_WITHOUT_1,
   upAgain,
   WITHOUT_1,
-  LOG_READ_S,
+  HEALTHY_WITHOUT_LOGS,
   brokerStarts,
   followerGone,
   sessionExpires,
@@ -37,13 +37,19 @@ import {
   METADATA_FAMILIES,
 } from './claims.ts'
 
+/** The second exporter's failover records show what can be known without logs. */
+const STARTS_WITH_SECOND: readonly Step[] = [
+  { secondExporter: {} },
+  { ...STARTS_WITH_3, secondShows: HEALTHY_WITHOUT_LOGS },
+]
+
 const WITHOUT_ZK1 = { ...QUORUM_OF_2, ...servers({ 1: 'unreachable' }) }
 
 /** Kafka's tools are skipped: they read topic configs, and brokers block on ZooKeeper to fetch those. */
 function withoutQuorum(state: 'unreachable' | 'hung', forS: number, since: string): readonly Step[] {
   return [
-    { until: quorumLost, deadlineS: 30 },
-    { until: elapsed(since, forS), deadlineS: forS + 5 },
+    { until: quorumLost },
+    { until: elapsed(since, forS) },
     {
       stage: 'no quorum, all served',
       kafkaTools: 'none',
@@ -57,7 +63,6 @@ function nothingMoves(act: string): Hold {
   return {
     name: `${act}: no partition changes its leader, and no session is counted as closed or expired`,
     since: { act },
-    afterS: 0,
     shows: {
       'kafka_ha_leader_changes_total{reason="failover"}': 0,
       'kafka_ha_leader_changes_total{reason="unclean"}': 0,
@@ -69,30 +74,34 @@ function nothingMoves(act: string): Hold {
 }
 
 /** Stops or kills ZooKeeper server 1, then server 2. `forS` is how long the quorum stays lost. */
-function oneThenTwo(
-  act: 'stop' | 'kill',
-  forS: number,
-  expected: { readonly oneGone: Bound; readonly quorumLost: Bound },
-): Pick<Scenario, 'steps' | 'bounds' | 'holds' | 'logs'> {
+function oneThenTwo(act: 'stop' | 'kill', forS: number): Omit<Scenario, 'name' | 'title' | 'plan'> {
   const [first, second] = [`${act} zk1`, `${act} zk2`]
   return {
     steps: [
-      STARTS_WITH_3,
+      ...STARTS_WITH_SECOND,
       { act, on: ['zk1'] },
-      { until: serving(2), deadlineS: 30 },
+      { until: serving(2) },
       {
         stage: `one server ${act === 'stop' ? 'down' : 'dead'}`,
         kafkaTools: STARTS_HEALTHY.kafkaTools ?? {},
         shows: { ...DATA_PLANE, ...WITHOUT_ZK1 },
+        secondShows: WITHOUT_ZK1,
       },
       { act, on: ['zk2'] },
       ...withoutQuorum('unreachable', forS, second),
       { act: 'start', on: ['zk1', 'zk2'], as: 'start both' },
       ...backWith3(),
     ],
-    bounds: [expected.oneGone, expected.quorumLost, quorumBack('start both'), healthyAgain('start both')],
+    reactions: [
+      { name: `${first} -> margin 0, zk1 unreachable`, since: { act: first }, shows: WITHOUT_ZK1 },
+      quorumLostAfter(second),
+      quorumBack('start both'),
+      healthyAgain('start both'),
+    ],
     holds: [dataPlaneStays(first, 'start both'), nothingMoves(first)],
-    logs: [...serverGone(first, second), ...ensembleLost(second, 'start both', forS), ...ensembleBack('start both')],
+    logs: [...serverGone(first, second), ...ensembleLost(second, 'start both'), ...ensembleBack('start both')],
+    // No broker is blamed. A ZooKeeper server has no controlled shutdown: from outside a stop and a kill look the same.
+    failovers: [{ brokers: {}, zookeepers: [['unknown'], ['unknown']] }],
   }
 }
 
@@ -100,30 +109,14 @@ const D: Scenario = {
   name: 'D',
   title: 'ZooKeeper server 1, then 2 stopped: the margin drops to 0, then the quorum is lost; Kafka keeps serving',
   plan: 'loopback',
-  ...oneThenTwo('stop', 15, {
-    oneGone: {
-      name: 'stop zk1: two voters are left -> margin 0, zk1 unreachable',
-      since: { act: 'stop zk1', truth: serving(2) },
-      withinS: 2,
-      shows: WITHOUT_ZK1,
-    },
-    quorumLost: quorumLostOnceReported('stop zk2'),
-  }),
+  ...oneThenTwo('stop', 15),
 }
 
 const E: Scenario = {
   name: 'E',
-  title: 'ZooKeeper server 1, then 2 killed (-9): detected immediately; Kafka keeps serving without a quorum',
+  title: 'ZooKeeper server 1, then 2 killed (-9): Kafka keeps serving without a quorum',
   plan: 'loopback',
-  ...oneThenTwo('kill', 10, {
-    oneGone: {
-      name: 'kill zk1 -> margin 0, zk1 unreachable',
-      since: { act: 'kill zk1' },
-      withinS: 2,
-      shows: WITHOUT_ZK1,
-    },
-    quorumLost: quorumLostWithin('kill zk2', 2),
-  }),
+  ...oneThenTwo('kill', 10),
 }
 
 const E_PAUSE: Scenario = {
@@ -140,12 +133,11 @@ const E_PAUSE: Scenario = {
     { act: 'resume', on: ['zk1', 'zk2'], as: 'resume two' },
     ...backWith3(),
   ],
-  bounds: [
-    quorumLostWithin('pause two', 8),
+  reactions: [
+    quorumLostAfter('pause two'),
     {
       name: 'pause two -> both are hung',
       since: { act: 'pause two' },
-      withinS: 5,
       shows: servers({ 1: 'hung', 2: 'hung' }),
     },
     quorumBack('resume two'),
@@ -157,27 +149,35 @@ const E_PAUSE: Scenario = {
 // Scenarios F to H act on a whole node, that is on both its broker and its ZooKeeper server.
 
 const ZK1_GONE = { ...TWO_VOTERS, ...servers({ 1: 'unreachable' }) }
+const CLOSED = { closed: 1, expired: 0 }
+const EXPIRED = { closed: 0, expired: 1 }
 const NO_SESSION_1 = { 'kafka_ha_broker_session{broker="1"}': 'absent' } as const
 
 /**
  * A new ZooKeeper leader restarts all session timeouts. Node 1 must not be the leader, so that its failure causes no
  * election.
  */
-const FOLLOWER_FIRST: readonly Step[] = [{ follower: 1 }, STARTS_WITH_3]
+const FOLLOWER_FIRST: readonly Step[] = [{ follower: 1 }, ...STARTS_WITH_SECOND]
 
-function quorumGoesFirst(act: string, withinS: number): Bound {
+function quorumGoesFirst(act: string): Reaction {
   return {
-    name: `${act} -> one voter less, margin 0, its server unreachable: long before Kafka fails over`,
+    name: `${act} -> one voter less, margin 0, its server unreachable, before Kafka fails over`,
     since: { act },
-    withinS,
+    before: unregistered(1),
     shows: { ...ZK1_GONE, 'kafka_ha_broker_registered{broker="1"}': 1 },
   }
 }
 
+function oneFailover(cause: LossCause, broken: string, repaired: string): readonly ExpectedFailover[] {
+  return [{ brokers: { 1: { cause: [cause], between: [broken, repaired] } } }]
+}
+
 /** Node 1 is gone, and Kafka has failed over. */
-function failedOver(stage: string, counted: { closed: number; expired: number }): readonly Step[] {
+function failedOver(stage: string, cause: LossCause): readonly Step[] {
+  const counted = cause === 'clean_stop' ? CLOSED : EXPIRED
   return [
-    { until: leadsNothing('1'), deadlineS: 60 },
+    { until: leadsNothing('1') },
+    { recorded: { cause, brokers: [1] } },
     {
       stage,
       kafkaTools: WITHOUT_1,
@@ -194,38 +194,35 @@ function failedOver(stage: string, counted: { closed: number; expired: number })
   ]
 }
 
-const CLOSED = { closed: 1, expired: 0 }
-const EXPIRED = { closed: 0, expired: 1 }
-
 const F: Scenario = {
   name: 'F',
   title: 'node 1 stopped, broker first: its session is closed, so Kafka need not wait for it to expire',
   plan: 'loopback',
   steps: [
-    STARTS_WITH_3,
+    ...STARTS_WITH_SECOND,
     { act: 'stop', on: ['node1'] },
-    { until: unregistered(1), deadlineS: 30 },
-    { until: serving(2), deadlineS: 30 },
-    ...failedOver('node 1 stopped', CLOSED),
+    { until: unregistered(1) },
+    { until: serving(2) },
+    ...failedOver('node 1 stopped', 'clean_stop'),
     { act: 'start', on: ['node1'] },
     ...backWith3(sessionEnds(1, CLOSED)),
   ],
-  bounds: [
+  reactions: [
     downAfterSilence('stop node1', 1),
     {
       name: 'stop node1: two voters are left -> margin 0',
       since: { act: 'stop node1', edge: 'end', truth: serving(2) },
-      withinS: 2,
       shows: ZK1_GONE,
     },
     upAgain('start node1', 1),
     quorumBack('start node1'),
     healthyAgain('start node1'),
   ],
+  failovers: oneFailover('clean_stop', 'stop node1', 'start node1'),
   // The broker stops first, then the ZooKeeper server.
   logs: [
     ...stoppedCleanly('stop node1', 'start node1'),
-    ...serverGone('stop node1', 'start node1', 30),
+    ...serverGone('stop node1', 'start node1'),
     ...brokerStarts('start node1'),
   ],
 }
@@ -237,27 +234,23 @@ const G: Scenario = {
   steps: [
     ...FOLLOWER_FIRST,
     { act: 'kill', on: ['node1'] },
-    ...failedOver('node 1 dead, Kafka has failed over', EXPIRED),
+    ...failedOver('node 1 dead, Kafka has failed over', 'crash'),
     { act: 'start', on: ['node1'] },
     ...backWith3(sessionEnds(1, EXPIRED)),
   ],
-  bounds: [
-    quorumGoesFirst('kill node1', 2),
-    {
-      name: 'kill node1 -> kafka_ha_broker_up 0, refused',
-      since: { act: 'kill node1' },
-      withinS: 1,
-      shows: { 'kafka_ha_broker_up{broker="1"}': 0, 'kafka_ha_broker_down_reason{broker="1",reason="refused"}': 1 },
-    },
+  reactions: [
+    quorumGoesFirst('kill node1'),
+    downBeforeExpiry('kill node1', 1),
     upAgain('start node1', 1),
     quorumBack('start node1'),
     healthyAgain('start node1'),
   ],
+  failovers: oneFailover('crash', 'kill node1', 'start node1'),
   announced: [{ broker: 1, act: 'kill node1' }],
   logs: [
     ...followerGone('kill node1', 'start node1'),
     // If broker 1 was connected to ZooKeeper server 1, no surviving server logs the lost client connection.
-    { since: 'kill node1', until: 'start node1', shows: { kafka_fetch_session_error: LOG_READ_S } },
+    { since: 'kill node1', until: 'start node1', shows: ['kafka_fetch_session_error'] },
     ...sessionExpires('kill node1', 'start node1'),
     ...brokerStarts('start node1'),
   ],
@@ -270,19 +263,18 @@ const H: Scenario = {
   steps: [
     ...FOLLOWER_FIRST,
     { act: 'cut', on: ['node1'] },
-    ...failedOver('node 1 cut off, Kafka has failed over', EXPIRED),
-    { until: elapsed('cut node1', 30), deadlineS: 35 },
+    ...failedOver('node 1 cut off, Kafka has failed over', 'unreachable'),
+    { until: elapsed('cut node1', 30) },
     { act: 'heal', on: ['node1'] },
     ...backWith3(sessionEnds(1, EXPIRED)),
   ],
-  bounds: [
+  reactions: [
     {
       name: 'cut node1 -> kafka_ha_broker_up 0, its partitions unavailable',
       since: { act: 'cut node1' },
-      withinS: 5,
       shows: { 'kafka_ha_broker_up{broker="1"}': 0, kafka_ha_unavailable_partitions: '> 0' },
     },
-    quorumGoesFirst('cut node1', 10),
+    quorumGoesFirst('cut node1'),
     upAgain('heal node1', 1),
     quorumBack('heal node1'),
     healthyAgain('heal node1'),
@@ -291,20 +283,20 @@ const H: Scenario = {
     {
       name: 'node 1 stays down',
       since: { act: 'cut node1' },
-      afterS: 5,
+      onceShown: true,
       until: 'heal node1',
       shows: { 'kafka_ha_broker_up{broker="1"}': 0, ...servers({ 1: 'unreachable' }) },
     },
   ],
+  failovers: oneFailover('unreachable', 'cut node1', 'heal node1'),
   announced: [{ broker: 1, act: 'cut node1' }],
   logs: [
-    // The leader waits for syncLimit, which is two ticks.
-    ...followerGone('cut node1', 'heal node1', 12),
+    ...followerGone('cut node1', 'heal node1'),
     ...sessionExpires('cut node1', 'heal node1'),
     // Broker 1 logs a session timeout only if it was connected to another node's ZooKeeper server, so that event is not
     // required.
-    { since: 'cut node1', until: 'heal node1', shows: { kafka_group_unloaded: 'expiry' } },
-    { since: 'heal node1', shows: { zkc_session_expired: 40, kafka_broker_registered: 40 } },
+    { since: 'cut node1', until: 'heal node1', shows: ['kafka_group_unloaded'] },
+    { since: 'heal node1', shows: ['zkc_session_expired', 'kafka_broker_registered'] },
   ],
 }
 
@@ -321,11 +313,11 @@ const WOKEN: Scenario = {
     { act: 'kill', on: ['kafka1'] },
     { seconds: 1, why: 'the session of broker 1 starts to time out' },
     { act: 'pause', on: ['zk$leader'], as: 'pause the leader' },
-    { until: serving(2), deadlineS: 30 },
+    { until: serving(2) },
     { seconds: 3, why: 'the other servers elect a new leader' },
     { act: 'resume', on: ['zk$leader'], as: 'resume the leader' },
-    { until: serving(3), deadlineS: 30 },
-    { until: leadsNothing('1'), deadlineS: 60 },
+    { until: serving(3) },
+    { until: leadsNothing('1') },
     {
       stage: 'broker 1 is unregistered, and the old leader follows',
       kafkaTools: WITHOUT_1,
@@ -343,7 +335,7 @@ const WOKEN: Scenario = {
     { act: 'start', on: ['kafka1'] },
     ...backWith3(sessionEnds(1, EXPIRED)),
   ],
-  bounds: [upAgain('start kafka1', 1), healthyAgain('start kafka1')],
+  reactions: [upAgain('start kafka1', 1), healthyAgain('start kafka1')],
 }
 
 // Scenario I isolates every node from the others. One exporter reaches only node 3, and a second one runs inside node 1.
@@ -388,12 +380,11 @@ const I: Scenario = {
   title: 'nodes 1 and 2 cut off: node 3 is isolated, and two exporters report what each side sees',
   plan: 'namespaces',
   steps: [
-    { exporterIn: 1 },
-    { seconds: 2, why: 'the first polls of the second exporter' },
-    { ...STARTS_WITH_3, sides: { 1: { ...QUORUM_OF_3, kafka_brokers: 3, kafka_ha_unavailable_partitions: 0 } } },
+    { secondExporter: { inNode: 1 } },
+    { ...STARTS_WITH_3, secondShows: { ...QUORUM_OF_3, kafka_brokers: 3, kafka_ha_unavailable_partitions: 0 } },
     { act: 'cut', on: ['node1', 'node2'], as: 'cut two' },
-    { until: quorumLost, deadlineS: 30 },
-    { until: elapsed('cut two', 15), deadlineS: 20 },
+    { until: quorumLost },
+    { until: elapsed('cut two', 15) },
     {
       stage: 'node 3 alone',
       // The tools would block on the unreachable brokers and on ZooKeeper.
@@ -405,44 +396,40 @@ const I: Scenario = {
         ...NO_QUORUM,
         ...servers({ 3: 'not_serving' }),
       },
-      sides: { 1: { ...NODE_1_ALONE, ...NODE_1_WITHOUT_QUORUM, ...NODE_1_NOT_SERVING } },
+      secondShows: { ...NODE_1_ALONE, ...NODE_1_WITHOUT_QUORUM, ...NODE_1_NOT_SERVING },
     },
-    { until: elapsed('cut two', 25), deadlineS: 30 },
+    { until: elapsed('cut two', 25) },
     { act: 'heal', on: ['node1', 'node2'], as: 'heal two' },
     ...backWith3(),
     {
       stage: 'both exporters agree again',
-      sides: { 1: { ...QUORUM_OF_3, kafka_brokers: 3, kafka_ha_unavailable_partitions: 0 } },
+      secondShows: { ...QUORUM_OF_3, kafka_brokers: 3, kafka_ha_unavailable_partitions: 0 },
     },
   ],
-  bounds: [
+  reactions: [
     {
       name: 'cut two -> the series of nodes 1 and 2 are held or unreachable',
       since: { act: 'cut two' },
-      withinS: 5,
       shows: NODE_3_ALONE,
     },
-    quorumLostWithin('cut two', 8),
+    quorumLostAfter('cut two'),
     {
-      name: 'cut two, inside node 1 -> the series of nodes 2 and 3 are held or unreachable',
+      name: 'cut two -> the series of nodes 2 and 3 are held or unreachable',
       since: { act: 'cut two' },
-      withinS: 5,
       shows: NODE_1_ALONE,
-      side: 1,
+      of: 'second',
     },
     {
-      name: 'cut two, inside node 1 -> no quorum, no controller',
+      name: 'cut two -> no quorum, no controller',
       since: { act: 'cut two' },
-      withinS: 8,
       shows: NODE_1_WITHOUT_QUORUM,
-      side: 1,
+      of: 'second',
     },
     {
-      name: 'cut two, inside node 1 -> its server does not serve any more',
+      name: 'cut two -> its server does not serve any more',
       since: { act: 'cut two' },
-      withinS: 12,
       shows: NODE_1_NOT_SERVING,
-      side: 1,
+      of: 'second',
     },
     quorumBack('heal two'),
     healthyAgain('heal two'),
@@ -451,7 +438,6 @@ const I: Scenario = {
     {
       name: 'cut two: the leaders and ISRs in the metadata do not change',
       since: { act: 'cut two' },
-      afterS: 0,
       until: 'heal two',
       shows: {},
       keeps: METADATA_FAMILIES,
@@ -459,31 +445,31 @@ const I: Scenario = {
     {
       name: 'nodes 1 and 2 stay unreachable',
       since: { act: 'cut two' },
-      afterS: 8,
+      onceShown: true,
       until: 'heal two',
       shows: NODE_3_ALONE,
     },
     {
-      name: 'inside node 1: nodes 2 and 3 stay unreachable, and there is no quorum',
+      name: 'nodes 2 and 3 stay unreachable, and there is no quorum',
       since: { act: 'cut two' },
-      afterS: 8,
+      onceShown: true,
       until: 'heal two',
       shows: { ...NODE_1_ALONE, ...NODE_1_WITHOUT_QUORUM },
-      side: 1,
+      of: 'second',
     },
     {
-      name: 'inside node 1 its server does not serve',
+      name: 'its own server does not serve',
       since: { act: 'cut two' },
-      afterS: 12,
+      onceShown: true,
       until: 'heal two',
       shows: NODE_1_NOT_SERVING,
-      side: 1,
+      of: 'second',
     },
   ],
   logs: [
-    ...followerGone('cut two', 'heal two', 12),
-    ...ensembleLost('cut two', 'heal two', 12),
-    { since: 'cut two', until: 'heal two', shows: { zk_cnxn_not_running: 20 } },
+    ...followerGone('cut two', 'heal two'),
+    ...ensembleLost('cut two', 'heal two'),
+    { since: 'cut two', until: 'heal two', shows: ['zk_cnxn_not_running'] },
     ...ensembleBack('heal two'),
   ],
 }

@@ -3,51 +3,48 @@
  * exporter.
  */
 import { fill } from '../cluster.ts'
-import { answering, elapsed, healthy, leadsNothing, quorumLost, serving, silent, unregistered } from '../conditions.ts'
-import type { ExpectedFailover, Hold, LossCause, Moment, Scenario, Shown, Step } from '../scenario.ts'
+import { elapsed, healthy, leadsNothing, serving, silent, unregistered, written } from '../conditions.ts'
+import type { Cost, ExpectedFailover, Hold, LossCause, Moment, Scenario, Shown, Step } from '../scenario.ts'
 import { SmallDisk } from '../small-disk.ts'
-import { stalledSeconds } from '../writers.ts'
-import { ALL_PARTITIONS, BACK_TO_HEALTHY, createdTopic, deletedTopic, STARTS_HEALTHY } from './claims.ts'
+import {
+  ALL_PARTITIONS,
+  BACK_TO_HEALTHY,
+  createdTopic,
+  deletedTopic,
+  HEALTHY_WITHOUT_LOGS,
+  STARTS_HEALTHY,
+  brokerStarts,
+  healthyAgain,
+  upAgain,
+} from './claims.ts'
 
-const STARTS_WITHOUT_LOGS: Step = {
-  ...STARTS_HEALTHY,
-  shows: {
-    ...STARTS_HEALTHY.shows,
-    'kafka_ha_source_up{source="logs"}': 'absent',
-    kafka_ha_quorum_serving_voters: 3,
-  },
-}
+const STARTS_WITHOUT_LOGS: Step = { ...STARTS_HEALTHY, shows: HEALTHY_WITHOUT_LOGS }
 
 /** Waits until the exporter has closed its failover record, so that the next fault opens a new record. */
-const RECOVERED: readonly Step[] = [
-  { until: healthy, deadlineS: 90 },
-  { until: serving(3), deadlineS: 60 },
-  { seconds: 3, why: 'the exporter closes its record' },
-]
+const RECOVERED: readonly Step[] = [{ until: healthy }, { until: serving(3) }, { recorded: 'closed' }]
 
-const REPAIRS = { stop: 'start', kill: 'start', pause: 'resume', cut: 'heal' } as const
+const REPAIRS = { stop: 'start', kill: 'start', pause: 'resume' } as const
 
 interface Fault {
   readonly verb: keyof typeof REPAIRS
-  readonly unit: 'kafka' | 'node'
   readonly id: 1 | 2 | 3
   readonly cause: LossCause
 }
 
 /** Causes the faults in order, and repairs each before the next. Each broker still leads partitions when it fails. */
-function oneAtATime(faults: readonly Fault[]): Pick<Scenario, 'steps' | 'bounds' | 'failovers'> {
-  const steps = faults.flatMap(({ verb, unit, id }): readonly Step[] => [
-    { act: verb, on: [`${unit}${id}`] },
-    { until: unregistered(id), deadlineS: 60 },
-    { until: leadsNothing(String(id)), deadlineS: 60 },
-    { seconds: verb === 'stop' || verb === 'kill' ? 2 : 5, why: 'the exporter finds the cause' },
-    { act: REPAIRS[verb], on: [`${unit}${id}`] },
+function oneAtATime(faults: readonly Fault[]): Pick<Scenario, 'steps' | 'failovers'> {
+  const steps = faults.flatMap(({ verb, id, cause }): readonly Step[] => [
+    { act: verb, on: [`kafka${id}`] },
+    { until: unregistered(id) },
+    { until: leadsNothing(String(id)) },
+    { recorded: { cause, brokers: [id] } },
+    { act: REPAIRS[verb], on: [`kafka${id}`] },
     ...RECOVERED,
   ])
-  const failovers = faults.map(({ verb, unit, id, cause }): ExpectedFailover => {
-    return { brokers: { [id]: { cause: [cause], between: [`${verb} ${unit}${id}`, `${REPAIRS[verb]} ${unit}${id}`] } } }
+  const failovers = faults.map(({ verb, id, cause }): ExpectedFailover => {
+    return { brokers: { [id]: { cause: [cause], between: [`${verb} kafka${id}`, `${REPAIRS[verb]} kafka${id}`] } } }
   })
-  return { steps: [STARTS_WITHOUT_LOGS, ...steps, ...BACK_TO_HEALTHY], bounds: [], failovers }
+  return { steps: [STARTS_WITHOUT_LOGS, ...steps, ...BACK_TO_HEALTHY], failovers }
 }
 
 const CAUSES: Scenario = {
@@ -56,55 +53,17 @@ const CAUSES: Scenario = {
   plan: 'loopback',
   withoutLogs: true,
   ...oneAtATime([
-    { verb: 'stop', unit: 'kafka', id: 1, cause: 'clean_stop' },
-    { verb: 'kill', unit: 'kafka', id: 2, cause: 'crash' },
-    { verb: 'pause', unit: 'kafka', id: 3, cause: 'hung' },
+    { verb: 'stop', id: 1, cause: 'clean_stop' },
+    { verb: 'kill', id: 2, cause: 'crash' },
+    { verb: 'pause', id: 3, cause: 'hung' },
   ]),
-}
-
-const CAUSES_NODES: Scenario = {
-  name: 'CAUSES-NODES',
-  title: 'one node stopped, one killed, one cut off: each failover has the right cause and times, without logs',
-  plan: 'namespaces',
-  withoutLogs: true,
-  ...oneAtATime([
-    { verb: 'stop', unit: 'node', id: 1, cause: 'clean_stop' },
-    { verb: 'kill', unit: 'node', id: 2, cause: 'crash' },
-    { verb: 'cut', unit: 'node', id: 3, cause: 'unreachable' },
-  ]),
-}
-
-const CAUSES_ZOOKEEPER: Scenario = {
-  name: 'CAUSES-ZOOKEEPER',
-  title: 'one ZooKeeper server stopped, later two killed: two failovers, and no broker is blamed',
-  plan: 'loopback',
-  withoutLogs: true,
-  steps: [
-    STARTS_WITHOUT_LOGS,
-    { act: 'stop', on: ['zk1'] },
-    { until: serving(2), deadlineS: 30 },
-    { until: elapsed('stop zk1', 5), deadlineS: 10 },
-    { act: 'start', on: ['zk1'] },
-    ...RECOVERED,
-    { act: 'kill', on: ['zk2', 'zk3'], as: 'kill two' },
-    { until: quorumLost, deadlineS: 30 },
-    { until: elapsed('kill two', 5), deadlineS: 10 },
-    { act: 'start', on: ['zk2', 'zk3'] },
-    ...RECOVERED,
-    ...BACK_TO_HEALTHY,
-  ],
-  bounds: [],
-  // A ZooKeeper server has no controlled shutdown: from outside a stop and a kill look the same.
-  failovers: [
-    { brokers: {}, zookeepers: [['unknown']] },
-    { brokers: {}, zookeepers: [['unknown'], ['unknown']] },
-  ],
 }
 
 function crashes(times: number): readonly Step[] {
   return Array.from({ length: times }, (_, i): readonly Step[] => [
     { act: 'kill', on: ['kafka1'], as: `crash ${i + 1}` },
-    { until: unregistered(1), deadlineS: 60 },
+    { until: unregistered(1) },
+    { recorded: { cause: 'crash', brokers: [1] } },
     { act: 'start', on: ['kafka1'], as: `restart ${i + 1}` },
     ...RECOVERED,
   ]).flat()
@@ -120,12 +79,11 @@ const CAUSES_JOINED: Scenario = {
     STARTS_WITHOUT_LOGS,
     ...crashes(3),
     { act: 'kill', on: ['kafka2', 'kafka3'], as: 'kill two' },
-    { until: unregistered(2, 3), deadlineS: 60 },
-    { seconds: 2, why: 'the exporter finds the cause' },
+    { until: unregistered(2, 3) },
+    { recorded: { cause: 'crash', brokers: [2, 3] } },
     { act: 'start', on: ['kafka2', 'kafka3'] },
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [],
   failovers: [
     { brokers: { 1: { cause: ['crash'], losses: 3 } } },
     { brokers: { 2: { cause: ['crash'] }, 3: { cause: ['crash'] } } },
@@ -142,7 +100,7 @@ const FULL_DISK: Scenario = {
     { act: 'stop', on: ['kafka3'] },
     { change: 'mount a small disk', run: (cluster) => disk.mount(cluster) },
     { act: 'start', on: ['kafka3'], as: 'start on the small disk' },
-    { until: healthy, deadlineS: 60 },
+    { until: healthy },
     ...createdTopic({ name: 'grows', replicaAssignment: '1:3' }, 1),
     { exporter: 'start' },
     { stage: 'healthy', shows: { kafka_ha_under_replicated_partitions: 0, 'kafka_ha_broker_up{broker="3"}': 1 } },
@@ -153,18 +111,15 @@ const FULL_DISK: Scenario = {
         await fill(cluster, 'grows', 0, 500_000)
       },
     },
-    { until: silent(3), deadlineS: 30 },
-    { until: unregistered(3), deadlineS: 60 },
+    { until: silent(3) },
+    { until: unregistered(3) },
     { stage: 'broker 3 has exited', kafkaTools: 'none', shows: { 'kafka_ha_broker_up{broker="3"}': 0 } },
     { change: 'enlarge the disk', run: (cluster) => disk.enlarge(cluster) },
     { act: 'start', on: ['kafka3'] },
-    { until: healthy, deadlineS: 60 },
+    { until: healthy },
     ...deletedTopic('grows'),
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [],
-  // Creating or deleting a topic closes no socket, so the exporter polls at calm pace.
-  leaderWithinS: 6,
   failovers: [{ brokers: { 3: { cause: ['crash'], reason: 'disk_full' } } }],
   cleanUp: (cluster) => disk.unmount(cluster),
 }
@@ -185,28 +140,39 @@ const TOTAL_OUTAGE: Shown = {
 }
 
 /** Alerts fire by `kafka_ha_trouble_seconds`, so that duration must survive a restart of the exporter. */
-const outageDurationKept: Step = {
-  claim: {
-    name: 'the outage is counted from the kill, not from the start of the exporter',
-    holds: (moment) => Math.abs(outageSeconds(moment) - secondsSince('kill the others', moment)) < 2,
-    detail: (moment) =>
-      `${outageSeconds(moment)} s, killed ${secondsSince('kill the others', moment).toFixed(1)} s ago`,
-  },
+function outageDurationKept(restart: string): Step {
+  const figures = ({ at, acts, metrics }: Moment) => {
+    const { startedAt = NaN, endedAt = NaN, metrics: before } = acts.get(restart) ?? {}
+    return {
+      min: outageSeconds(before) + (endedAt - startedAt) / 1000,
+      shown: outageSeconds(metrics),
+      max: (at - (acts.get('kill the others')?.startedAt ?? NaN)) / 1000 + 2,
+    }
+  }
+  return {
+    claim: {
+      name: `${restart}: the outage is counted from the kill, including the exporter's absence`,
+      holds: (moment) => {
+        const { min, shown, max } = figures(moment)
+        return shown >= min && shown <= max
+      },
+      detail: (moment) => {
+        const { min, shown, max } = figures(moment)
+        return `${shown} s, expected ${min.toFixed(1)} to ${max.toFixed(1)} s`
+      },
+    },
+  }
 }
 
-function outageSeconds({ metrics }: Moment): number {
+function outageSeconds(metrics: Moment['metrics']): number {
   return metrics?.value('kafka_ha_trouble_seconds', { trouble: 'cluster_unreachable' }) ?? NaN
-}
-
-function secondsSince(act: string, { at, acts }: Moment): number {
-  return (at - (acts.get(act)?.startedAt ?? NaN)) / 1000
 }
 
 function restoredAfter(restart: string, until: string): Hold {
   return {
     name: `${restart}: the outage and its next steps are shown as before`,
     since: { act: restart, edge: 'end' },
-    afterS: 1,
+    onceShown: true,
     until,
     shows: TOTAL_OUTAGE,
     keeps: /^kafka_ha_next_step$/,
@@ -222,21 +188,20 @@ const STATE_FILE: Scenario = {
   steps: [
     STARTS_WITHOUT_LOGS,
     { act: 'stop', on: ['kafka1'] },
-    { until: unregistered(1), deadlineS: 30 },
+    { until: unregistered(1) },
     { stage: 'broker 1 stopped', kafkaTools: 'none', shows: { kafka_ha_under_replicated_partitions: 9 } },
     { act: 'kill', on: ['kafka2', 'kafka3'], as: 'kill the others' },
     { seconds: 12, why: 'their sessions expire, after which the advice no longer changes' },
     { stage: 'no broker runs', shows: TOTAL_OUTAGE },
     { restartExporter: 'SIGTERM', as: 'restart the exporter' },
     { seconds: 4, why: 'the hold is checked, and the state file is written again' },
-    outageDurationKept,
+    outageDurationKept('restart the exporter'),
     { restartExporter: 'SIGKILL', as: 'kill the exporter' },
     { seconds: 3, why: 'the hold is checked' },
-    outageDurationKept,
+    outageDurationKept('kill the exporter'),
     { act: 'start', on: ['kafka1', 'kafka2', 'kafka3'], as: 'start all' },
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [],
   holds: [restoredAfter('restart the exporter', 'kill the exporter'), restoredAfter('kill the exporter', 'start all')],
   // With KRaft the quorum dies with the last brokers, so no evidence of a crash remains.
   failovers: [
@@ -251,70 +216,100 @@ const STATE_FILE: Scenario = {
  * brokers.
  */
 const COSTED = [
-  { name: 'fails-over', replicaAssignment: '2:3' },
-  { name: 'under-min-isr', replicaAssignment: '2:3', config: { 'min.insync.replicas': '2' } },
-  { name: 'elsewhere', replicaAssignment: '3:1' },
+  { topic: 'fails-over', replicaAssignment: '2:3', minIsr: 1 },
+  { topic: 'under-min-isr', replicaAssignment: '2:3', minIsr: 2 },
+  { topic: 'elsewhere', replicaAssignment: '3:1', minIsr: 1 },
 ] as const
 
-/** A client needs a moment to find a new leader, and the exporter polls. */
-const COST_TOLERANCE_S = 3
+const ALL = ['kafka1', 'kafka2', 'kafka3'] as const
+const everyPartition = ({ truth }: Moment): number => truth.named.size
 
-function costsAgree(act: string): readonly Step[] {
-  return COSTED.map(({ name: topic }): Step => {
-    const total = (metrics: Moment['metrics']): number =>
-      metrics?.value('kafka_ha_topic_unwritable_seconds_total', { topic }) ?? NaN
-    const counted = ({ metrics, acts }: Moment): number => total(metrics) - total(acts.get(act)?.metrics)
-    const seen = ({ writes, acts }: Moment): number =>
-      stalledSeconds(writes.get(`${topic}/0`) ?? [], acts.get(act)?.startedAt ?? NaN)
-    return {
-      claim: {
-        name: `${act}: the unwritable seconds of ${topic} match its producer's, within ${COST_TOLERANCE_S} s`,
-        holds: (moment) => Math.abs(counted(moment) - seen(moment)) <= COST_TOLERANCE_S,
-        detail: (moment) => `${counted(moment).toFixed(1)} s counted, ${seen(moment).toFixed(1)} s seen`,
-      },
-    }
-  })
+const NO_BROKER: Shown = {
+  kafka_ha_cluster_reachable: 0,
+  kafka_ha_unavailable_partitions: everyPartition,
+  kafka_ha_controller_up: 0,
 }
+
+/** Metadata older than 15 s is stale, and no longer exported. */
+const STALE: Shown = { kafka_topic_partition_leader: 'absent', kafka_ha_under_replicated_partitions: 'absent' }
 
 const OUTAGE_COST: Scenario = {
   name: 'OUTAGE-COST',
-  title: 'a leader killed, later all brokers: the unwritable seconds match what producers saw',
+  title: 'a leader killed, later all brokers for two minutes: the unwritable seconds match what producers saw',
   plan: 'loopback',
   controllers: 'separate',
   steps: [
-    ...COSTED.flatMap((topic) => createdTopic(topic, 1)),
+    ...COSTED.flatMap(({ topic: name, replicaAssignment, minIsr }) =>
+      createdTopic({ name, replicaAssignment, config: { 'min.insync.replicas': String(minIsr) } }, 1),
+    ),
     { exporter: 'start' },
-    { writes: COSTED.map(({ name }) => `${name}/0`) },
+    { writes: COSTED.map(({ topic }) => `${topic}/0`) },
     {
       stage: 'healthy',
       kafkaTools: 'none',
       shows: { 'kafka_ha_topic_min_insync_replicas{topic="under-min-isr"}': 2, kafka_ha_unavailable_partitions: 0 },
     },
     { act: 'kill', on: ['kafka2'] },
-    { until: unregistered(2), deadlineS: 60 },
+    { until: unregistered(2) },
     { seconds: 8, why: 'one topic has failed over, the other stays under min ISR' },
     { act: 'start', on: ['kafka2'] },
     ...RECOVERED,
-    ...costsAgree('kill kafka2'),
-    { act: 'kill', on: ['kafka1', 'kafka2', 'kafka3'], as: 'kill all' },
-    { seconds: 20, why: 'the last topology goes stale' },
-    { act: 'start', on: ['kafka1', 'kafka2', 'kafka3'], as: 'start all' },
-    { until: answering(1), deadlineS: 30 },
+    { until: written('start kafka2', 10) },
+    { act: 'kill', on: ALL, as: 'kill all' },
+    {
+      stage: 'all brokers down, and the last metadata stale',
+      kafkaTools: 'none',
+      shows: {
+        ...NO_BROKER,
+        ...STALE,
+        'kafka_topic_partition_current_offset{topic="test-topic",partition="2"}': 3,
+        'kafka_ha_topic_held_age_seconds{topic="test-topic"}': '> 0',
+        kafka_brokers: 'absent',
+        'kafka_ha_broker_up{broker="1"}': 0,
+      },
+    },
+    { until: elapsed('kill all', 120) },
+    {
+      stage: 'the held offsets have expired',
+      shows: { kafka_topic_partition_current_offset: 'absent', kafka_ha_topic_held_age_seconds: 'absent' },
+    },
+    { act: 'start', on: ALL, as: 'start all' },
     ...RECOVERED,
-    ...costsAgree('kill all'),
+    { until: written('start all', 10) },
     { writes: 'end' },
-    ...COSTED.flatMap(({ name }) => deletedTopic(name)),
+    ...COSTED.flatMap(({ topic }) => deletedTopic(topic)),
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [],
+  reactions: [
+    {
+      name: 'kill all -> unreachable, every partition unavailable',
+      since: { act: 'kill all' },
+      shows: { ...NO_BROKER, kafka_ha_unreachable_leader_partitions: everyPartition },
+    },
+    ...[1, 2, 3].map((id) => upAgain('start all', id)),
+    healthyAgain('start all'),
+  ],
+  holds: [
+    {
+      name: 'every partition stays unavailable while no broker responds',
+      since: { act: 'kill all' },
+      onceShown: true,
+      until: 'start all',
+      shows: NO_BROKER,
+    },
+    {
+      name: 'no partition series is exported from stale metadata',
+      since: { act: 'kill all' },
+      onceShown: true,
+      until: 'start all',
+      shows: STALE,
+    },
+  ],
+  logs: brokerStarts('start all'),
+  costs: COSTED.flatMap(({ topic, minIsr }): readonly Cost[] => [
+    { topic, minIsr, between: ['kill kafka2', 'kill all'] },
+    { topic, minIsr, between: ['kill all', 'writes end'] },
+  ]),
 }
 
-export const FAILOVERS: readonly Scenario[] = [
-  CAUSES,
-  CAUSES_NODES,
-  CAUSES_ZOOKEEPER,
-  CAUSES_JOINED,
-  FULL_DISK,
-  STATE_FILE,
-  OUTAGE_COST,
-]
+export const FAILOVERS: readonly Scenario[] = [CAUSES, CAUSES_JOINED, FULL_DISK, STATE_FILE, OUTAGE_COST]

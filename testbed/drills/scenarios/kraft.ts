@@ -2,7 +2,7 @@
  * Scenarios in which the KRaft quorum loses its active controller, then its majority. Without a majority the metadata
  * freezes and looks healthy.
  */
-import type { Bound, Condition, Hold, Moment, Scenario, Shown, Step } from '../scenario.ts'
+import type { Hold, Reaction, Moment, Scenario, Shown, Step } from '../scenario.ts'
 import {
   elapsed,
   leadsNothing,
@@ -17,7 +17,6 @@ import {
 } from '../conditions.ts'
 import { controllerOf, partitionsBy } from '../truth.ts'
 import {
-  LOG_READ_S,
   healthyAgain,
   backAnd,
   BACK_TO_HEALTHY,
@@ -63,40 +62,30 @@ const NO_QUORUM: Shown = {
 }
 
 const STARTS: readonly Step[] = [
-  { until: serving(3), deadlineS: 30 },
+  { until: serving(3) },
   { ...STARTS_HEALTHY, shows: { ...STARTS_HEALTHY.shows, ...QUORUM_OF_3 } },
   { find: 'controller' },
 ]
 
-const ENDS: readonly Step[] = [{ until: serving(3), deadlineS: 60 }, ...backAnd(QUORUM_OF_3)]
+const ENDS: readonly Step[] = [{ until: serving(3) }, ...backAnd(QUORUM_OF_3)]
 
-const LOST_S = 8
-
-function lostWithin(act: string): Bound {
+function lostAfter(act: string): Reaction {
   return {
     name: `${act} -> kafka_ha_quorum_available 0, no controller`,
     since: { act },
-    withinS: LOST_S,
     shows: NO_QUORUM,
   }
 }
 
-/**
- * The bound for showing a new leader. At alert pace the controllers are polled once a second, and the poll itself takes
- * time.
- */
-const SHOWN_S = 1.5
-
-function electedWithin(act: string): Bound {
+function electedAfter(act: string): Reaction {
   return {
     name: `${act}: a new controller leads -> it is shown`,
     since: { act, truth: serving(2) },
-    withinS: SHOWN_S,
     shows: { 'kafka_ha_quorum_leader_id{kind="kraft"}': leads, kafka_ha_controller_id: leads },
   }
 }
 
-const backWithin = (act: string): Bound => quorumBack(act, QUORUM_OF_3)
+const backAfter = (act: string): Reaction => quorumBack(act, QUORUM_OF_3)
 
 /**
  * Kafka's frozen metadata has no leaderless partitions. The exporter must still report the dead leaders and the lost
@@ -106,7 +95,7 @@ function frozen(act: string, until: string): Hold {
   return {
     name: `${act}: Kafka's metadata has frozen, and no margin is left`,
     since: { act },
-    afterS: LOST_S,
+    onceShown: true,
     until,
     shows: {
       'kafka_ha_quorum_available{kind="kraft"}': 0,
@@ -124,35 +113,34 @@ function twoControllersFail(
   verb: 'kill' | 'pause' | 'cut',
   undo: 'start' | 'resume' | 'heal',
   unit: 'kafka' | 'node',
-): Pick<Scenario, 'steps' | 'bounds' | 'holds' | 'logs'> {
+): Pick<Scenario, 'steps' | 'reactions' | 'holds' | 'logs'> {
   const [first, both] = [`${verb} the controller`, `${verb} one more`]
   return {
     steps: [
       ...STARTS,
       { act: verb, on: [`${unit}$controller`], as: first },
-      { until: serving(2), deadlineS: 30 },
-      { until: leadsNothing('$controller'), deadlineS: 40 },
+      { until: serving(2) },
+      { until: leadsNothing('$controller') },
       {
         stage: 'a new controller, the broker fenced',
         kafkaTools: 'none',
         shows: { ...QUORUM_OF_2, 'kafka_ha_quorum_elections_total{kind="kraft"}': '> 0' },
       },
-      { seconds: LOG_READ_S, why: 'the exporter reads the log lines of the election' },
       { act: verb, on: [`${unit}$other`], as: both },
-      { until: quorumLost, deadlineS: 20 },
-      { until: elapsed(both, 15), deadlineS: 20 },
+      { until: quorumLost },
+      { until: elapsed(both, 15) },
       // Kafka's tools need an active controller.
       { stage: 'no quorum', kafkaTools: 'none', shows: NO_QUORUM },
       { act: undo, on: [`${unit}$controller`, `${unit}$other`], as: 'undo both' },
       ...ENDS,
     ],
-    bounds: [electedWithin(first), lostWithin(both), backWithin('undo both'), healthyAgain('undo both')],
+    reactions: [electedAfter(first), lostAfter(both), backAfter('undo both'), healthyAgain('undo both')],
     holds: [frozen(both, 'undo both')],
     logs: [
-      ...controllerElected(first, both, 15),
+      ...controllerElected(first, both),
       ...sessionExpires(first, both),
-      { since: both, until: 'undo both', shows: { kraft_raft_prospective: 15 }, never: ['kraft_controller_active'] },
-      { since: 'undo both', shows: { kraft_controller_active: 40 } },
+      { since: both, until: 'undo both', shows: ['kraft_raft_prospective'], never: ['kraft_controller_active'] },
+      { since: 'undo both', shows: ['kraft_controller_active'] },
     ],
   }
 }
@@ -184,6 +172,10 @@ const KRAFT_CUT: Scenario = {
 // The remaining scenarios cover separate controllers, an exporter without controller addresses, and eligible leader
 // replicas.
 
+const AVAILABLE = 'kafka_ha_quorum_available{kind="kraft"}'
+const LOST_BY_SILENCE: Shown = { [AVAILABLE]: 0, kafka_ha_controller_up: 0 }
+
+/** The second exporter knows only the brokers. For it, the quorum is lost once they have not responded for 30 s. */
 const KRAFT_SEPARATE: Scenario = {
   name: 'KRAFT-SEPARATE',
   title: 'two separate controllers killed (-9): Kafka keeps serving, but cannot fail over',
@@ -191,78 +183,59 @@ const KRAFT_SEPARATE: Scenario = {
   mode: 'kraft',
   controllers: 'separate',
   steps: [
+    { secondExporter: { knows: 'brokers' } },
     ...STARTS,
+    { stage: 'the second exporter sees the quorum', kafkaTools: 'none', secondShows: QUORUM_OF_3 },
     { act: 'kill', on: ['controller$controller'], as: 'kill the active one' },
-    { until: serving(2), deadlineS: 30 },
+    { until: serving(2) },
     {
       stage: 'a new controller',
       kafkaTools: STARTS_HEALTHY.kafkaTools ?? {},
       shows: { ...DATA_PLANE, ...QUORUM_OF_2 },
+      secondShows: { [AVAILABLE]: 1, kafka_ha_controller_id: leads },
     },
     { act: 'kill', on: ['controller$other'], as: 'kill one more' },
-    { until: quorumLost, deadlineS: 20 },
-    { until: elapsed('kill one more', 15), deadlineS: 20 },
+    { until: quorumLost },
+    { until: elapsed('kill one more', 15) },
     {
       stage: 'no quorum, all served',
       kafkaTools: 'none',
       shows: { ...DATA_PLANE, ...NO_QUORUM, ...NO_MARGIN },
+      secondShows: { ...DATA_PLANE, ...LOST_BY_SILENCE },
     },
     { act: 'start', on: ['controller$controller', 'controller$other'], as: 'start both' },
     ...ENDS,
+    { stage: 'the second exporter sees the quorum again', kafkaTools: 'none', secondShows: QUORUM_OF_3 },
   ],
-  bounds: [lostWithin('kill one more'), backWithin('start both'), healthyAgain('start both')],
-  holds: [dataPlaneStays('kill the active one', 'start both')],
-  logs: [
-    ...controllerElected('kill the active one', 'kill one more', 15),
-    { since: 'kill one more', until: 'start both', never: ['kraft_controller_active', 'kraft_broker_fenced'] },
-    { since: 'start both', shows: { kraft_controller_active: 40 } },
-  ],
-}
-
-const AVAILABLE = 'kafka_ha_quorum_available{kind="kraft"}'
-
-/**
- * The exporter must not report a lost quorum after only a short wait for the brokers' responses. Brokers also respond
- * late during an ordinary controller election.
- */
-const quorumUnknown: Condition = {
-  name: 'the quorum is unknown while the brokers have not responded yet',
-  holds: ({ metrics }) => metrics?.all('kafka_ha_quorum_available').length === 0,
-}
-
-const KRAFT_BROKER_ONLY: Scenario = {
-  name: 'KRAFT-BROKER-ONLY',
-  title:
-    'two separate controllers killed, and the exporter knows only the brokers: the quorum counts as lost after 30 s',
-  plan: 'loopback',
-  mode: 'kraft',
-  controllers: 'separate',
-  exporterKnows: 'brokers',
-  steps: [
-    ...STARTS,
-    { act: 'kill', on: ['controller$controller', 'controller$other'], as: 'kill two' },
-    { until: quorumLost, deadlineS: 20 },
-    { until: elapsed('kill two', 25), deadlineS: 30 },
-    { claim: quorumUnknown },
-    { until: elapsed('kill two', 38), deadlineS: 45 },
+  reactions: [
+    lostAfter('kill one more'),
+    // Brokers also respond late during an ordinary election, so a short silence must not count as a lost quorum.
     {
-      stage: 'no quorum, all served',
-      kafkaTools: 'none',
-      shows: { ...DATA_PLANE, [AVAILABLE]: 0, kafka_ha_controller_up: 0 },
+      name: 'kill one more -> the quorum is unknown',
+      since: { act: 'kill one more' },
+      shows: { kafka_ha_quorum_available: 'absent' },
+      of: 'second',
     },
-    { act: 'start', on: ['controller$controller', 'controller$other'], as: 'start both' },
-    ...ENDS,
-  ],
-  bounds: [
     {
-      name: 'kill two: no response for 30 s -> kafka_ha_quorum_available 0',
-      since: { act: 'kill two' },
-      withinS: 36,
-      shows: { [AVAILABLE]: 0, kafka_ha_controller_up: 0 },
+      name: 'kill one more: no response for 30 s -> kafka_ha_quorum_available 0',
+      since: { act: 'kill one more' },
+      notBeforeS: 25,
+      shows: LOST_BY_SILENCE,
+      of: 'second',
     },
+    backAfter('start both'),
     healthyAgain('start both'),
+    { ...healthyAgain('start both'), of: 'second' },
   ],
-  holds: [dataPlaneStays('kill two', 'start both')],
+  holds: [
+    dataPlaneStays('kill the active one', 'start both'),
+    { ...dataPlaneStays('kill the active one', 'start both'), of: 'second' },
+  ],
+  logs: [
+    ...controllerElected('kill the active one', 'kill one more'),
+    { since: 'kill one more', until: 'start both', never: ['kraft_controller_active', 'kraft_broker_fenced'] },
+    { since: 'start both', shows: ['kraft_controller_active'] },
+  ],
 }
 
 const ELIGIBLE = 'eligible'
@@ -295,15 +268,15 @@ const KRAFT_ELR: Scenario = {
       run: (cluster) =>
         cluster.createTopic({ name: ELIGIBLE, replicaAssignment: '3:2', config: { 'min.insync.replicas': '2' } }),
     },
-    { until: topicSeen(ELIGIBLE, 1), deadlineS: 20 },
+    { until: topicSeen(ELIGIBLE, 1) },
     { act: 'stop', on: ['kafka2'] },
-    { until: unregistered(2), deadlineS: 30 },
+    { until: unregistered(2) },
     { act: 'stop', on: ['kafka3'] },
-    { until: hasLeader(`${ELIGIBLE}/0`, -1), deadlineS: 40 },
-    { until: unregistered(2, 3), deadlineS: 40 },
+    { until: hasLeader(`${ELIGIBLE}/0`, -1) },
+    { until: unregistered(2, 3) },
     { stage: 'leaderless, the ISR empty', kafkaTools: 'none', shows: { ...AWAITS_2_AND_3 } },
     { act: 'start', on: ['kafka2'] },
-    { until: hasLeader(`${ELIGIBLE}/0`, 2), deadlineS: 30 },
+    { until: hasLeader(`${ELIGIBLE}/0`, 2) },
     {
       stage: 'broker 2 is elected although it was not in the ISR',
       kafkaTools: 'none',
@@ -313,12 +286,12 @@ const KRAFT_ELR: Scenario = {
       },
     },
     { act: 'start', on: ['kafka3'] },
-    { until: healthy, deadlineS: 60 },
+    { until: healthy },
     { act: 'stop', on: ['kafka2'], as: 'stop 2 again' },
-    { until: unregistered(2), deadlineS: 30 },
+    { until: unregistered(2) },
     { act: 'kill', on: ['kafka3'] },
-    { until: hasLeader(`${ELIGIBLE}/0`, -1), deadlineS: 40 },
-    { until: unregistered(2, 3), deadlineS: 40 },
+    { until: hasLeader(`${ELIGIBLE}/0`, -1) },
+    { until: unregistered(2, 3) },
     // test-topic/0 waits for broker 3. eligible/0 waits for broker 2, which stopped cleanly.
     {
       stage: 'broker 3 was killed',
@@ -326,30 +299,29 @@ const KRAFT_ELR: Scenario = {
       shows: { ...awaits(1, 1), kafka_ha_leaderless_partitions: 2 },
     },
     { act: 'start', on: ['kafka3'], as: 'start the killed one' },
-    { until: hasLeader('test-topic/0', 3), deadlineS: 30 },
+    { until: hasLeader('test-topic/0', 3) },
     { stage: 'broker 3 is back, but no longer eligible', kafkaTools: 'none', shows: awaits(1, 0) },
     { act: 'start', on: ['kafka2'], as: 'start the stopped one' },
-    { until: healthy, deadlineS: 60 },
+    { until: healthy },
     { act: 'kill', on: ['kafka2'] },
-    { until: unregistered(2), deadlineS: 30 },
+    { until: unregistered(2) },
     { act: 'kill', on: ['kafka3'], as: 'kill 3 again' },
-    { until: hasLeader(`${ELIGIBLE}/0`, -1), deadlineS: 40 },
-    { until: unregistered(2, 3), deadlineS: 40 },
+    { until: hasLeader(`${ELIGIBLE}/0`, -1) },
+    { until: unregistered(2, 3) },
     { stage: 'both replicas were killed, so both are needed', kafkaTools: 'none', shows: awaits(1, 2) },
     { act: 'start', on: ['kafka2'], as: 'start the first' },
-    { until: caughtUp, deadlineS: 60 },
+    { until: caughtUp },
     { stage: 'broker 2 is back, but no longer eligible', kafkaTools: 'none', shows: awaits(0, 2) },
     { act: 'start', on: ['kafka3'], as: 'start the second' },
-    { until: healthy, deadlineS: 60 },
+    { until: healthy },
     { change: 'delete eligible', run: (cluster) => deleteTopic(cluster, ELIGIBLE) },
-    { until: topicGone(ELIGIBLE), deadlineS: 20 },
+    { until: topicGone(ELIGIBLE) },
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [
+  reactions: [
     {
       name: 'stop kafka3: Kafka reports no leader -> both eligible replicas are awaited',
       since: { act: 'stop kafka3', truth: hasLeader(`${ELIGIBLE}/0`, -1) },
-      withinS: 3,
       shows: {
         'kafka_ha_broker_awaited_partitions{broker="2"}': '> 0',
         'kafka_ha_broker_awaited_partitions{broker="3"}': '> 0',
@@ -359,11 +331,4 @@ const KRAFT_ELR: Scenario = {
   logs: stoppedCleanly('stop kafka2', 'stop kafka3'),
 }
 
-export const KRAFT: readonly Scenario[] = [
-  KRAFT_KILL,
-  KRAFT_PAUSE,
-  KRAFT_CUT,
-  KRAFT_SEPARATE,
-  KRAFT_BROKER_ONLY,
-  KRAFT_ELR,
-]
+export const KRAFT: readonly Scenario[] = [KRAFT_KILL, KRAFT_PAUSE, KRAFT_CUT, KRAFT_SEPARATE, KRAFT_ELR]

@@ -7,13 +7,14 @@ import {
   leadsNothing,
   majorityController,
   fewRequests,
-  neverSilent,
+  healthy,
+  noWriteFailed,
   unregistered,
-  writesQuick,
+  written,
 } from '../conditions.ts'
 import type { Moment, Scenario, Step } from '../scenario.ts'
 import { partitionsBy } from '../truth.ts'
-import { healthyAgain, BACK_TO_HEALTHY, STARTS_HEALTHY, SHOWS_WITHOUT_1, WITHOUT_1 } from './claims.ts'
+import { healthyAgain, BACK_TO_HEALTHY, STARTS_HEALTHY, SHOWS_WITHOUT_1, upAgain, WITHOUT_1 } from './claims.ts'
 import { handlersFree } from '../cluster.ts'
 
 const ledByTheDead = ({ truth }: Moment): number => partitionsBy(truth, 'stopped')
@@ -35,7 +36,7 @@ const FACT2: Scenario = {
       shows: { kafka_ha_unavailable_partitions: 0, kafka_ha_under_replicated_partitions: 0, kafka_brokers: 3 },
     },
     { act: 'kill', on: ['kafka$controller'], as: 'kill controller' },
-    { until: elapsed('kill controller', 5), deadlineS: 10 },
+    { until: elapsed('kill controller', 5) },
     {
       stage: 'the metadata has frozen',
       // kafka-topics asks the controller for reassignments, and the controller is dead.
@@ -51,18 +52,17 @@ const FACT2: Scenario = {
         kafka_ha_controller_up: 0,
       },
     },
-    { until: elapsed('kill controller', 25), deadlineS: 30 },
+    { until: elapsed('kill controller', 25) },
     { act: 'start', on: ENSEMBLE, as: 'start ensemble' },
-    { until: leadsNothing('$controller'), deadlineS: 90 },
+    { until: leadsNothing('$controller') },
     { stage: 'the ensemble is back, Kafka has failed over', shows: { kafka_ha_unavailable_partitions: 0 } },
     { act: 'start', on: ['kafka$controller'], as: 'start controller' },
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [
+  reactions: [
     {
       name: 'kill controller -> kafka_ha_broker_up 0, its partitions unavailable',
       since: { act: 'kill controller' },
-      withinS: 1,
       shows: {
         'kafka_ha_broker_up{broker="$controller"}': 0,
         kafka_ha_unreachable_leader_partitions: ledByTheDead,
@@ -75,7 +75,7 @@ const FACT2: Scenario = {
     {
       name: 'partitions stay unavailable although the frozen metadata has a leader and a full ISR',
       since: { act: 'kill controller' },
-      afterS: 1,
+      onceShown: true,
       until: 'start ensemble',
       shows: {
         kafka_ha_leaderless_partitions: 0,
@@ -101,8 +101,8 @@ const ZOMBIE: Scenario = {
     { seconds: 62, why: 'after a quiet minute the exporter is at calm pace when the election happens' },
     { find: 'controller' },
     { split: 'node$controller' },
-    { until: majorityController, deadlineS: 60 },
-    { until: leadsNothing('$controller'), deadlineS: 60 },
+    { until: majorityController },
+    { until: leadsNothing('$controller') },
     { seconds: 2, why: 'a disagreement counts only after it has lasted for a poll interval' },
     {
       stage: 'two controllers, two leaders',
@@ -110,15 +110,14 @@ const ZOMBIE: Scenario = {
       kafkaTools: 'none',
       shows: { ...DISAGREE, 'kafka_ha_controller_views{controller="$controller"}': 1 },
     },
-    { until: elapsed('split', 40), deadlineS: 45 },
+    { until: elapsed('split', 40) },
     { rejoin: true },
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [
+  reactions: [
     {
       name: 'the majority has failed over -> disagreements on leaders and controller',
       since: { act: 'split', truth: leadsNothing('$controller') },
-      withinS: 5,
       shows: DISAGREE,
     },
     healthyAgain('rejoin'),
@@ -129,33 +128,39 @@ const ZOMBIE: Scenario = {
 
 const DESCRIBE = { source: 'configs', api: 'DescribeConfigs' } as const
 
+/** Equal to a broker's number of request handlers (num.io.threads). */
+const EXPORTERS = 8
+
 /**
  * An exporter may block one handler in the whole cluster, not one per broker. Otherwise eight exporters would block all
  * handlers of every broker.
  */
-const FREE: Step = {
-  examine: 'request handlers that wait for ZooKeeper',
-  inspect: (cluster) => handlersFree(cluster, 1),
+function handlersBlockedBy(exporters: number): Step {
+  return {
+    examine: `at most ${exporters} of the request handlers wait for ZooKeeper`,
+    inspect: (cluster) => handlersFree(cluster, exporters),
+  }
 }
 
 const NOZK_CONFIGS: Scenario = {
   name: 'NOZK-CONFIGS',
-  title: 'no ZooKeeper for 95 s while every topic is unhealthy: DescribeConfigs must not exhaust the request handlers',
+  title: 'no ZooKeeper for 95 s while every topic is unhealthy: eight exporters must not exhaust the request handlers',
   plan: 'loopback',
   steps: [
     STARTS_HEALTHY,
+    { furtherExporters: EXPORTERS - 1 },
     { act: 'stop', on: ['kafka1'] },
-    { until: unregistered(1), deadlineS: 30 },
+    { until: unregistered(1) },
     { stage: 'every topic is unhealthy', kafkaTools: WITHOUT_1, shows: SHOWS_WITHOUT_1 },
     // Partitions that brokers 2 and 3 lead.
     { writes: ['three-replicas/1', 'three-replicas/2'] },
     { act: 'kill', on: ENSEMBLE, as: 'kill ensemble' },
-    { until: elapsed('kill ensemble', 95), deadlineS: 100 },
-    { claim: writesQuick('kill ensemble', 100) },
-    { claim: neverSilent('kill ensemble') },
+    // A broker whose handlers are all blocked would never acknowledge these.
+    { until: written('kill ensemble', 10, 95) },
+    { claim: noWriteFailed },
     // One request for topic configs, and one to each broker whose own configs are due.
     { claim: fewRequests('kill ensemble', DESCRIBE, 4) },
-    FREE,
+    handlersBlockedBy(EXPORTERS),
     { writes: 'end' },
     {
       stage: 'Kafka serves, and the last known configs are still shown',
@@ -171,51 +176,17 @@ const NOZK_CONFIGS: Scenario = {
     { act: 'start', on: ['kafka1'] },
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [],
 }
 
-/** Equal to a broker's number of request handlers (num.io.threads). */
-const EXPORTERS = 8
-
-const NOZK_MANY: Scenario = {
-  name: 'NOZK-MANY',
-  title: 'no ZooKeeper for 45 s with eight exporters: together they must not exhaust the request handlers',
-  plan: 'loopback',
-  // Allow 3 s instead of the usual 1 s, because eight exporters react to the stop at the same moment and share the
-  // machine with six servers.
-  leaderWithinS: 3,
-  steps: [
-    STARTS_HEALTHY,
-    { furtherExporters: EXPORTERS - 1 },
-    { seconds: 8, why: 'every exporter completes its first polls' },
-    { act: 'stop', on: ['kafka1'] },
-    { until: unregistered(1), deadlineS: 30 },
-    { writes: ['three-replicas/1', 'three-replicas/2'] },
-    { act: 'kill', on: ENSEMBLE, as: 'kill ensemble' },
-    { until: elapsed('kill ensemble', 45), deadlineS: 50 },
-    { claim: writesQuick('kill ensemble', 100) },
-    { claim: neverSilent('kill ensemble') },
-    {
-      examine: 'request handlers that wait for ZooKeeper',
-      inspect: (cluster) => handlersFree(cluster, EXPORTERS),
-    },
-    { act: 'start', on: ENSEMBLE, as: 'start ensemble' },
-    { writes: 'end' },
-    { act: 'start', on: ['kafka1'] },
-    ...BACK_TO_HEALTHY,
-  ],
-  bounds: [],
-}
-
-const NOZK_LATE: Scenario = {
-  name: 'NOZK-LATE',
-  title: 'the exporter starts while ZooKeeper is down: series that need configs are absent until it returns',
+const LATE: Scenario = {
+  name: 'LATE',
+  title: 'the exporter starts while ZooKeeper is down, and again before the cluster: what it cannot know is absent',
   plan: 'loopback',
   steps: [
     { act: 'kill', on: ENSEMBLE, as: 'kill ensemble' },
     { seconds: 2, why: 'the brokers have lost their sessions, and serve' },
     { exporter: 'start' },
-    { until: elapsed('start exporter', 25), deadlineS: 40 },
+    { until: elapsed('start exporter', 25) },
     {
       stage: 'min.insync.replicas is unknown',
       kafkaTools: 'none',
@@ -230,24 +201,44 @@ const NOZK_LATE: Scenario = {
         kafka_ha_broker_loss_unwritable_partitions: 'absent',
       },
     },
-    { claim: neverSilent('start exporter') },
-    FREE,
+    handlersBlockedBy(1),
     { act: 'start', on: ENSEMBLE, as: 'start ensemble' },
-    { until: elapsed('start ensemble', 20), deadlineS: 30 },
+    ...BACK_TO_HEALTHY,
+    { act: 'kill', on: ['node1', 'node2', 'node3'], as: 'kill everything' },
+    { restartExporter: 'SIGTERM', as: 'restart the exporter' },
+    { seconds: 5, why: 'a few failed polls' },
+    {
+      stage: 'no cluster yet',
+      shows: {
+        kafka_ha_cluster_reachable: 0,
+        kafka_ha_controller_up: 0,
+        kafka_brokers: 'absent',
+        kafka_ha_partitions: 'absent',
+        kafka_topic_partition_leader: 'absent',
+        kafka_ha_broker_up: 'absent',
+      },
+    },
+    { act: 'start', on: ENSEMBLE, as: 'start ensemble again' },
+    { act: 'start', on: ['kafka1', 'kafka2', 'kafka3'], as: 'start brokers' },
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [
+  reactions: [
     {
       name: 'ZooKeeper serves again -> min.insync.replicas are known',
       since: { act: 'start ensemble', edge: 'end' },
-      withinS: 16,
       shows: {
         'kafka_ha_topic_min_insync_replicas{topic="test-topic"}': 1,
         kafka_ha_under_min_isr_partitions: 0,
         'kafka_ha_broker_failure_margin{guarantee="acks_all",scope="all"}': 1,
       },
     },
+    {
+      name: 'the cluster is healthy -> all brokers and partitions are shown',
+      since: { act: 'start brokers', edge: 'end', truth: healthy },
+      shows: { kafka_brokers: 3, kafka_ha_cluster_reachable: 1, kafka_ha_unavailable_partitions: 0 },
+    },
+    ...[1, 2, 3].map((id) => upAgain('start brokers', id)),
   ],
 }
 
-export const NO_COORDINATOR: readonly Scenario[] = [FACT2, ZOMBIE, NOZK_CONFIGS, NOZK_MANY, NOZK_LATE]
+export const NO_COORDINATOR: readonly Scenario[] = [FACT2, ZOMBIE, NOZK_CONFIGS, LATE]

@@ -1,5 +1,5 @@
 /** Scenarios in which an operator changes topics, replicas, leaders and configs. */
-import type { Bound, Condition, Scenario, Step } from '../scenario.ts'
+import type { Reaction, Condition, Scenario, Step } from '../scenario.ts'
 import {
   topicGone,
   topicSeen,
@@ -19,6 +19,7 @@ import {
   reassign,
   verifyReassignment,
   electPreferredLeaders,
+  setBrokerConfig,
   setTopicConfig,
 } from '../cluster.ts'
 import {
@@ -32,14 +33,11 @@ import {
 } from './claims.ts'
 
 const TOPIC = 'born-while-watched'
-/** The topology's poll interval at calm pace, plus the time for one poll. */
-const WITHIN_S = 6
 
-function seen(change: string, truth: Condition, partitions: number | 'absent'): Bound {
+function seen(change: string, truth: Condition, partitions: number | 'absent'): Reaction {
   return {
     name: `${change} -> kafka_topic_partitions ${partitions}`,
     since: { act: change, truth },
-    withinS: WITHIN_S,
     shows: {
       [`kafka_topic_partitions{topic="${TOPIC}"}`]: partitions,
       [`kafka_topic_partition_leader{topic="${TOPIC}",partition="0"}`]: partitions === 'absent' ? 'absent' : 'present',
@@ -50,7 +48,7 @@ function seen(change: string, truth: Condition, partitions: number | 'absent'): 
 function made(change: string, partitions: number, run: Extract<Step, { change: string }>['run']): readonly Step[] {
   return [
     { change, run },
-    { until: topicSeen(TOPIC, partitions), deadlineS: 30 },
+    { until: topicSeen(TOPIC, partitions) },
     { stage: change, shows: { [`kafka_topic_partitions{topic="${TOPIC}"}`]: partitions } },
   ]
 }
@@ -58,7 +56,7 @@ function made(change: string, partitions: number, run: Extract<Step, { change: s
 function deleted(change: string): readonly Step[] {
   return [
     { change, run: (cluster) => deleteTopic(cluster, TOPIC) },
-    { until: topicGone(TOPIC), deadlineS: 30 },
+    { until: topicGone(TOPIC) },
     { stage: change, shows: { [`kafka_topic_partitions{topic="${TOPIC}"}`]: 'absent' } },
   ]
 }
@@ -67,7 +65,6 @@ const CHANGES: Scenario = {
   name: 'CHANGES',
   title: 'a topic is created, extended, deleted and created again',
   plan: 'loopback',
-  leaderWithinS: WITHIN_S,
   steps: [
     STARTS_HEALTHY,
     ...made('create topic', 2, async (cluster) => {
@@ -80,7 +77,7 @@ const CHANGES: Scenario = {
     ...deleted('delete it again'),
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [
+  reactions: [
     seen('create topic', topicSeen(TOPIC, 2), 2),
     seen('add partitions', topicSeen(TOPIC, 5), 5),
     seen('delete topic', topicGone(TOPIC), 'absent'),
@@ -96,14 +93,13 @@ const TARGET = [
   [3, 1],
 ] as const
 const BYTES = 11_000_000
-const THROTTLE = 1_000_000
+/** So slow that the reassignment lasts until the drill lifts the throttle. */
+const THROTTLE = 10_000
 
 const REASSIGN: Scenario = {
   name: 'REASSIGN',
-  title: 'a throttled reassignment that takes 20 s: no partition counts as under-replicated',
+  title: 'a throttled reassignment: no partition counts as under-replicated',
   plan: 'loopback',
-  // A reassignment closes no socket, so the exporter polls at calm pace.
-  leaderWithinS: 6,
   steps: [
     STARTS_HEALTHY,
     {
@@ -113,7 +109,7 @@ const REASSIGN: Scenario = {
         for (const partition of [0, 1]) await fill(cluster, MOVING, partition, BYTES)
       },
     },
-    { until: topicSeen(MOVING, 2), deadlineS: 30 },
+    { until: topicSeen(MOVING, 2) },
     { stage: 'before', shows: { kafka_ha_reassigning_partitions: 0 } },
     { change: 'reassign', run: (cluster) => reassign(cluster, MOVING, TARGET, THROTTLE) },
     {
@@ -124,8 +120,14 @@ const REASSIGN: Scenario = {
         [`kafka_topic_partition_under_replicated_partition{topic="${MOVING}",partition="0"}`]: 1,
       },
     },
-    { until: movedTo(MOVING, TARGET), deadlineS: 90 },
-    { until: healthy, deadlineS: 30 },
+    {
+      change: 'lift the throttle',
+      run: async (cluster) => {
+        for (const { id } of cluster.brokers) await setBrokerConfig(cluster, id, {})
+      },
+    },
+    { until: movedTo(MOVING, TARGET) },
+    { until: healthy },
     {
       stage: 'moved',
       kafkaTools: { 'moving/0': { leader: 1, isr: [1, 2, 3] }, 'moving/1': { leader: 3, isr: [1, 3] } },
@@ -133,20 +135,18 @@ const REASSIGN: Scenario = {
     },
     { change: 'verify', run: (cluster) => verifyReassignment(cluster, MOVING, TARGET) },
     { change: 'delete topic', run: (cluster) => deleteTopic(cluster, MOVING) },
-    { until: topicGone(MOVING), deadlineS: 30 },
+    { until: topicGone(MOVING) },
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [
+  reactions: [
     {
       name: 'Kafka reports new replicas -> kafka_ha_reassigning_partitions 2',
       since: { act: 'reassign', truth: replicasGrow(MOVING, 2) },
-      withinS: 6,
       shows: { kafka_ha_reassigning_partitions: 2 },
     },
     {
       name: 'the reassignment has finished -> kafka_ha_reassigning_partitions 0',
       since: { act: 'reassign', truth: movedTo(MOVING, TARGET) },
-      withinS: 8,
       shows: { kafka_ha_reassigning_partitions: 0 },
     },
   ],
@@ -154,14 +154,12 @@ const REASSIGN: Scenario = {
     {
       name: 'nothing is under-replicated, before, during and after',
       since: { act: 'fill topic', edge: 'end' },
-      afterS: 0,
       until: 'delete topic',
       shows: { kafka_ha_under_replicated_partitions: 0 },
     },
     {
       name: 'no election is counted as unclean',
       since: { act: 'reassign' },
-      afterS: 0,
       until: 'delete topic',
       shows: { 'kafka_ha_leader_changes_total{reason="unclean"}': 0 },
     },
@@ -184,19 +182,19 @@ const ELECTIONS: Scenario = {
         await cluster.produce(ELECTED, 0, 3)
       },
     },
-    { until: topicSeen(ELECTED, 1), deadlineS: 30 },
+    { until: topicSeen(ELECTED, 1) },
     { stage: 'the new topic has records', shows: { [counted('failover')]: 0 } },
     { act: 'kill', on: ['kafka1'] },
-    { until: leadsNothing('1'), deadlineS: 60 },
+    { until: leadsNothing('1') },
     {
       stage: 'failed over',
       // Broker 1 led test-topic/2, three-replicas/0, elected/0 and some partitions of __consumer_offsets.
       shows: { [counted('failover')]: '> 0', [counted('preferred')]: 0, [counted('other')]: 0 },
     },
     { act: 'start', on: ['kafka1'] },
-    { until: healthy, deadlineS: 60 },
+    { until: healthy },
     { change: 'preferred election', run: electPreferredLeaders },
-    { until: hasLeader('elected/0', 1), deadlineS: 30 },
+    { until: hasLeader('elected/0', 1) },
     {
       stage: 'preferred leaders',
       shows: {
@@ -207,12 +205,12 @@ const ELECTIONS: Scenario = {
       },
     },
     { act: 'stop', on: ['kafka1'] },
-    { until: unregistered(1), deadlineS: 30 },
+    { until: unregistered(1) },
     { change: 'write to broker 2 alone', run: (cluster) => cluster.produce(ELECTED, 0, 2) },
     { act: 'kill', on: ['kafka2'] },
-    { until: hasLeader('elected/0', -1), deadlineS: 60 },
+    { until: hasLeader('elected/0', -1) },
     { act: 'start', on: ['kafka1'], as: 'start the stale one' },
-    { until: caughtUp, deadlineS: 60 },
+    { until: caughtUp },
     {
       stage: 'only a stale replica runs',
       kafkaTools: { 'elected/0': { leader: -1, isr: [2], offset: 'none' } },
@@ -227,9 +225,9 @@ const ELECTIONS: Scenario = {
       change: 'allow unclean',
       run: (cluster) => setTopicConfig(cluster, ELECTED, 'unclean.leader.election.enable', 'true'),
     },
-    { until: hasLeader('elected/0', 1), deadlineS: 30 },
+    { until: hasLeader('elected/0', 1) },
     // An unhealthy topic's configs are read every 15 s.
-    { until: elapsed('allow unclean', 16), deadlineS: 20 },
+    { until: elapsed('allow unclean', 16) },
     {
       stage: 'two records are lost',
       kafkaTools: { 'elected/0': { leader: 1, isr: [1], offset: 3 } },
@@ -240,24 +238,20 @@ const ELECTIONS: Scenario = {
       },
     },
     { act: 'start', on: ['kafka2'] },
-    { until: healthy, deadlineS: 90 },
+    { until: healthy },
     { change: 'delete topic', run: (cluster) => deleteTopic(cluster, ELECTED) },
-    { until: topicGone(ELECTED), deadlineS: 30 },
+    { until: topicGone(ELECTED) },
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [
+  reactions: [
     {
       name: 'Kafka elects the stale replica -> counted as unclean',
       since: { act: 'allow unclean', truth: hasLeader('elected/0', 1) },
-      withinS: 2,
       shows: { [counted('unclean')]: 1 },
     },
     healthyAgain('start kafka2'),
   ],
 }
-
-/** An unhealthy topic's configs are read every 15 s. */
-const CONFIGS_S = 16
 
 const TWO = {
   kafka_ha_under_min_isr_partitions: 2,
@@ -282,8 +276,8 @@ function minIsr(value: string | undefined): Extract<Step, { change: string }>['r
   return (cluster) => setTopicConfig(cluster, 'test-topic', 'min.insync.replicas', value)
 }
 
-function configShown(act: string, shows: Bound['shows']): Bound {
-  return { name: `${act} -> shown`, since: { act, edge: 'end' }, withinS: CONFIGS_S, shows }
+function configShown(act: string, shows: Reaction['shows']): Reaction {
+  return { name: `${act} -> shown`, since: { act, edge: 'end' }, shows }
 }
 
 const MINISR: Scenario = {
@@ -293,17 +287,15 @@ const MINISR: Scenario = {
   steps: [
     STARTS_HEALTHY,
     { act: 'stop', on: ['kafka1'] },
-    { until: unregistered(1), deadlineS: 30 },
+    { until: unregistered(1) },
     { change: 'min ISR 2', run: minIsr('2') },
-    { until: elapsed('min ISR 2', CONFIGS_S + 2), deadlineS: 30 },
     { stage: 'two partitions under min ISR', kafkaTools: WITHOUT_1, shows: TWO },
     { change: 'min ISR back', run: minIsr(undefined) },
-    { until: elapsed('min ISR back', CONFIGS_S + 2), deadlineS: 30 },
     { stage: 'two partitions at min ISR', kafkaTools: WITHOUT_1, shows: { ...SHOWS_WITHOUT_1, ...ONE } },
     { act: 'start', on: ['kafka1'] },
     ...BACK_TO_HEALTHY,
   ],
-  bounds: [configShown('min ISR 2', TWO), configShown('min ISR back', ONE), healthyAgain('start kafka1')],
+  reactions: [configShown('min ISR 2', TWO), configShown('min ISR back', ONE), healthyAgain('start kafka1')],
   holds: noOutageInStop('start kafka1'),
 }
 

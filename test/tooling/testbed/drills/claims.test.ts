@@ -1,7 +1,14 @@
 import { describe, expect, it } from 'vitest'
-import { AnnouncedWatch, BoundWatch, HoldWatch, InLogsWatch, unmet } from '../../../../testbed/drills/claims.ts'
-import type { InLogs } from '../../../../testbed/drills/scenario.ts'
-import { act, moment, scrape } from './support.ts'
+import {
+  AnnouncedWatch,
+  HoldWatch,
+  InLogsWatch,
+  onSecond,
+  ReactionWatch,
+  unmet,
+} from '../../../../testbed/drills/claims.ts'
+import type { InLogs, Moment } from '../../../../testbed/drills/scenario.ts'
+import { act, moment, polled, scrape } from './support.ts'
 
 const KILLED = new Map([['kill', act(1000)]])
 const UP = scrape('kafka_ha_broker_up{broker="1"} 1')
@@ -31,56 +38,91 @@ describe('unmet', () => {
   })
 })
 
-describe('a bound', () => {
-  const bound = { name: 'b', since: { act: 'kill' }, withinS: 1, shows: IS_DOWN }
+describe('a reaction', () => {
+  const reaction = { name: 'r', since: { act: 'kill' }, shows: IS_DOWN }
 
-  it('is measured from the act to the first scrape that shows it', () => {
-    const watch = new BoundWatch(bound)
+  it('is awaited from the act to the first scrape that shows it, however late', () => {
+    const watch = new ReactionWatch(reaction)
     watch.step(moment(900, { metrics: DOWN }))
+    expect(watch.awaited()).toEqual([])
     watch.step(moment(1100, { metrics: UP, acts: KILLED }))
-    watch.step(moment(1400, { metrics: DOWN, acts: KILLED }))
-    expect(watch.checks()).toMatchObject([{ ok: true, seconds: 0.4 }])
+    expect(watch.awaited()).toEqual(['r'])
+    watch.step(moment(31_000, { metrics: DOWN, acts: KILLED }))
+    expect(watch.awaited()).toEqual([])
+    expect(watch.checks()).toMatchObject([{ ok: true, seconds: 30 }])
   })
 
   it('blames only the values that were wrong in the closest scrape', () => {
-    const watch = new BoundWatch({ ...bound, shows: { ...IS_DOWN, missing: 1 } })
+    const watch = new ReactionWatch({ ...reaction, shows: { ...IS_DOWN, missing: 1 } })
     for (const metrics of [undefined, UP, DOWN, UP]) watch.step(moment(1100, { metrics, acts: KILLED }))
     expect(watch.checks()).toMatchObject([{ ok: false, detail: 'never shown: missing has 0 series, expected 1' }])
   })
 
-  it('fails when it is late, never shown, or never begun', () => {
-    const late = new BoundWatch(bound)
-    late.step(moment(1100, { metrics: UP, acts: KILLED }))
-    expect(late.checks()).toMatchObject([
-      { ok: false, detail: 'never shown: kafka_ha_broker_up{broker="1"} is 1, expected 0' },
-    ])
-    late.step(moment(3500, { metrics: DOWN, acts: KILLED }))
-    expect(late.checks()).toMatchObject([{ ok: false, seconds: 2.5 }])
-    expect(new BoundWatch(bound).checks()).toMatchObject([{ ok: false }])
+  it('fails as a set-up if its act never happens', () => {
+    expect(new ReactionWatch(reaction).checks()).toMatchObject([{ ok: false, isSetup: true }])
   })
 
-  it('can be measured from a condition that follows the act', () => {
-    const since = { act: 'kill', truth: { name: 'later', holds: ({ at }: { at: number }) => at >= 2000 } }
-    const watch = new BoundWatch({ ...bound, since })
+  const from2s = { name: 'expired', holds: ({ at }: Moment) => at >= 2000 }
+
+  it.each([
+    ['before Kafka', { before: from2s }, 1900, true],
+    ['after Kafka', { before: from2s }, 2100, false],
+    ['before its wait', { notBeforeS: 1 }, 1900, false],
+    ['after its wait', { notBeforeS: 1 }, 2100, true],
+  ])('that is shown %s', (_, order, shownAt, ok) => {
+    const watch = new ReactionWatch({ ...reaction, ...order })
+    watch.step(moment(shownAt - 50, { metrics: UP, acts: KILLED }))
+    watch.step(moment(shownAt, { metrics: DOWN, acts: KILLED }))
+    expect(watch.checks()).toMatchObject([{ ok }])
+  })
+
+  it('can begin with a condition that follows the act', () => {
+    const watch = new ReactionWatch({ ...reaction, since: { act: 'kill', truth: from2s } })
     watch.step(moment(1200, { metrics: DOWN, acts: KILLED }))
     watch.step(moment(2050, { acts: KILLED }))
     watch.step(moment(2100, { metrics: DOWN, acts: KILLED }))
     expect(watch.checks()).toMatchObject([{ ok: true, seconds: 0.05 }])
   })
+
+  it('of the second exporter ignores the first', () => {
+    const watch = onSecond(new ReactionWatch(reaction))
+    watch.step(moment(1100, { metrics: DOWN, second: UP, acts: KILLED }))
+    watch.step(moment(1200, { cause: 'second', metrics: DOWN, second: UP, acts: KILLED }))
+    expect(watch.checks()).toMatchObject([{ name: 'second exporter: r', ok: false }])
+    watch.step(moment(1300, { cause: 'second', metrics: UP, second: DOWN, acts: KILLED }))
+    expect(watch.checks()).toMatchObject([{ ok: true }])
+  })
 })
 
 describe('a hold', () => {
-  const hold = { name: 'h', since: { act: 'kill' }, afterS: 1, until: 'start', shows: IS_DOWN }
+  const hold = { name: 'h', since: { act: 'kill' }, until: 'start', shows: IS_DOWN }
 
   it('is checked from its start until the act that ends it', () => {
     const watch = new HoldWatch(hold)
     expect(watch.checks()).toMatchObject([{ ok: false, detail: 'was never checked' }])
-    watch.step(moment(1500, { metrics: UP, acts: KILLED }))
+    watch.step(moment(900, { metrics: UP }))
     watch.step(moment(2500, { metrics: DOWN, acts: KILLED }))
     watch.step(moment(9100, { metrics: UP, acts: new Map([...KILLED, ['start', act(9000)]]) }))
     expect(watch.checks()).toMatchObject([{ ok: true, detail: '1 scrapes' }])
     watch.step(moment(2600, { metrics: UP, acts: KILLED }))
     expect(watch.checks()).toMatchObject([{ ok: false, detail: expect.stringContaining('1 of 2') as string }])
+  })
+
+  // A scrape every 10 s, with the value of kafka_ha_broker_up. `o` is a 0 from a poll before the kill.
+  it.each([
+    ['may come late', '11100', true],
+    ['must not come and go', '10100', false],
+    ['may come and go before the exporter has polled', 'o1000', true],
+    ['must come', '11111', false],
+    ['must come before the deadline', '11111110', false],
+  ])('of news %s', (_, values, ok) => {
+    const watch = new HoldWatch({ ...hold, onceShown: true })
+    for (const [i, value] of values.split('').entries()) {
+      const at = 1100 + i * 10_000
+      const up = `kafka_ha_broker_up{broker="1"} ${value === '1' ? 1 : 0}`
+      watch.step(moment(at, { metrics: scrape(up, ...polled(value === 'o' ? 500 : at - 50)), acts: KILLED }))
+    }
+    expect(watch.checks()).toMatchObject([{ ok }])
   })
 
   it('detects a change in the families that it keeps', () => {
@@ -96,27 +138,28 @@ describe('a hold', () => {
 describe('counted log lines', () => {
   /** `counts` maps a second of the drill to the counter's value at that time. */
   function watched(expected: InLogs, counts: Readonly<Record<number, number>>) {
-    const watch = new InLogsWatch(expected, 18_000)
+    const watch = new InLogsWatch(expected)
     const counted = (count: number) => scrape(`kafka_ha_log_events_total{component="x",event="expired"} ${count}`)
     const acts = new Map([['kill', act(1000, counted(3))]])
     for (const [second, count] of Object.entries(counts))
       watch.step(moment(Number(second) * 1000, { acts, metrics: counted(count) }))
-    return watch.checks()
+    return watch
   }
 
-  it('must increase after the act, within the bound', () => {
-    const expiry: InLogs = { since: 'kill', shows: { expired: 'expiry' } }
-    expect(watched(expiry, { 2: 3, 19: 4, 30: 5 })).toMatchObject([{ ok: true, seconds: 18, withinS: 24 }])
-    expect(watched(expiry, { 2: 3, 30: 4 })).toMatchObject([{ ok: false, seconds: 29 }])
-    expect(watched(expiry, { 2: 3 })).toMatchObject([{ ok: false }])
+  it('must increase after the act, and are awaited by the act that ends their period', () => {
+    const expiry: InLogs = { since: 'kill', until: 'start', shows: ['expired'] }
+    expect(watched(expiry, { 2: 3, 19: 4, 30: 5 }).checks()).toMatchObject([{ ok: true, seconds: 18 }])
+    const waiting = watched(expiry, { 2: 3 })
+    expect(waiting.checks()).toMatchObject([{ ok: false }])
+    expect([waiting.awaited('kill another'), waiting.awaited('start')]).toEqual([[], ['expired']])
   })
 
   it('can be forbidden by a denylist or an allowlist', () => {
-    expect(watched({ since: 'kill', never: ['expired'] }, { 2: 3 })).toMatchObject([{ ok: true }])
-    expect(watched({ since: 'kill', never: ['expired'] }, { 2: 3, 5: 4 })).toMatchObject([
+    expect(watched({ since: 'kill', never: ['expired'] }, { 2: 3 }).checks()).toMatchObject([{ ok: true }])
+    expect(watched({ since: 'kill', never: ['expired'] }, { 2: 3, 5: 4 }).checks()).toMatchObject([
       { ok: false, detail: 'expired counted at +4.0 s' },
     ])
-    expect(watched({ since: 'kill', nothingBut: ['other'] }, { 5: 4 })).toMatchObject([{ ok: false }])
+    expect(watched({ since: 'kill', nothingBut: ['other'] }, { 5: 4 }).checks()).toMatchObject([{ ok: false }])
   })
 })
 
@@ -147,7 +190,7 @@ describe('a predicted session expiry', () => {
       [false, true],
     ],
     [
-      'is too early',
+      'is after the unregistration',
       [
         [4000, shows(30)],
         [19_000, GONE],
@@ -155,9 +198,9 @@ describe('a predicted session expiry', () => {
       [true, false],
     ],
     [
-      'is too late',
+      'is sooner than the session timeout allows',
       [
-        [4000, shows(16)],
+        [4000, shows(9)],
         [19_000, GONE],
       ],
       [true, false],
@@ -180,7 +223,7 @@ describe('a predicted session expiry', () => {
     ],
     ['is missing', [[19_000, GONE]], [false]],
   ])('that %s', (_, scrapes, ok) => {
-    const watch = new AnnouncedWatch({ broker: 1, act: 'kill' })
+    const watch = new AnnouncedWatch({ broker: 1, act: 'kill' }, 18_000)
     const acts = new Map([['kill', act(0)]])
     for (const [at, lines] of scrapes) watch.step(moment(at, { acts, metrics: scrape(...lines) }))
     expect(watch.checks().map((check) => check.ok)).toEqual(ok)

@@ -31,13 +31,13 @@ function trial(change: Change = () => ({}), more: Partial<Trial> = {}): Trial {
 const failures = (given: Trial): string[] =>
   judge(given)
     .filter(({ ok }) => !ok)
-    .map(({ name, failure = 'wrong' }) => `${failure}: ${name}`)
+    .map(({ name }) => name)
 
 describe('the judge of a degraded broker', () => {
   it('measures when the outage is seen and named', () => {
     const checks = judge(trial())
     expect(checks.filter(({ ok }) => !ok)).toEqual([])
-    expect(checks.filter(({ kind }) => kind === 'bound')).toMatchObject([
+    expect(checks.filter(({ kind }) => kind === 'shown')).toMatchObject([
       { name: CHECKS.seen, seconds: 4 },
       { name: CHECKS.named, seconds: 8, detail: 'not_replicating' },
     ])
@@ -48,29 +48,21 @@ describe('the judge of a degraded broker', () => {
     expect(checks.find(({ name }) => name === CHECKS.seen)?.seconds).toBe(4)
   })
 
+  it('accepts an exporter that is only late', () => {
+    expect(failures(trial((at) => (at < 20 ? { summary: 'Serving.' } : {})))).toEqual([])
+  })
+
   it.each<[string, Change, RegExp]>([
-    ['a second late may be retried', (at) => (at < 11 ? { summary: 'Serving.' } : {}), /^late: writes fail/],
-    [
-      '"Serving" returns while writes fail',
-      (at) => (at === 30 ? { summary: 'Serving, but' } : {}),
-      /^wrong: never "Serving"/,
-    ],
-    ['no broker is ever named', () => ({ degraded: new Map() }), /^wrong: the cause is named/],
-    ['the reason is wrong', () => ({ degraded: new Map([[3, 'slow']]) }), /^wrong: the cause is named/],
-    ['the name is dropped once', (at) => (at === 20 ? { degraded: new Map() } : {}), /^wrong: the cause stays/],
-    [
-      'a healthy broker is named once',
-      (at) => (at === 5 ? { degraded: new Map([[1, 'slow']]) } : {}),
-      /^wrong: no healthy/,
-    ],
-    [
-      'it waits for a replica that copies nothing',
-      () => ({ steps: step('wait', 'catching_up') }),
-      /^wrong: never "catching/,
-    ],
-    ['may-stop refuses the step', () => ({ mayStop: new Map([[3, 'no']]) }), /^wrong: may-stop says yes/],
-    ['the only copy may stop', (at) => ({ partitions: [{ silentS: at, leader: 3, isr: [3] }] }), /^wrong: neither/],
-    ['a stall is invented', () => ({ partitions: [{ silentS: 0.1, leader: 1, isr: [1, 2] }] }), /^wrong: no stall/],
+    ['it says "Serving" to the end', () => ({ summary: 'Serving.' }), /^writes fail/],
+    ['"Serving" returns while writes fail', (at) => (at === 30 ? { summary: 'Serving, but' } : {}), /^never "Serving"/],
+    ['no broker is ever named', () => ({ degraded: new Map() }), /^the cause is named/],
+    ['the reason is wrong', () => ({ degraded: new Map([[3, 'slow']]) }), /^the cause is named/],
+    ['the name is dropped once', (at) => (at === 20 ? { degraded: new Map() } : {}), /^the cause stays/],
+    ['a healthy broker is named once', (at) => (at === 5 ? { degraded: new Map([[1, 'slow']]) } : {}), /^no healthy/],
+    ['it waits for a replica that copies nothing', () => ({ steps: step('wait', 'catching_up') }), /^never "catching/],
+    ['may-stop refuses the step', () => ({ mayStop: new Map([[3, 'no']]) }), /^may-stop says yes/],
+    ['the only copy may stop', (at) => ({ partitions: [{ silentS: at, leader: 3, isr: [3] }] }), /^neither/],
+    ['a stall is invented', () => ({ partitions: [{ silentS: 0.1, leader: 1, isr: [1, 2] }] }), /^no stall/],
   ])('objects if %s', (_reason, change, failure) => {
     expect(failures(trial(change))).toEqual([expect.stringMatching(failure)])
   })
@@ -79,6 +71,6 @@ describe('the judge of a degraded broker', () => {
     const change: Change = (at) => ({ summary: 'Serving.', partitions: [{ silentS: at, leader: 3, isr: [1, 2, 3] }] })
     const outage = { reasons: ['not_replicating'], stopsAppends: true } as const
     expect(failures(trial(change, { outage }))).toEqual([])
-    expect(failures(trial(change, { outage, hasCanary: true }))).toHaveLength(2)
+    expect(failures(trial(change, { outage, hasCanary: true }))).toEqual([CHECKS.seen])
   })
 })

@@ -1,36 +1,50 @@
 import { describe, expect, it } from 'vitest'
-import { FailoverWatch, type FailoverRecord } from '../../../../testbed/drills/failovers.ts'
-import { lostRecords, stalledSeconds } from '../../../../testbed/drills/writers.ts'
-import { act, done, metadata, moment, truth } from './support.ts'
+import { CostWatch } from '../../../../testbed/drills/costs.ts'
+import { FailoverWatch } from '../../../../testbed/drills/failovers.ts'
+import { lostRecords, stallsOf } from '../../../../testbed/drills/writers.ts'
+import { act, done, metadata, moment, polled, scrape, truth } from './support.ts'
 
 const iso = (seconds: number): string => new Date(seconds * 1000).toISOString()
 
-/** Broker 1 is killed at 10 s, replaced at 16 s, and back in sync at 30 s. */
-function failures(member: object, record: Partial<FailoverRecord> = {}): readonly string[] {
+const shows = (up: number, registered: number, underReplicated: number) =>
+  scrape(
+    `kafka_ha_broker_up{broker="1"} ${up}`,
+    `kafka_ha_broker_registered{broker="1"} ${registered}`,
+    `kafka_ha_broker_leaders{broker="1"} ${registered}`,
+    'kafka_ha_leaderless_partitions 0',
+    `kafka_ha_under_replicated_partitions ${underReplicated}`,
+  )
+
+/** Broker 1 is killed at 10 s, replaced at 16 s, and back in sync at 30 s. /metrics shows that at `overShownAt`. */
+function passes(member: object, overShownAt = 30_000): boolean {
   const watch = new FailoverWatch([{ brokers: { 1: { cause: ['crash'], between: ['kill', 'start'] } } }])
   const killed = new Map([['kill', act(10_000)]])
-  const failedOver = metadata([[2, [1, 2], [2], 1]], { brokers: [2, 3] })
-  watch.step(moment(10_000, { acts: killed, truth: done(truth(metadata([[1, [1, 2]]])), 'kafka1', 'stopped') }))
-  watch.step(moment(16_000, { acts: killed, truth: done(truth(failedOver), 'kafka1', 'stopped') }))
   const started = new Map([...killed, ['start', act(20_000)]])
-  watch.step(moment(30_000, { acts: started, truth: truth(metadata([[2, [1, 2]]])) }))
+  const dead = done(truth(metadata([[1, [1, 2]]])), 'kafka1', 'stopped')
+  const failedOver = done(truth(metadata([[2, [1, 2], [2], 1]], { brokers: [2, 3] })), 'kafka1', 'stopped')
+  const healthy = truth(metadata([[2, [1, 2]]]))
+  for (const at of [10_000, 15_800]) watch.step(moment(at, { acts: killed, truth: dead, metrics: shows(0, 1, 0) }))
+  watch.step(moment(16_000, { acts: killed, truth: failedOver, metrics: shows(0, 0, 1) }))
+  watch.step(moment(29_800, { acts: started, truth: failedOver }))
+  watch.step(moment(30_000, { acts: started, truth: healthy, metrics: shows(1, 1, 1) }))
+  watch.step(moment(overShownAt, { acts: started, truth: healthy, metrics: shows(1, 1, 0) }))
   const times = { lostAt: iso(10), givenUpAt: iso(16), electedAt: iso(16), backAt: iso(30), overAt: iso(31) }
   const members = [{ kind: 'broker', id: '1', cause: 'crash', losses: 1, ...times, ...member }]
-  const checks = watch.compare([{ until: iso(31), members, ...record }])
-  return checks.filter(({ ok }) => !ok).map(({ failure }) => failure ?? 'wrong')
+  return watch.compare([{ until: iso(31), members }]).every(({ ok }) => ok)
 }
 
 describe('a failover record', () => {
   it.each([
-    ['passes if it agrees with the brokers', {}, []],
-    ['fails with another cause', { cause: 'clean_stop' }, ['wrong']],
-    ['fails without a cause', { cause: 'unknown' }, ['wrong']],
-    ['fails with another broker', { id: '2' }, ['wrong']],
-    ['fails without a phase', { electedAt: undefined }, ['wrong']],
-    ['is wrong if it has a phase too early', { overAt: iso(25) }, ['wrong']],
-    ['is late if it has a phase a little too late', { overAt: iso(33) }, ['late']],
-    ['is wrong if it has a phase much too late', { overAt: iso(90) }, ['wrong']],
-  ])('%s', (_name, member, expected) => expect(failures(member)).toEqual(expected))
+    ['passes if it agrees with the brokers', {}, true],
+    ['fails with another cause', { cause: 'clean_stop' }, false],
+    ['fails without a cause', { cause: 'unknown' }, false],
+    ['fails with another broker', { id: '2' }, false],
+    ['fails without a phase', { electedAt: undefined }, false],
+    ['fails if it dates a phase before Kafka reached it', { overAt: iso(25) }, false],
+    ['fails if it dates a phase after /metrics showed it', { overAt: iso(33) }, false],
+  ])('%s', (_name, member, expected) => expect(passes(member)).toBe(expected))
+
+  it('may date a phase as late as a slow exporter saw it', () => expect(passes({ overAt: iso(40) }, 40_000)).toBe(true))
 
   it('must exist and be closed', () => {
     const watch = new FailoverWatch([{ brokers: {} }])
@@ -54,8 +68,28 @@ describe("a producer's writes", () => {
       to,
       ...(to === 5000 && { error: 'no leader' }),
     }))
-    expect(stalledSeconds(writes, 0)).toBe(8)
-    expect(stalledSeconds(writes, 3100)).toBe(6)
-    expect(stalledSeconds(writes, 9150)).toBe(0)
+    expect(stallsOf(writes, 0, 9300)).toEqual([{ from: 1100, to: 9100 }])
+    expect(stallsOf(writes, 3100, 9300)).toEqual([{ from: 3100, to: 9100 }])
+    expect(stallsOf(writes, 9150, 9300)).toEqual([])
+  })
+})
+
+describe("a topic's unwritable seconds", () => {
+  // The leader is killed at 1 s and replaced at 11 s. The producer writes again at 15 s, and the exporter polls at 17 s.
+  it.each([
+    [6, false],
+    [10, true],
+    [16, true],
+    [20, false],
+  ])('of %i s pass: %s', (counted, ok) => {
+    const watch = new CostWatch({ topic: 't', minIsr: 1, between: ['kill', 'end'] })
+    const total = (seconds: number, polledAt: number) =>
+      scrape(`kafka_ha_topic_unwritable_seconds_total{topic="t"} ${seconds}`, ...polled(polledAt))
+    const acts = new Map([['kill', act(1000, total(5, 0))]])
+    const writes = new Map([['t/0', [15_000, 16_000, 17_000].map((to) => ({ from: to - 10, to, offset: 0 }))]])
+    watch.step(moment(11_000, { acts, truth: done(truth(metadata([[1, [1, 2]]])), 'kafka1', 'stopped') }))
+    const failedOver = done(truth(metadata([[2, [1, 2], [2]]])), 'kafka1', 'stopped')
+    watch.step(moment(17_100, { acts, writes, truth: failedOver, metrics: total(5 + counted, 17_000) }))
+    expect(watch.checks()).toMatchObject([{ ok }])
   })
 })

@@ -19,33 +19,26 @@ export const SETS: Readonly<Record<string, readonly ClusterPlan[]>> = {
   // The reference test on its own Kafka version. B and C keep its 18 s session timeout; most others use less to save time.
   reference: [
     { kafka: '2.6.0', drills: ['B', 'C'] },
-    {
-      kafka: '2.6.0',
-      drills: ['D', 'E', 'F', 'CALM', 'MINISR', 'TOTAL', 'NOZK-LATE', 'LATE'],
-      flags: sessions(9000),
-    },
+    { kafka: '2.6.0', drills: ['D', 'E', 'F', 'CALM', 'MINISR', 'LATE'], flags: sessions(9000) },
   ],
   ensemble: [
     { kafka: '2.6.0', drills: ['E-PAUSE'] },
     { kafka: '2.6.0', drills: ['G'], flags: [...sessions(9000), '--whitelist', 'default'] },
     { kafka: '2.6.0', drills: ['H', 'I', 'ZOMBIE'], flags: sessions(12_000) },
-    { kafka: '3.9.1', drills: ['NOZK-CONFIGS', 'NOZK-MANY', 'FACT2'] },
+    { kafka: '3.9.1', drills: ['NOZK-CONFIGS', 'FACT2'] },
   ],
-  operations: [
-    { kafka: '3.9.1', drills: ['PAUSE', 'PAUSE-KILL', 'REASSIGN', 'CHANGES', 'ELECTIONS', 'ELECTION-LOSS'] },
-  ],
+  operations: [{ kafka: '3.9.1', drills: ['PAUSE', 'REASSIGN', 'CHANGES', 'ELECTIONS', 'ELECTION-LOSS'] }],
   causes: [
-    { kafka: '3.9.1', drills: ['CAUSES-ZOOKEEPER', 'CAUSES-JOINED', 'OUTAGE-COST', 'FULL-DISK'] },
+    { kafka: '3.9.1', drills: ['CAUSES-JOINED', 'OUTAGE-COST', 'FULL-DISK'] },
     { kafka: '3.9.1', drills: ['WOKEN'] },
-    { kafka: '3.9.1', drills: ['CAUSES-NODES'] },
     { kafka: '4.4.0', drills: ['CAUSES', 'STATE-FILE'] },
   ],
   controllers: [
     { kafka: '4.4.0', drills: ['KRAFT-PAUSE', 'CALM'] },
     { kafka: '4.4.0', drills: ['KRAFT-CUT'] },
-    { kafka: '4.4.0', drills: ['KRAFT-BROKER-ONLY', 'ELECTION-LOSS'] },
-    { kafka: '4.1.1', drills: ['KRAFT-ELR'] },
     { kafka: '3.9.1', drills: ['KRAFT-SEPARATE'] },
+    { kafka: '4.4.0', drills: ['ELECTION-LOSS'] },
+    { kafka: '4.1.1', drills: ['KRAFT-ELR'] },
   ],
   // Each fault once. `npm run trial -- drill degraded` runs them on every version, with and without the canary.
   degraded: [

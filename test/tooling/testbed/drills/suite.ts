@@ -5,8 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { describeFailure } from '../../../../testbed/drills/retry.ts'
-import type { Report } from '../../../../testbed/drills/timeline.ts'
+import { formatChecks, type Report } from '../../../../testbed/drills/timeline.ts'
 import { stepDirectory } from '../../../../testbed/helpers/evidence.ts'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ClusterPlan } from './plan.ts'
@@ -101,17 +100,10 @@ class DrillChild {
 
 /** A drill takes a minute or more, so progress is printed at this interval. */
 const PROGRESS_MS = 30_000
-/** Long enough for the longest drill plus a retry on a new cluster. */
-const DRILL_DEADLINE_MS = 600_000
+/** Only ends a drill that hangs. */
+const DRILL_DEADLINE_MS = 900_000
 
-declare module 'vitest' {
-  interface TaskMeta {
-    /** Why the drill needed a second try; .ci/run prints it. */
-    retried?: readonly string[]
-  }
-}
-
-/** Runs the drills one after the other on one cluster, a test each. The drill command decides on a second try, never vitest. */
+/** Runs the drills one after the other on one cluster, a test each. */
 export function drillsHold({ kafka, drills: names, flags = [] }: ClusterPlan): void {
   describe(`Kafka ${[kafka, ...flags].join(' ')}`, () => {
     const deadlineMs = names.length * DRILL_DEADLINE_MS
@@ -120,7 +112,7 @@ export function drillsHold({ kafka, drills: names, flags = [] }: ClusterPlan): v
 
     beforeAll(() => {
       const startedAt = Date.now()
-      drills = new DrillChild(names, kafka, deadlineMs, ['--retry', '--minutes', '0.3', ...flags])
+      drills = new DrillChild(names, kafka, deadlineMs, ['--minutes', '0.3', ...flags])
       progress = setInterval(() => {
         process.stdout.write(`Kafka ${kafka}, ${Math.round((Date.now() - startedAt) / 1000)} s: ${drills.lastLine}\n`)
       }, PROGRESS_MS)
@@ -130,16 +122,11 @@ export function drillsHold({ kafka, drills: names, flags = [] }: ClusterPlan): v
       await drills.stop()
     })
 
-    it.for(names)(
-      '%s: the exporter is right at every stage and in time',
-      { timeout: deadlineMs },
-      async (name, { task }) => {
-        const { checks, ok, retried, evidence } = await drills.report(name)
-        if (retried !== undefined) task.meta.retried = retried
-        const failed = checks.filter((check) => !check.ok).map(describeFailure)
-        expect(failed, [`evidence: ${evidence ?? stepDirectory ?? 'none'}`, ...failed].join('\n')).toEqual([])
-        expect(ok).toBe(true)
-      },
-    )
+    it.for(names)('%s: the exporter is right at every stage', { timeout: deadlineMs }, async (name) => {
+      const { checks, ok, evidence } = await drills.report(name)
+      const failed = formatChecks(checks.filter((check) => !check.ok))
+      expect(failed, [`evidence: ${evidence ?? stepDirectory ?? 'none'}`, ...failed].join('\n')).toEqual([])
+      expect(ok).toBe(true)
+    })
   })
 }

@@ -47,6 +47,12 @@ export function scrape(...lines: readonly string[]): Metrics {
   return new Metrics(parseExposition(blocks.join('')))
 }
 
+/** The series from which the drill learns that the exporter's newest poll began at this time of `moment`'s clock. */
+export function polled(at: number): readonly string[] {
+  const values = { up: 1, last_success_timestamp_seconds: at / 1000 + 0.05, duration_seconds: 0.05 }
+  return Object.entries(values).map(([name, value]) => `kafka_ha_source_${name}{source="topology"} ${value}`)
+}
+
 export function act(startedAt: number, metrics?: Metrics): Act {
   return { startedAt, endedAt: startedAt + 10, metrics, controller: 1, leaders: [] }
 }
@@ -58,11 +64,11 @@ export function moment(at: number, parts: Partial<Moment> = {}): Moment {
     cause: parts.metrics === undefined ? 'truth' : 'scrape',
     truth: truth(),
     metrics: undefined,
-    sides: new Map(),
+    sampledAt: at,
+    second: undefined,
     acts: new Map(),
     names: new Map(),
     writes: new Map(),
-    silences: [],
     ...parts,
   }
 }
