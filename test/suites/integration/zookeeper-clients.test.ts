@@ -27,8 +27,7 @@ describe('an ensemble shared by two Kafka clusters and clients with long session
   let material: TlsMaterial
   let ensemble: Ensemble
   let exporter: ExporterProcess
-  /** The session sends no pings, so its timeout has to outlast the test. */
-  const sessionMs = 600_000
+  const sessionMs = 90_000
   let [touchingAt, touchedAt] = [0, 0]
   const clients: ZookeeperWriter[] = []
 
