@@ -1,18 +1,35 @@
 /** Builds an earlier release from the git history. A shallow clone needs `git fetch --unshallow` first. */
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, symlinkSync } from 'node:fs'
+import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 
 const ROOT = join(import.meta.dirname, '../..')
-const timeout = 120_000
+const timeout = 600_000
 
-/** Returns the built checkout, `directory/commit`. It is bundled with this checkout's dependencies. */
-export function buildRelease(commit: string, directory: string): string {
+export const OLDEST_RELEASE = 'a03ee25'
+export const OLDEST_WITH_CHART = '7b0b74a'
+/** 1.4.0. After each release, set this to its commit. */
+export const PREVIOUS_RELEASE = '1c95d54'
+
+/** Returns the sources, in `directory/commit`. */
+export function unpackRelease(commit: string, directory: string): string {
   const cwd = join(directory, commit)
   mkdirSync(cwd)
   execFileSync('git', ['archive', `--output=${cwd}.tar`, commit], { cwd: ROOT, timeout })
   execFileSync('tar', ['-xf', `${cwd}.tar`], { cwd, timeout })
+  return cwd
+}
+
+/** Returns the built checkout, `directory/commit`. It has this checkout's dependencies. */
+export function buildRelease(commit: string, directory: string): string {
+  const cwd = unpackRelease(commit, directory)
   symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'))
-  execFileSync(process.execPath, ['scripts/build.mjs'], { cwd, timeout, env: { REVISION: commit } })
+  const node = (...args: string[]) => execFileSync(process.execPath, args, { cwd, timeout, env: { REVISION: commit } })
+  if (existsSync(join(cwd, 'scripts/build.mjs'))) node('scripts/build.mjs')
+  else {
+    // The first two releases were not bundled.
+    node('node_modules/typescript/bin/tsc', '--project', 'tsconfig.build.json', '--noCheck')
+    node('scripts/write-build-info.mjs')
+  }
   return cwd
 }

@@ -1,6 +1,7 @@
 /**
- * Upgrades from each earlier release and back, on a real cluster. The settings, the state file and the release's rules in
- * a real Prometheus stay the same throughout. The tests are the steps of one story, and run in order.
+ * Upgrades from the oldest release and from the previous one, and back, on a real cluster. The settings, the state file
+ * and the release's rules in a real Prometheus stay the same throughout. The oldest release has only metrics and rules:
+ * no state file, status, turns or direct alerts. The tests are the steps of one story, and run in order.
  */
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -10,13 +11,13 @@ import { activeAlerts, seriesOf } from '../../../testbed/monitoring/alerts.ts'
 import { startMonitoring, type Monitoring } from '../../../testbed/monitoring/monitoring.ts'
 import { startWebhook, type Webhook } from '../../../testbed/monitoring/webhook.ts'
 import { freePorts } from '../../../testbed/helpers/ports.ts'
-import { buildRelease } from '../../../testbed/exporter/releases.ts'
+import { buildRelease, OLDEST_RELEASE, PREVIOUS_RELEASE } from '../../../testbed/exporter/releases.ts'
 import { createTestTopic } from '../../../testbed/clients/test-topic.ts'
 import type { Cluster } from '../../../testbed/types.ts'
+import { DEADLINE_MS, patiently } from './deadline.ts'
 
 const OFFLINE = 'KafkaPartitionsLeaderless'
-const soon = { timeout: 100_000, interval: 500 }
-const timeout = 300_000
+const timeout = 900_000
 
 /** A machine that has run one release. */
 class Site {
@@ -50,8 +51,8 @@ class Site {
     expect(await this.exporter.stop()).toBe(0)
     await this.#launch(build === 'old' ? mainOf(this.#checkout) : BUILT)
     const info = `kafka_ha_exporter_build_info{revision${build === 'old' ? '=' : '!='}"${this.#commit}"}`
-    await expect.poll(() => seriesOf(this.#prometheus, `count_over_time(${info}[5s]) >= 5`), soon).toBe(1)
-    expect(await this.exporter.text('/metrics')).toContain('kafka_ha_state_file_up 1')
+    await expect.poll(() => seriesOf(this.#prometheus, `count_over_time(${info}[5s]) >= 5`), patiently).toBe(1)
+    if (this.#hasState) expect(await this.exporter.text('/metrics')).toContain('kafka_ha_state_file_up 1')
   }
 
   level = async () => ((await this.exporter.json('/api/v1/status')) as { level: string }).level
@@ -76,32 +77,41 @@ class Site {
     return new Set(matching.map(({ receiver }) => receiver))
   }
 
+  get #hasState(): boolean {
+    return this.#commit !== OLDEST_RELEASE
+  }
+
   get #prometheus(): string {
     if (this.monitoring === undefined) throw new Error('Prometheus is not installed')
     return this.monitoring.prometheus
   }
 
   async #launch(main: string): Promise<void> {
+    const state = [`--state.file=${join(this.#checkout, 'state.json')}`, `--alert.webhook=${this.webhook.url}direct`]
     const flags = [
       ...cluster.bootstrap.map((server) => `--kafka.server=${server}`),
       ...cluster.zookeepers.map(({ host, port }) => `--zookeeper.server=${host}:${port}`),
-      `--state.file=${join(this.#checkout, 'state.json')}`,
-      `--alert.webhook=${this.webhook.url}direct`,
+      ...(this.#hasState ? state : []),
     ]
     this.exporter = await Exporter.launch(flags, { command: commandOf(main), port: this.#port })
-    await this.exporter.waitUntilReady(async () => (await this.level()) !== 'unknown', soon.timeout)
+    const isReady = async () =>
+      this.#hasState
+        ? (await this.level()) !== 'unknown'
+        : /^kafka_ha_leaderless_partitions /m.test(await this.exporter.text('/metrics'))
+    await this.exporter.waitUntilReady(isReady, DEADLINE_MS)
   }
 }
 
 let cluster: Cluster
-const sites = [new Site('32626c8'), new Site('9b366c2'), new Site('9e6f335')]
+const [oldest, previous] = [new Site(OLDEST_RELEASE), new Site(PREVIOUS_RELEASE)]
+const sites = [oldest, previous]
 const onEachSite = (play: (site: Site) => Promise<void>) => Promise.all(sites.map(play))
 
 beforeAll(async () => {
   cluster = await startCluster({ kafka: '3.9.1', sessionTimeoutMs: 9_000, quickStart: true })
   await createTestTopic(cluster)
-  await onEachSite((site) => site.install())
-})
+  for (const site of sites) await site.install()
+}, timeout)
 
 afterAll(async () => {
   // After a failed set-up, a site lacks some of its parts.
@@ -114,53 +124,59 @@ afterAll(async () => {
   await cluster.destroy()
 })
 
-test('a healthy cluster keeps its metrics and its turn, and nobody is notified', { timeout }, () =>
-  onEachSite(async (site) => {
-    const mayStop = async (...args: string[]) => (await site.exporter.command(['may-stop', ...args])).code
-    await expect.poll(() => mayStop('2', '--ask'), soon).toBe(0)
-    const metrics = await site.metrics()
-    expect(metrics).toContain('kafka_topic_partition_leader{topic,partition}')
-    expect(await mayStop('1', '--holder=upgrade')).toBe(0)
+test('a healthy cluster keeps its metrics and its turn, and nobody is notified', { timeout }, async () => {
+  const mayStop = async (...args: string[]) => (await previous.exporter.command(['may-stop', ...args])).code
+  await expect.poll(() => mayStop('2', '--ask'), patiently).toBe(0)
+  expect(await mayStop('1', '--holder=upgrade')).toBe(0)
 
+  await onEachSite(async (site) => {
+    await expect.poll(site.metrics, patiently).toContain('kafka_topic_partition_current_offset{topic,partition}')
+    const metrics = await site.metrics()
     for (const build of ['new', 'old'] as const) {
       await site.switchTo(build)
-      await expect.poll(site.metrics, soon).toEqual(expect.arrayContaining(metrics))
-      expect(await mayStop('2', '--ask')).toBe(1)
+      await expect.poll(site.metrics, patiently).toEqual(expect.arrayContaining(metrics))
+      if (site === previous) expect(await mayStop('2', '--ask')).toBe(1)
     }
-    expect(await mayStop('1', '--release', '--holder=upgrade')).toBe(0)
-    await expect.poll(() => mayStop('2', '--ask'), soon).toBe(0)
     expect(site.webhook.deliveries).toEqual([])
-  }),
-)
+  })
+  expect(await mayStop('1', '--release', '--holder=upgrade')).toBe(0)
+  await expect.poll(() => mayStop('2', '--ask'), patiently).toBe(0)
+})
 
 test('an outage keeps its incident and its alert', { timeout }, async () => {
   await Promise.all([cluster.act('kill', 'kafka1'), cluster.act('kill', 'kafka2')])
-  await onEachSite(async (site) => {
-    await expect.poll(() => site.told('firing'), soon).toEqual(new Set(['direct', 'page']))
-    const incidents = await site.incidents()
-    expect(incidents[0]).toMatchObject({ until: null })
+  await expect.poll(() => previous.told('firing'), patiently).toEqual(new Set(['direct', 'page']))
+  await expect.poll(() => oldest.told('firing'), patiently).toEqual(new Set(['page']))
+  const incidents = await previous.incidents()
+  expect(incidents[0]).toMatchObject({ until: null })
 
+  await onEachSite(async (site) => {
     for (const build of ['new', 'old', 'new'] as const) {
       await site.switchTo(build)
-      expect(await site.level()).toBe('critical')
       expect(await site.firing()).toContain(OFFLINE)
+      if (site === oldest) continue
+      expect(await site.level()).toBe('critical')
       expect(await site.incidents()).toEqual(incidents)
     }
     expect(site.told('resolved')).toEqual(new Set())
   })
 })
 
-test('the new release resolves the alert of the old one, which then reads the incident', { timeout }, async () => {
-  await Promise.all([cluster.act('start', 'kafka1'), cluster.act('start', 'kafka2')])
-  await onEachSite(async (site) => {
-    await expect.poll(site.level, soon).toBe('ok')
-    await expect.poll(site.firing, soon).not.toContain(OFFLINE)
-    await expect.poll(() => site.told('resolved'), soon).toContain('direct')
-    await expect.poll(async () => (await site.incidents())[0]?.until, soon).toBeTruthy()
-    const incidents = await site.incidents()
+test(
+  'the new release resolves the alerts of the old ones, and the previous one reads the incident',
+  { timeout },
+  async () => {
+    await Promise.all([cluster.act('start', 'kafka1'), cluster.act('start', 'kafka2')])
+    await onEachSite(async (site) => {
+      await expect.poll(site.level, patiently).toBe('ok')
+      await expect.poll(site.firing, patiently).not.toContain(OFFLINE)
+    })
+    await expect.poll(() => previous.told('resolved'), patiently).toContain('direct')
+    await expect.poll(async () => (await previous.incidents())[0]?.until, patiently).toBeTruthy()
+    const incidents = await previous.incidents()
 
-    await site.switchTo('old')
-    expect(await site.level()).toBe('ok')
-    expect(await site.incidents()).toEqual(incidents)
-  })
-})
+    await previous.switchTo('old')
+    await expect.poll(previous.level, patiently).toBe('ok')
+    expect(await previous.incidents()).toEqual(incidents)
+  },
+)

@@ -1,6 +1,7 @@
 /**
- * Upgrades from each earlier release with unchanged values, and back. The releases' charts and exporters are built from
- * the git history, so a shallow clone needs `git fetch --unshallow` first.
+ * Upgrades with unchanged values, and back: from the oldest chart, from the previous release, and from the last chart
+ * that protected drains without a Lease, whose mode the templates have to detect. The releases come from the git history,
+ * so a shallow clone needs `git fetch --unshallow` first.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,8 +10,14 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { FakeKafka } from '../../../../testbed/kubernetes/fake-kafka.ts'
 import type { Fields } from '../../../../testbed/kubernetes/objects.ts'
 import type { World } from '../../../../testbed/kubernetes/world.ts'
-import { buildRelease } from '../../../../testbed/exporter/releases.ts'
 import {
+  buildRelease,
+  OLDEST_WITH_CHART,
+  PREVIOUS_RELEASE,
+  unpackRelease,
+} from '../../../../testbed/exporter/releases.ts'
+import {
+  at,
   expectProtection,
   expectRefusal,
   judges,
@@ -23,14 +30,15 @@ import {
 } from './scenario.ts'
 
 const BEFORE_LEASES = '32626c8'
-const WITH_LEASES = '9b366c2'
-const PREVIOUS = '9e6f335'
 const NAME = 'exporter-kafka-ha-exporter'
 const RBAC = '/apis/rbac.authorization.k8s.io/v1'
 const HOW_TO_GET_THE_LEASE = '--set kubernetes.enabled=true'
 
 const releases = mkdtempSync(join(tmpdir(), 'kafka-ha-releases-'))
-beforeAll(() => [BEFORE_LEASES, WITH_LEASES, PREVIOUS].forEach((commit) => buildRelease(commit, releases)))
+beforeAll(() => {
+  unpackRelease(OLDEST_WITH_CHART, releases)
+  for (const commit of [BEFORE_LEASES, PREVIOUS_RELEASE]) buildRelease(commit, releases)
+})
 afterAll(() => rmSync(releases, { recursive: true }))
 const createWorld = useWorlds()
 
@@ -84,8 +92,7 @@ const evictionsOf = ({ namespace }: World) => ({
 describe.concurrent('running exporters', scenarioOptions, () => {
   it.for([
     [BEFORE_LEASES, 'a user who may not create Roles', 3],
-    [WITH_LEASES, 'an administrator', 4],
-    [PREVIOUS, 'an administrator', 3],
+    [PREVIOUS_RELEASE, 'an administrator', 4],
   ] as const)(
     'of %s protect Kafka after %s upgrades and rolls back with Helm %i',
     async ([commit, user, helm], context) => {
@@ -109,6 +116,30 @@ describe.concurrent('running exporters', scenarioOptions, () => {
       await expectRefusal(world, 'kafka-1', /denied the request/)
     },
   )
+
+  // That release has no webhook, and its exporter needs node_modules, so this build also plays its image.
+  it.for([3, 4] as const)(
+    'of the oldest chart serve after an upgrade and a rollback with Helm %i',
+    async (helm, context) => {
+      const world = await createWorld(context, `oldest-${helm}`)
+      const values = { config: { kafka: { server: (await FakeKafka.start(world)).bootstrap } } }
+      await world.install(values, { helm, chart: join(releases, OLDEST_WITH_CHART, 'deploy/helm/kafka-ha-exporter') })
+      const before = await modeOf(world)
+      const expectSameService = async (): Promise<void> => {
+        await world.waitForExporters()
+        expect(await modeOf(world)).toEqual(before)
+        await until('three brokers', async () =>
+          /^kafka_brokers 3$/m.test(await read(at(world.exporters(), 0), '/metrics')),
+        )
+      }
+
+      // Not with --reuse-values: the templates need defaults that this chart did not have.
+      await world.install(values, { helm })
+      await expectSameService()
+      await outputOf(world.helm(helm, 'rollback', 'exporter', '1'))
+      await expectSameService()
+    },
+  )
 })
 
 // These worlds have no nodes, so no pod starts.
@@ -125,8 +156,8 @@ describe.concurrent.for([3, 4] as const)('the objects, with Helm %i', scenarioOp
     ['replicas', BEFORE_LEASES, { config, replicas: 2, evictions: { enabled: false } }, []],
     ['account', BEFORE_LEASES, { config, serviceAccountName: 'mine' }, []],
     ['groups', BEFORE_LEASES, { groups }, []],
-    ['lease', WITH_LEASES, { config, replicas: 2 }, undefined],
-    ['no-rbac', WITH_LEASES, { config, replicas: 2, rbac: { create: false } }, ['poddisruptionbudgets']],
+    ['lease', PREVIOUS_RELEASE, { config, replicas: 2 }, undefined],
+    ['no-rbac', PREVIOUS_RELEASE, { config, replicas: 2, rbac: { create: false } }, ['poddisruptionbudgets']],
   ] as const)(
     'keep their mode through two upgrades and a rollback: %s of %s',
     async ([name, commit, own, more], context) => {
