@@ -2,9 +2,9 @@ import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
 import { optimizeLater } from './testbed/helpers/v8-flags.ts'
 
-// No project sets `retry`: a retry would hide a wrong value. testbed/drills/retry.ts has the one exception.
-// Tests on real clusters assert timings, so they run one file at a time.
-const onClusters = { fileParallelism: false, testTimeout: 120_000, hookTimeout: 300_000, teardownTimeout: 60_000 }
+// No project sets `retry`: a retry would hide a wrong value.
+// A real cluster takes most of two cores, so these files run one at a time.
+const onClusters = { fileParallelism: false, testTimeout: 300_000, hookTimeout: 300_000, teardownTimeout: 60_000 }
 const withoutCluster = {
   // With isolation, half of the run time goes into loading the same modules for each file.
   isolate: false,
@@ -21,6 +21,8 @@ const slow = 'test/**/*.slow.test.ts'
 const long = 'test/**/*.long.test.ts'
 // Needs tools that take minutes to build.
 const chart = 'test/suites/deploy/chart.test.ts'
+// Needs dist/.
+const built = 'test/suites/built/*.test.ts'
 // Needs Chromium.
 const inBrowser = 'test/suites/browser/**'
 
@@ -31,11 +33,12 @@ export default defineConfig({
         test: {
           name: 'unit',
           include: ['test/**/*.test.ts'],
-          exclude: ['test/suites/integration/**', chart, inBrowser, slow, long],
+          exclude: ['test/suites/integration/**', chart, inBrowser, built, slow, long],
           sequence: { groupOrder: 0 },
           ...withoutCluster,
         },
       },
+      { test: { name: 'built', include: [built], sequence: { groupOrder: 0 }, ...withoutCluster } },
       {
         test: {
           name: 'slow',
@@ -48,7 +51,15 @@ export default defineConfig({
       },
       // .ci/run gives these only the CPU time that other steps leave.
       { test: { name: 'long', include: [long], sequence: { groupOrder: 2 }, ...withoutCluster, testTimeout: 600_000 } },
-      { test: { name: 'chart', include: [chart], testTimeout: 60_000, sequence: { groupOrder: 5 } } },
+      {
+        test: {
+          name: 'chart',
+          include: [chart],
+          testTimeout: 120_000,
+          hookTimeout: 120_000,
+          sequence: { groupOrder: 5 },
+        },
+      },
       {
         test: {
           name: 'browser',
@@ -57,6 +68,7 @@ export default defineConfig({
           execArgv: [...optimizeLater],
           // The timeouts only catch tests that hang.
           testTimeout: 120_000,
+          hookTimeout: 120_000,
           expect: { poll: { timeout: 60_000 } },
           // The tests without JavaScript wait for the real clock, so the other files run beside them.
           maxWorkers: 2,
@@ -65,8 +77,8 @@ export default defineConfig({
       },
       {
         test: {
-          name: 'gate',
-          include: ['test/suites/integration/gate.test.ts'],
+          name: 'real-cluster',
+          include: ['test/suites/integration/real-cluster.test.ts'],
           sequence: { groupOrder: 3 },
           ...onClusters,
         },
@@ -110,7 +122,7 @@ export default defineConfig({
         test: {
           name: 'integration',
           include: ['test/suites/integration/*.test.ts'],
-          exclude: ['test/suites/integration/{gate,drills,night,consumers}.test.ts'],
+          exclude: ['test/suites/integration/{real-cluster,drills,night,consumers}.test.ts'],
           sequence: { groupOrder: 7 },
           ...onClusters,
         },

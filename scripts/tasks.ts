@@ -15,6 +15,7 @@ const isolated = (command: string): string => `testbed/kubernetes/isolate.ts ${c
 export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
   suite: {
     unit: onSource(project('unit'), 'the quick tests'),
+    slow: onBuild(project('slow'), 'the tests that take seconds, or need promtool, Alertmanager or openssl'),
     long: onSource(project('long'), 'recordings, the simulator, fuzzing, service mocks and rule tests'),
     browser: onSource(project('browser'), 'the pages in Chromium'),
     consumers: onBuild(project('consumers'), 'real consumers, broken and healthy'),

@@ -30,6 +30,7 @@ jobs:
       - run: sudo apt-get update -q && sudo RUNLEVEL=1 apt-get install -y -q --no-install-recommends prometheus prometheus-alertmanager
       - run: npm ci
       - run: npm test
+      - run: npm run suite -- slow
       - run: npm run suite -- long
 
   chart:
@@ -95,7 +96,6 @@ jobs:
       - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CI=true CHROMIUM=/usr/bin/google-chrome .ci/run --only "$STEP"
         env:
           STEP: ${{ matrix.step }}
-      # The file also exists if a drill has passed only on its second try.
       - if: always()
         run: if [ -e .ci/results/${{ matrix.step }}/problems.txt ]; then sudo tar -czf evidence.tar.gz -C .ci results; fi
       - if: always() && hashFiles('evidence.tar.gz') != ''

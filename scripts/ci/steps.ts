@@ -52,6 +52,7 @@ const kubernetes = (names: string): Work => root(named('kubernetes', names))
 // prettier-ignore
 const table: readonly (readonly [name: string, Step['in'], Step['lane'], about: string, Work])[] = [
   ['test',                  'gate', 'foreground', "the README's npm test",                     manual(tests('npm test --'))],
+  ['slow',                  'gate', 'foreground', 'slower tests, and those that need tools',   manual(suite('slow'))],
   ['drills-zookeeper',      'gate', 'foreground', 'real failures with ZooKeeper',              drills('zookeeper')],
   ['drills-kraft',          'gate', 'foreground', 'real failures with KRaft',                  drills('kraft')],
   ['browser',               'gate', 'foreground', 'the pages in Chromium',                     suite('browser')],

@@ -17,6 +17,8 @@ interface Request {
   /** Self-signed without it. */
   readonly by?: Issued
   readonly isCa?: boolean
+  /** It is also valid for the name localhost. */
+  readonly hasLocalhost?: boolean
   /** Relative to now. */
   readonly fromMs?: number
   readonly untilMs?: number
@@ -39,11 +41,13 @@ const utcTime = (ms: number): Buffer =>
 const version3 = hex('a003020102')
 const ecdsaWithSha256 = sequence(oid('2a8648ce3d040302'))
 const caConstraint = sequence(oid('551d13'), hex('0101ff'), der(0x04, sequence(hex('0101ff'))))
-const loopbackName = sequence(oid('551d11'), der(0x04, sequence(der(0x87, hex('7f000001')))))
+const localhost = der(0x82, Buffer.from('localhost'))
+const loopbackNames = (...further: readonly Buffer[]): Buffer =>
+  sequence(oid('551d11'), der(0x04, sequence(...further, der(0x87, hex('7f000001')))))
 
 /** A certificate that is no CA is for 127.0.0.1. */
 export function issue(name: string, request: Request = {}): Issued {
-  const { by, isCa = false, fromMs = -365 * dayMs, untilMs = 365 * dayMs } = request
+  const { by, isCa = false, hasLocalhost = false, fromMs = -365 * dayMs, untilMs = 365 * dayMs } = request
   const keys = request.keys ?? generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const now = Math.floor(Date.now() / 1_000) * 1_000
   const body = sequence(
@@ -54,7 +58,7 @@ export function issue(name: string, request: Request = {}): Issued {
     sequence(utcTime(now + fromMs), utcTime(now + untilMs)),
     commonName(name),
     keys.publicKey.export({ type: 'spki', format: 'der' }),
-    der(0xa3, sequence(isCa ? caConstraint : loopbackName)),
+    der(0xa3, sequence(isCa ? caConstraint : loopbackNames(...(hasLocalhost ? [localhost] : [])))),
   )
   const signature = der(0x03, hex('00'), sign('sha256', body, (by?.keys ?? keys).privateKey))
   const cert = new X509Certificate(sequence(body, ecdsaWithSha256, signature)).toString()

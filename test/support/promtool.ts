@@ -3,25 +3,12 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, it } from 'vitest'
 import { stringify } from 'yaml'
-import { maySkip, optionalTools } from './optional-tools.ts'
-
-const { isMissing } = optionalTools.promtool
-
-/** A suite that needs promtool. If promtool is missing, the suite is skipped locally and fails in CI. */
-export function describeWithPromtool(what: string, tests: () => void): void {
-  describe.skipIf(isMissing && maySkip)(isMissing ? 'promtool is missing' : what, () => {
-    it('has promtool; on Debian: apt-get install --no-install-recommends prometheus', () => {
-      expect(isMissing).toBe(false)
-    })
-    tests()
-  })
-}
 
 /** Runs promtool, and returns its output and whether it succeeded. */
 export function promtool(args: readonly string[], input?: string): { readonly isOk: boolean; readonly text: string } {
-  const { status, stdout, stderr } = spawnSync('promtool', args, { input, encoding: 'utf8' })
+  const { status, stdout, stderr, error } = spawnSync('promtool', args, { input, encoding: 'utf8' })
+  if (error !== undefined && status === null) throw new Error(`promtool, which .ci/install installs: ${error.message}`)
   return { isOk: status === 0, text: `${stdout}${stderr}` }
 }
 

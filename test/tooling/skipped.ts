@@ -1,6 +1,7 @@
-/** Prints the last line of `npm test`: what it skipped, and how to run that too. */
+/** Prints the last lines of `npm test`: what it left out, and how to run that too. */
 import { missingTools } from '../../testbed/servers/distribution.ts'
 import { QUICK } from './testbed/drills/plan.ts'
-import { optionalTools, skippedLine } from '../support/optional-tools.ts'
 
-process.stdout.write(`${skippedLine(optionalTools, await missingTools(QUICK.kafka))}\n`)
+const advice = await missingTools(QUICK.kafka)
+if (advice !== undefined) process.stdout.write(`The test on a real cluster was skipped. ${advice}\n`)
+process.stdout.write('.ci/run runs the slower tests too; see contributing/testing.md.\n')

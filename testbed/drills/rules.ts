@@ -22,13 +22,25 @@ function isAbove0(family: string): Rule['wrong'] {
   }
 }
 
+/** Returns a function that tells whether a scrape comes from a new process, which need not know what the old one did. */
+function restarts(): (metrics: Moment['metrics']) => boolean {
+  let startedAt: number | undefined
+  return (metrics) => {
+    const before = startedAt
+    startedAt = metrics?.value('process_start_time_seconds') ?? before
+    return startedAt !== before
+  }
+}
+
 /**
  * Checks that a broker has a down reason exactly when it is down. A broker that appears only in replica lists may lack
  * the reason, because the exporter has no address to probe.
  */
 function reasons(): Rule['wrong'] {
   const addressed = new Set<string>()
+  const hasRestarted = restarts()
   return ({ metrics }) => {
+    if (hasRestarted(metrics)) addressed.clear()
     for (const name of ['kafka_ha_broker_registered', 'kafka_ha_broker_up'])
       for (const { labels, value } of metrics?.all(name) ?? []) if (value === 1) addressed.add(labels['broker'] ?? '')
     const wrong = (metrics?.all('kafka_ha_broker_up') ?? []).flatMap(({ labels: { broker = '' }, value }) => {
@@ -83,8 +95,10 @@ function quorumIs(wanted: number): Rule['wrong'] {
 /** Applies a rule only after the quorum series has appeared: an exporter that starts after the voters died reports no quorum state. */
 function onceKnown(when: When): When {
   let wasKnown = false
+  const hasRestarted = restarts()
   return (moment) => {
     const { metrics, truth } = moment
+    if (hasRestarted(metrics)) wasKnown = false
     wasKnown ||= metrics?.value('kafka_ha_quorum_available', { kind: truth.coordinators.kind }) !== undefined
     return wasKnown && when(moment)
   }

@@ -12,15 +12,16 @@ import type { Moment } from './scenario.ts'
 export const SHOWN_DEADLINE_S = 60
 
 /**
- * When the exporter's newest poll of the metadata began, on the drill's clock. While its polls fail, no newer
- * metadata is to be expected, so it counts as up to date.
+ * When the exporter's newest poll of the metadata began, on the drill's clock. While no broker responds, no
+ * newer metadata is to be expected, so a failed poll counts as up to date.
  */
-export function polledAt({ at, unix, metrics }: Moment): number {
+export function polledAt({ at, unix, metrics, truth }: Moment): number {
   if (metrics === undefined) return -Infinity
   const [up, endedAt, took] = ['up', 'last_success_timestamp_seconds', 'duration_seconds'].map((name) =>
     topologyValue(metrics, name),
   )
-  if (up !== 1 || endedAt === undefined || took === undefined) return at
+  if (up === 0 && truth.brokers.size === 0) return at
+  if (up !== 1 || endedAt === undefined || took === undefined) return -Infinity
   return at - (unix - (endedAt - took)) * 1000
 }
 

@@ -1,7 +1,7 @@
 /** Judges what one exporter reported over a whole trial: its phase, its problems and its alerts. */
 import type { Delivery } from '../monitoring/webhook.ts'
 
-/** The reported phase may lag by this much. An alert or a problem still counts as true this long after its fault. */
+/** An alert or a problem still counts as true this long after its fault. */
 export const MAX_DELAY_MS = 10_000
 
 export interface Sample {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { runRules } from '../../../src/commands/cli/rules.ts'
-import { describeWithPromtool, promtoolTest } from '../../support/promtool.ts'
+import { promtoolTest } from '../../support/promtool.ts'
 import { printedRules, type Recording, type Rule } from '../rules/rules.ts'
 
 interface RuleFile {
@@ -94,7 +94,7 @@ describe('the settings', () => {
   })
 })
 
-describeWithPromtool('with a selector and other cluster labels', () => {
+describe('with a selector and other cluster labels', () => {
   it('the rules see only the selected exporters, and keep their clusters apart', () => {
     const exporter = (labels: string, state: number) => [
       {
@@ -132,7 +132,7 @@ describeWithPromtool('with a selector and other cluster labels', () => {
   })
 })
 
-describeWithPromtool('without KafkaHaExporterDown', () => {
+describe('without KafkaHaExporterDown', () => {
   it('KafkaHaNoExporter outlasts the history of the exporter', () => {
     const test = {
       interval: '5m',

@@ -9,7 +9,7 @@ import { defaultSettings } from '../../../src/outputs/rules/settings.ts'
 import { alertRules, type AlertName } from '../../../src/engine/tracking/faults/alerts.ts'
 import { groupsOf, type GroupSpec, type OffsetSpec } from '../../../testbed/scenes/consumer-groups.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
-import { describeWithPromtool, promtoolTest } from '../../support/promtool.ts'
+import { promtoolTest } from '../../support/promtool.ts'
 import { groupsIn, ruleFile } from '../rules/rules.ts'
 import { find } from './watched.ts'
 
@@ -122,7 +122,7 @@ describe.each<[AlertName, OffsetSpec, minutes: number, string]>([
     expect(exporter.decision).toEqual({ state: '0', allChecked: '1' })
   })
 
-  describeWithPromtool('promtool', () => {
+  describe('promtool', () => {
     it('the rules give the same labels and text, and those of 1.1.0 do not fire on the decision', () => {
       const { firing, series, store } = new Exporter(name).pass(minutes + 1, fault)
       const [{ text, advice } = { text: '', advice: '' }] = firing.map((alert) => alertTextOf(alert, store.state))

@@ -1,5 +1,5 @@
 /** How `group.limits` shapes the direct alerts, and the series for Prometheus' rules. */
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { AlertsForRules } from '../../../src/outputs/alerts/for-rules.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { labelWords } from '../../../src/engine/tracking/alert-lifecycle/alerts.ts'
@@ -8,7 +8,7 @@ import { heldAlertFamilies } from '../../../src/outputs/metrics/held-alerts.ts'
 import { defaultSettings } from '../../../src/outputs/rules/settings.ts'
 import { groupsOf, withGroups, type GroupSpec } from '../../../testbed/scenes/consumer-groups.ts'
 import { clusterId } from '../../../testbed/scenes/facts.ts'
-import { describeWithPromtool, promtoolTest } from '../../support/promtool.ts'
+import { promtoolTest } from '../../support/promtool.ts'
 import { startedAt } from '../../../testbed/scenes/state.ts'
 import { groupsIn, plainRules, ruleFile, withRulerLabel } from '../rules/rules.ts'
 import { find, receiver, serve, textsOf, watched, type Found } from './watched.ts'
@@ -257,7 +257,7 @@ it('lost records alert after 75 s', async () => {
   ])
 })
 
-describeWithPromtool('promtool', () => {
+describe('promtool', () => {
   it.each([
     ['no team', 'team="a"', {}],
     ['a team of its own', 'team="platform",exported_team="a"', { exported_team: 'a' }],

@@ -14,7 +14,7 @@ import type { State } from '../../../src/engine/store.ts'
 import { parseExposition } from '../../../testbed/drills/exposition.ts'
 import { lagExportersFile, ruleFile, rulesIn } from '../rules/rules.ts'
 import { build, catalogueOptions, exposition } from '../../../testbed/scenes/exposition.ts'
-import { describeWithPromtool, promtool } from '../../support/promtool.ts'
+import { promtool } from '../../support/promtool.ts'
 import { healthy, leaderless, scenes } from '../../../testbed/scenes/scenes.ts'
 
 const states = Object.values(scenes).map((scene) => scene().state)
@@ -153,7 +153,7 @@ describe('a constant label that collides with a family’s label', () => {
   })
 })
 
-describeWithPromtool('promtool, with every label name of the catalogue as a constant label', () => {
+describe('promtool, with every label name of the catalogue as a constant label', () => {
   const constant = constantFor(labelNames)
   const check = (text: string) => promtool(['check', 'metrics'], text)
 

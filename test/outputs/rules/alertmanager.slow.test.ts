@@ -8,7 +8,6 @@ import { parse, stringify } from 'yaml'
 import { startAlertmanager } from '../../../testbed/monitoring/monitoring.ts'
 import { messageOf, openingsOf } from '../../../testbed/monitoring/transcripts/message.ts'
 import { redirected, startReceivers, type Receivers } from '../../../testbed/monitoring/transcripts/receivers.ts'
-import { maySkip, optionalTools } from '../../support/optional-tools.ts'
 import { alertmanagerFile } from './receivers.ts'
 import { printedRules, rules } from './rules.ts'
 import { textOfPage } from '../../suites/docs/saved-files.ts'
@@ -50,7 +49,7 @@ it.each([
   expect([route?.group_interval, route?.routes?.[1]?.routes?.[0]?.group_interval]).toEqual(['135s', wait])
 })
 
-describe.skipIf(maySkip && optionalTools.amtool.isMissing)('amtool', () => {
+describe('amtool', () => {
   function receiversOf(file: object, alerts: readonly string[]): readonly string[] {
     const directory = mkdtempSync(join(tmpdir(), 'amtool-'))
     onTestFinished(() => rmSync(directory, { recursive: true }))
@@ -100,7 +99,7 @@ function hurried({ routes, group_interval: interval, ...route }: Route): object 
   return { ...route, group_wait: '300ms', ...(interval && { group_interval: '1s' }), routes: routes?.map(hurried) }
 }
 
-describe.skipIf(maySkip && optionalTools.Alertmanager.isMissing).each([
+describe.each([
   ['the default labels', shipped, 'job'],
   ['--cluster-labels=region', fileFor('--cluster-labels=region'), 'region'],
 ])('a real Alertmanager, with %s', (_, file, siteLabel) => {

@@ -1,7 +1,7 @@
 /** Prometheus' alerts for groups with an entry in `group.limits`. Samples and evaluations are a minute apart. */
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
-import { describeWithPromtool, promtoolTest } from '../../support/promtool.ts'
+import { promtoolTest } from '../../support/promtool.ts'
 import { printedRules, rulesFor, type Rule } from './rules.ts'
 
 type Series = Readonly<Record<string, string>>
@@ -37,7 +37,7 @@ const [warning, critical] = ['severity="warning"', 'severity="critical"']
 const pay = `team="pay",${critical}`
 const inUse = (values: string): Series => ({ [`kafka_ha_consumergroup_in_use{${at('old')}}`]: values })
 
-describeWithPromtool('promtool', () => {
+describe('promtool', () => {
   for (const name of ['KafkaConsumerGroupBehind', 'KafkaRecordsLost', 'KafkaRecordsAboutToBeLost']) {
     const of = (pod: string, routing: string) =>
       `${at(pod)},alertname="${name}",routing_id="${routing.replaceAll('"', '')}"`

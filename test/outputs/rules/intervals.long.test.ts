@@ -2,9 +2,9 @@
  * The alerts that fire must not depend on the scrape and evaluation intervals. This simulates 50 minutes of one cluster per alert. Each cluster
  * has its alert's fault twice: first for 25 s, like a normal failover, and later for 21 minutes.
  */
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { alertNames, alertRules, type AlertName } from '../../../src/engine/tracking/faults/alerts.ts'
-import { describeWithPromtool, promtoolTest } from '../../support/promtool.ts'
+import { promtoolTest } from '../../support/promtool.ts'
 import { ruleFile, rules, rulesFor, rulesIn } from './rules.ts'
 
 const intervals = [5, 15, 30, 60]
@@ -141,7 +141,7 @@ const critical = alerts.filter((name) =>
   rules.some(({ alert, labels }) => alert === name && labels['severity'] === 'critical'),
 )
 
-describeWithPromtool('the rules at any interval', () => {
+describe('the rules at any interval', () => {
   it('have a simulated fault for each alert', () => {
     expect([...alerts, ...elsewhere].sort()).toEqual(rules.map(({ alert }) => alert).sort())
   })

@@ -9,7 +9,6 @@ import { heldAlertSection } from '../../../src/outputs/state-file/alerts-section
 import { alertNames } from '../../../src/engine/tracking/faults/alerts.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 import { unknownNames } from '../../support/names.ts'
-import { describeWithPromtool } from '../../support/promtool.ts'
 import { plainRules, printedRules, queriesIn, rules, testFiles, withDefaultSeverity, type Rule } from './rules.ts'
 import { firingsOf } from './side-by-side.ts'
 import { find, type Found } from '../alerts/watched.ts'
@@ -166,7 +165,7 @@ describe('a held alert', () => {
   })
 })
 
-describeWithPromtool('in Prometheus', () => {
+describe('in Prometheus', () => {
   /** A value lasts 5 s. */
   const play = (input: Readonly<Record<string, string>>) => {
     const series = Object.entries(input).map(([name, values]) => ({ series: name.replace('{', '{job="j",'), values }))

@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { extraAnnotations } from '../../../src/outputs/rules/lookups.ts'
-import { maySkip, optionalTools } from '../../support/optional-tools.ts'
 import { alertmanagerFile, chatOf, pageOf, type Notified } from './receivers.ts'
 
 it('the file has no logic, and reads no extra annotation', () => {
@@ -20,7 +19,7 @@ it.each(['chat', 'page'])('the receiver %s can be deleted', (name) => {
   expect(parse(without)).toHaveProperty('receivers.length', 2)
 })
 
-describe.skipIf(maySkip && optionalTools.amtool.isMissing)('a message', () => {
+describe('a message', () => {
   const cluster = { job: 'kafka', kafka_cluster: 'pay' }
   const down = (broker: number, annotations = {}, labels = {}): Notified => ({
     status: 'firing',

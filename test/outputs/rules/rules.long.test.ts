@@ -1,6 +1,6 @@
 /** Runs the promtool tests in alerts/tests unchanged, as users do. */
 import { describe, expect, it } from 'vitest'
-import { describeWithPromtool, promtool } from '../../support/promtool.ts'
+import { promtool } from '../../support/promtool.ts'
 import { groupsIn, testFiles } from './rules.ts'
 
 // Promtool evaluates the groups that are not listed in a random order, and rules read what other groups record.
@@ -11,7 +11,7 @@ describe('group_eval_order', () => {
   })
 })
 
-describeWithPromtool('promtool test rules', () => {
+describe('promtool test rules', () => {
   // The longest file takes about 20 s on an idle machine.
   it.each(testFiles)('passes $name', { timeout: 600_000 }, ({ path }) => {
     const { isOk, text } = promtool(['test', 'rules', path])

@@ -7,15 +7,12 @@ import { defaultSettings } from '../../../src/outputs/rules/settings.ts'
 import { alertRules, type AlertName } from '../../../src/engine/tracking/faults/alerts.ts'
 import { targetLabels, unknownNames as unknown } from '../../support/names.ts'
 import { namesUsedBy } from '../../support/promql.ts'
-import { describeWithPromtool, promtool } from '../../support/promtool.ts'
 import { labelsOf } from '../../support/contract.ts'
 import {
   canarySloFile,
   labelsIn,
   lagExportersFile,
   optionalRules,
-  plainRuleFile,
-  plainRules,
   queriesIn,
   recordings,
   releasedRuleFiles,
@@ -203,25 +200,6 @@ function all(metric: string): readonly string[] {
   return [...(labelsOf(metric) ?? [])]
 }
 
-describeWithPromtool('promtool', () => {
-  it('accepts the rules', () => {
-    const { isOk, text } = promtool(['check', 'rules', '--lint=all', '--lint-fatal', ruleFile])
-    expect(text).toContain(`${rules.length + recordings.length} rules found`)
-    expect(isOk).toBe(true)
-  })
-
-  it('accepts the plain rules', () => {
-    const { isOk, text } = promtool(['check', 'rules', '--lint=all', '--lint-fatal', plainRuleFile])
-    expect(text).toContain(`${plainRules.length} rules found`)
-    expect(isOk).toBe(true)
-  })
-
-  it('accepts the burn-rate rules, which use only metrics and labels that exist', () => {
-    expect(promtool(['check', 'rules', '--lint=all', '--lint-fatal', canarySloFile]).isOk).toBe(true)
-    expect(rulesIn(canarySloFile).flatMap(({ expr }) => unknownNames(expr))).toEqual([])
-  })
-
-  it('accepts the rules with the lag exporters’ names', () => {
-    expect(promtool(['check', 'rules', '--lint=all', '--lint-fatal', lagExportersFile]).isOk).toBe(true)
-  })
+it('the burn-rate rules use only metrics and labels that exist', () => {
+  expect(rulesIn(canarySloFile).flatMap(({ expr }) => unknownNames(expr))).toEqual([])
 })

@@ -3,10 +3,8 @@
  * tables in __snapshots__/side-by-side show each difference. RECORDINGS=all compares every recording.
  */
 import { readdirSync } from 'node:fs'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { RECORDINGS } from '../../../testbed/recordings/recording.ts'
-import { maySkip, optionalTools } from '../../support/optional-tools.ts'
-import { describeWithPromtool } from '../../support/promtool.ts'
 import { evaluate, faultsOf, ruleMessagesOf } from './rendered-messages.ts'
 import { plainRuleFile, plainRules, releasedRuleFiles, ruleFile, rulesIn, withRulerLabel } from './rules.ts'
 import {
@@ -103,7 +101,7 @@ async function expectMessages(recording: string, scrapes: Scrapes, hasAlerts: bo
   expect(fixed.map(({ firing }) => firing)).toEqual(recommended.map(({ firing }) => firing))
 }
 
-describeWithPromtool('side by side', () => {
+describe('side by side', () => {
   it.each(recordings)(
     '%s',
     async (recording) => {
@@ -131,7 +129,6 @@ describeWithPromtool('side by side', () => {
       const late = rows.filter(({ before, now }) => before && (now?.from ?? Infinity) > before.from + intervalSeconds)
       expect(late).toEqual([])
       expect(watched.longestLabel).toBeLessThanOrEqual(200)
-      if (maySkip && optionalTools.amtool.isMissing) return
       // The messages are checked here, because the replay costs more than their rendering.
       await expectMessages(recording, watched.first, current?.has('one') === true)
     },

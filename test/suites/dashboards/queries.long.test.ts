@@ -1,9 +1,9 @@
 /** Evaluates the dashboards' queries with promtool, on the golden expositions of known cluster states. */
 import { readFileSync } from 'node:fs'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { dashboards } from '../../../dashboards/all.ts'
 import { verdicts, type Verdict } from '../../../src/answers/status/verdict.ts'
-import { describeWithPromtool, promtoolTest } from '../../support/promtool.ts'
+import { promtoolTest } from '../../support/promtool.ts'
 
 interface Panel {
   readonly title?: string
@@ -83,7 +83,7 @@ function overviewFailures(golden: string | undefined, serving: Verdict | undefin
   return failuresOf(seriesOf(golden, { instance: 'a' }), expectations)
 }
 
-describeWithPromtool('the overview shows', () => {
+describe('the overview shows', () => {
   const start = (kind: string, target: string, reason: string): Step => ['1', 'start', kind, target, reason]
 
   it('that a healthy cluster is serving', () => {
@@ -223,7 +223,7 @@ describeWithPromtool('the overview shows', () => {
   })
 })
 
-describeWithPromtool('the canary’s row', () => {
+describe('the canary’s row', () => {
   const expectation = (title: string, labels: string, value: number): Expectation => ({
     expr: `round(1000 * (${queryOf(title, 'kafka-ha-brokers.json')}))`,
     eval_time: '59m',
@@ -255,7 +255,7 @@ describeWithPromtool('the canary’s row', () => {
   })
 })
 
-describeWithPromtool('minutes without writes', () => {
+describe('minutes without writes', () => {
   it('are summed across a replaced exporter, and counted once if two exporters saw the outage', () => {
     const family = 'kafka_ha_topic_unwritable_seconds_total'
     // An outage of two minutes while the first exporter ran, and one of a minute while two others did.
@@ -272,7 +272,7 @@ describeWithPromtool('minutes without writes', () => {
 })
 
 // This happens with Thanos, or with one Prometheus for clusters whose services have the same names.
-describeWithPromtool('two clusters whose exporters have the same job and instance', () => {
+describe('two clusters whose exporters have the same job and instance', () => {
   const target = { job: 'kafka-ha', instance: 'kafka-ha-exporter:9190' }
   const scrape = (golden: string, up: number, labels: Labels): readonly Series[] => [
     ...seriesOf(golden, { ...target, ...labels }),
@@ -325,7 +325,7 @@ describeWithPromtool('two clusters whose exporters have the same job and instanc
   })
 })
 
-describeWithPromtool('a fleet', () => {
+describe('a fleet', () => {
   const file = 'kafka-ha-fleet.json'
   const table = 'Clusters, the worst first'
   const one = (name: string, labels: Labels, values: string): Series => ({
@@ -439,7 +439,7 @@ describeWithPromtool('a fleet', () => {
   })
 })
 
-describeWithPromtool('the dashboard of groups', () => {
+describe('the dashboard of groups', () => {
   const [file, table] = ['kafka-ha-groups.json', 'Diagnoses, the worst first']
   const one = (family: string, labels: Labels, value = 1): Series => ({
     series: `kafka_ha_${family}{${written({ instance: 'a', ...labels })}}`,

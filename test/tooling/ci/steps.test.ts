@@ -10,7 +10,7 @@ const inCommands = (pattern: RegExp): string[] => steps.flatMap(({ command }) =>
 
 describe.each([
   ['long', ['test/**/*.long.test.ts', '!test/suites/services/*']],
-  ['integration', ['test/suites/integration/*.test.ts', '!**/{gate,drills,night,consumers}.test.ts']],
+  ['integration', ['test/suites/integration/*.test.ts', '!**/{real-cluster,drills,night,consumers}.test.ts']],
   ['kubernetes', ['test/suites/integration/kubernetes/*.test.ts']],
 ])('the suite %s', (suite, patterns) => {
   const files = globSync(patterns)

@@ -1,9 +1,9 @@
-import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { KeyPair, PemFile } from '../../../../src/config/config.ts'
 import { Secret } from '../../../../src/config/values/secret.ts'
+import { issue, type Issued } from '../../../support/certificates.ts'
 
 /** Paths of certificates that are generated for one test run, so that no key is ever committed. */
 export interface TlsMaterial {
@@ -26,52 +26,17 @@ export function keyPair({ cert, key }: ReturnType<TlsMaterial['issue']>): KeyPai
 export function makeTlsMaterial(): TlsMaterial {
   const directory = mkdtempSync(join(tmpdir(), 'tls-'))
   const at = (name: string) => join(directory, name)
-  const openssl = (...args: string[]) => execFileSync('openssl', args, { stdio: 'pipe' })
-  const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
-  for (const name of ['ca', 'otherCa']) {
-    openssl(
-      'req',
-      '-x509',
-      ...newKey,
-      '-keyout',
-      at(`${name}.key`),
-      '-out',
-      at(`${name}.pem`),
-      '-days',
-      '2',
-      '-subj',
-      `/CN=${name}`,
-    )
+  const save = (name: string, { cert, key }: Issued) => {
+    writeFileSync(at(`${name}.pem`), cert)
+    writeFileSync(at(`${name}.key`), key, { mode: 0o600 })
+    return { cert: at(`${name}.pem`), key: at(`${name}.key`) }
   }
+  const cas = { ca: issue('ca', { isCa: true }), otherCa: issue('otherCa', { isCa: true }) }
   return {
     directory,
-    ca: at('ca.pem'),
-    otherCa: at('otherCa.pem'),
-    issue(name, by = 'ca') {
-      const [cert, key] = [at(`${name}.pem`), at(`${name}.key`)]
-      openssl(
-        'req',
-        '-x509',
-        ...newKey,
-        '-keyout',
-        key,
-        '-out',
-        cert,
-        '-days',
-        '2',
-        '-subj',
-        `/CN=${name}`,
-        '-addext',
-        'subjectAltName=DNS:localhost,IP:127.0.0.1',
-        '-addext',
-        'basicConstraints=critical,CA:FALSE',
-        '-CA',
-        at(`${by}.pem`),
-        '-CAkey',
-        at(`${by}.key`),
-      )
-      return { cert, key }
-    },
+    ca: save('ca', cas.ca).cert,
+    otherCa: save('otherCa', cas.otherCa).cert,
+    issue: (name, by = 'ca') => save(name, issue(name, { by: cas[by], hasLocalhost: true })),
     remove() {
       rmSync(directory, { recursive: true, force: true })
     },

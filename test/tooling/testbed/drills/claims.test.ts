@@ -225,7 +225,7 @@ describe('a predicted session expiry', () => {
   ])('that %s', (_, scrapes, ok) => {
     const watch = new AnnouncedWatch({ broker: 1, act: 'kill' }, 18_000)
     const acts = new Map([['kill', act(0)]])
-    for (const [at, lines] of scrapes) watch.step(moment(at, { acts, metrics: scrape(...lines) }))
+    for (const [at, lines] of scrapes) watch.step(moment(at, { acts, metrics: scrape(...lines, ...polled(at)) }))
     expect(watch.checks().map((check) => check.ok)).toEqual(ok)
   })
 })

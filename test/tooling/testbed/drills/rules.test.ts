@@ -16,7 +16,7 @@ function holds(name: string, moments: readonly Moment[]): boolean {
 
 const LED_BY_1 = metadata([[1, [1, 2]]])
 const at = (times: readonly number[], known: Truth, ...lines: readonly string[]) =>
-  times.map((time) => moment(time, { truth: known, metrics: scrape(...lines) }))
+  times.map((time) => moment(time, { truth: known, metrics: scrape(...lines, ...polled(time)) }))
 
 describe('rules', () => {
   const DEAD_LEADER = done(truth(LED_BY_1), 'kafka1', 'stopped')
@@ -103,6 +103,17 @@ describe('rules', () => {
     const two = done(done(truth(), 'zk1', 'stopped'), 'zk2', 'stopped')
     expect(holds('never a quorum', at([0, 61_000, 62_000], two, shown(1)))).toBe(false)
     expect(holds('never a lost quorum', lostAfter(two))).toBe(true)
+  })
+
+  it.each([
+    ['the same process', 1, false],
+    ['a new process', 2, true],
+  ])('excuse an unknown quorum only after a restart: %s', (_, startedAt, ok) => {
+    const two = done(done(truth(), 'zk1', 'stopped'), 'zk2', 'stopped')
+    const lost = at([0], two, 'kafka_ha_quorum_available{kind="zookeeper"} 0', 'process_start_time_seconds 1')
+    expect(holds('never a quorum', [...lost, ...at([100, 700], two, `process_start_time_seconds ${startedAt}`)])).toBe(
+      ok,
+    )
   })
 })
 

@@ -3,11 +3,10 @@ import { execSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { afterAll, expect, it } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import { loadConfig } from '../../../src/config/load.ts'
 import { printedRules } from '../../outputs/rules/rules.ts'
-import { maySkip, optionalTools } from '../../support/optional-tools.ts'
-import { describeWithPromtool, promtool, promtoolTest } from '../../support/promtool.ts'
+import { promtool, promtoolTest } from '../../support/promtool.ts'
 import { saveFilesOf, textOfPage } from './saved-files.ts'
 
 const gettingStarted = textOfPage('getting-started.md')
@@ -26,7 +25,7 @@ it("the exporter accepts every command's flags and files without a warning", () 
   }
 })
 
-describeWithPromtool('prometheus.yml', () => {
+describe('prometheus.yml', () => {
   it('is valid, and loads the rules', () => {
     const { isOk, text } = promtool(['check', 'config', join(clone, 'prometheus.yml')])
     expect(isOk, text).toBe(true)
@@ -44,13 +43,10 @@ describeWithPromtool('prometheus.yml', () => {
   })
 })
 
-it.skipIf(maySkip && optionalTools.amtool.isMissing)(
-  'the copy of alertmanager.yaml sends everything to the chat',
-  () => {
-    execSync(/^sed .*/m.exec(gettingStarted)?.[0] ?? 'false', { cwd: clone })
-    const copy = readFileSync(join(clone, 'alertmanager.yml'), 'utf8')
-    expect(copy).not.toMatch(/receiver: page|api_url:/)
-    const { stdout } = spawnSync('amtool', ['check-config', join(clone, 'alertmanager.yml')], { encoding: 'utf8' })
-    expect(stdout).toContain('SUCCESS')
-  },
-)
+it('the copy of alertmanager.yaml sends everything to the chat', () => {
+  execSync(/^sed .*/m.exec(gettingStarted)?.[0] ?? 'false', { cwd: clone })
+  const copy = readFileSync(join(clone, 'alertmanager.yml'), 'utf8')
+  expect(copy).not.toMatch(/receiver: page|api_url:/)
+  const { stdout } = spawnSync('amtool', ['check-config', join(clone, 'alertmanager.yml')], { encoding: 'utf8' })
+  expect(stdout).toContain('SUCCESS')
+})

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { processMetrics } from '../../../src/outputs/metrics/process.ts'
-import { describeWithPromtool, promtool } from '../../support/promtool.ts'
+import { promtool } from '../../support/promtool.ts'
 
 const goldens = new URL('./golden/', import.meta.url)
 const files = readdirSync(goldens).filter((name) => name.endsWith('.prom'))
@@ -20,7 +20,7 @@ const keptForCompatibility = [
   'nodejs_active_resources_total non-counter metrics should not have "_total" suffix',
 ]
 
-describeWithPromtool('promtool check metrics', () => {
+describe('promtool check metrics', () => {
   it('has files to check, and detects invalid input', () => {
     expect(files.length).toBeGreaterThanOrEqual(5)
     expect(complaints('a_total{a="b} 1\n')).not.toEqual([])

@@ -1,8 +1,7 @@
+/** The part of `npm test` that needs Java and Maven. .ci/run installs them, and fails if a test is skipped. */
 import { describe } from 'vitest'
 import { missingTools } from '../../../testbed/servers/distribution.ts'
 import { QUICK } from '../../tooling/testbed/drills/plan.ts'
 import { drillsHold } from '../../tooling/testbed/drills/suite.ts'
-import { maySkip } from '../../support/optional-tools.ts'
 
-const isSkipped = maySkip && (await missingTools(QUICK.kafka)) !== undefined
-describe.skipIf(isSkipped)('a real cluster', () => drillsHold(QUICK))
+describe.skipIf((await missingTools(QUICK.kafka)) !== undefined)('a real cluster', () => drillsHold(QUICK))

@@ -1,8 +1,8 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { histogram } from '../../../src/outputs/metrics/family.ts'
 import { render } from '../../../src/outputs/metrics/render.ts'
 import { emptyHistogram, observe } from '../../../src/model/helpers/histogram.ts'
-import { promtool, describeWithPromtool } from '../../support/promtool.ts'
+import { promtool } from '../../support/promtool.ts'
 import { TestStore } from '../../../testbed/scenes/state.ts'
 
 const took = observe(observe(emptyHistogram([0.5, 10]), [0.2, 0.5, 3]), [11, 10])
@@ -29,7 +29,7 @@ it('has its labels, and the constant ones first', () => {
   expect(lines[5]).toBe('took_seconds_sum{env="a",phase="elect"} 24.7')
 })
 
-describeWithPromtool('promtool', () => {
+describe('promtool', () => {
   it('finds nothing wrong', () => {
     expect(promtool(['check', 'metrics'], page('phase="elect"'))).toMatchObject({ text: '' })
   })
