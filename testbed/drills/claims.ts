@@ -64,13 +64,15 @@ export function ofSecond(moment: Moment): Moment {
   return { ...moment, metrics: moment.second, cause: moment.cause === 'second' ? 'scrape' : 'truth' }
 }
 
+const labelled = (name: string): string => `second exporter: ${name}`
+export const asSecond = (check: Check): Check => ({ ...check, name: labelled(check.name) })
+
 /** Turns a watch to the second exporter. */
 export function onSecond(watch: Watch): Watch {
-  const labelled = (name: string): string => `second exporter: ${name}`
   return {
     step: (moment) => watch.step(ofSecond(moment)),
     awaited: (act) => watch.awaited?.(act).map(labelled) ?? [],
-    checks: () => watch.checks().map((check) => ({ ...check, name: labelled(check.name) })),
+    checks: () => watch.checks().map(asSecond),
   }
 }
 

@@ -5,7 +5,7 @@
 import { seriesKey } from './exposition.ts'
 import type { Check, Moment, Watch } from './scenario.ts'
 import { polledAt, SHOWN_DEADLINE_S } from './settling.ts'
-import { areAllDead, type Named } from './truth.ts'
+import { areAllDead, type Named, type Truth } from './truth.ts'
 
 /** The exporter may see a change before the drill does. A mismatch is judged by what the brokers say this much later. */
 const AHEAD_MS = 1500
@@ -16,7 +16,7 @@ interface Agreed extends Pick<Named, 'leader' | 'since'> {
   readonly previous: number | undefined
 }
 
-/** A scrape that showed another leader after the exporter had caught up. */
+/** A scrape that showed another leader, and not because the exporter was behind. */
 interface Mismatch {
   readonly key: string
   readonly at: number
@@ -30,12 +30,18 @@ interface Mismatch {
  */
 const mayBeNext = ({ shown, agreed }: Mismatch): boolean => shown >= 0 && shown !== agreed.previous
 
+/** An exporter that is behind may show the last agreed leader, none, or a broker that led briefly before it went down too. */
+function mayHaveLed(shown: number, agreed: Agreed, { states }: Truth): boolean {
+  return shown === agreed.leader || shown === -1 || (states.get(`kafka${shown}`) ?? 'up') !== 'up'
+}
+
 const describe = ({ at, key, shown, agreed }: Mismatch): string =>
   `at +${(at / 1000).toFixed(1)} s ${key} showed ${shown === agreed.previous ? 'the previous ' : ''}leader ${shown}, Kafka names ${agreed.leader}`
 
 export class LeaderWatch implements Watch {
   /** By `topic/partition`. */
   readonly #agreed = new Map<string, Agreed>()
+  #hasBegun = false
   #behind: string[] = []
   #suspects: Mismatch[] = []
   readonly #wrong: Mismatch[] = []
@@ -49,6 +55,10 @@ export class LeaderWatch implements Watch {
       return outcome === 'open'
     })
     this.#behind = []
+    // A new exporter has no earlier leader to show.
+    if (!this.#hasBegun)
+      for (const [key, { leader, since }] of truth.named) this.#agreed.set(key, { leader, since, previous: undefined })
+    this.#hasBegun = true
     // After a total outage the exporter sees fenced leaders and elections before the drill samples the brokers again.
     if (truth.brokers.size === 0 && !areAllDead(truth)) {
       this.#agreed.clear()
@@ -63,6 +73,8 @@ export class LeaderWatch implements Watch {
         if (shown !== undefined && shown !== leader) this.#suspects.push({ key, at, shown, agreed })
       } else if (shown !== leader) {
         if (!areAllDead(truth)) this.#behind.push(`${key} leader ${leader}`)
+        if (agreed !== undefined && shown !== undefined && !mayHaveLed(shown, agreed, truth))
+          this.#suspects.push({ key, at, shown, agreed: { leader, since, previous: undefined } })
       } else if (agreed !== undefined && agreed.leader !== leader) {
         this.#agreed.set(key, { leader, since, previous: agreed.leader >= 0 ? agreed.leader : agreed.previous })
       } else if (polledAt(moment) >= since) {

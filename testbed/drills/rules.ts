@@ -9,6 +9,8 @@ export interface Rule {
   readonly name: string
   /** The state of the cluster in which the rule applies, once the exporter has caught up with it. Default: always. */
   readonly when?: (moment: Moment) => boolean
+  /** It forbids an alarm, which a new exporter has no reason to show before it has caught up. */
+  readonly holdsFromStart?: true
   /** Describes the violation, or returns undefined if the rule holds. Called only for scrapes. */
   readonly wrong: (moment: Moment) => string | undefined
 }
@@ -137,6 +139,7 @@ export const rules = (knowsControllers = true): readonly Rule[] => [
   },
   {
     name: 'no false outage: 0 unavailable while every partition has a live leader',
+    holdsFromStart: true,
     when: ({ truth }) => truth.named.size > 0 && partitionsBy(truth, 'live') === truth.named.size,
     wrong: ({ metrics }) => {
       const shown = metrics?.value('kafka_ha_unavailable_partitions') ?? 0
@@ -145,6 +148,7 @@ export const rules = (knowsControllers = true): readonly Rule[] => [
   },
   {
     name: 'no false alarm: every answering broker is up',
+    holdsFromStart: true,
     when: ({ truth }) => truth.brokerIds.every((id) => answers(truth, id)),
     wrong: ({ metrics }) => {
       const down = metrics?.all('kafka_ha_broker_up').filter(({ value }) => value === 0) ?? []
@@ -193,6 +197,8 @@ const CONFIRM_MS = 500
 export class RuleWatch implements Watch {
   readonly #rule: Rule
   #settling: Settling | undefined
+  /** The state in which the rule applies began after the exporter's first scrape. */
+  #hasChanged = false
   #suspects: { readonly at: number; readonly wrong: string }[] = []
   #scrapes = 0
   readonly #violations: string[] = []
@@ -203,13 +209,14 @@ export class RuleWatch implements Watch {
 
   step(moment: Moment): void {
     const { at, sampledAt, cause, metrics } = moment
-    const { when } = this.#rule
+    const { when, holdsFromStart } = this.#rule
     if (when?.(moment) === false || metrics === undefined) {
+      this.#hasChanged ||= metrics !== undefined
       this.#settling = undefined
       this.#suspects = []
       return
     }
-    if (when !== undefined) this.#settling ??= new Settling(at)
+    if (when !== undefined && (this.#hasChanged || !holdsFromStart)) this.#settling ??= new Settling(at)
     const confirmed = this.#suspects.filter((one) => sampledAt - one.at >= CONFIRM_MS)
     this.#suspects = this.#suspects.slice(confirmed.length)
     this.#violations.push(...confirmed.map((one) => `at +${(one.at / 1000).toFixed(1)} s ${one.wrong}`))

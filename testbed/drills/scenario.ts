@@ -284,7 +284,7 @@ export interface Check {
   readonly ok: boolean
   /** The cluster did not do what the scenario needs, so the failure says nothing about the exporter. */
   readonly isSetup?: true
-  /** For readers and for `npm run bench -- detection`. No verdict depends on it. */
+  /** For readers and for `npm run bench -- detection`. No check has an upper limit for it. */
   readonly seconds?: number
   readonly detail?: string
 }

@@ -1,6 +1,6 @@
 /** The state of a running drill. Polls the servers, scrapes /metrics, and passes each moment to every watch. */
 import type { Cluster, Server } from '../types.ts'
-import { AnnouncedWatch, HoldWatch, InLogsWatch, ofSecond, onSecond, ReactionWatch } from './claims.ts'
+import { AnnouncedWatch, asSecond, HoldWatch, InLogsWatch, ofSecond, onSecond, ReactionWatch } from './claims.ts'
 import { CostWatch } from './costs.ts'
 import { Evidence } from './evidence.ts'
 import type { Metrics } from './exposition.ts'
@@ -63,6 +63,7 @@ export class Session {
   /** Unit -> the samplers that poll its server. */
   readonly #samplers = new Map<string, Pick<Sampler<unknown>, 'start' | 'stop' | 'askedAt'>[]>()
   readonly #scrapes = new ScrapeWatch()
+  readonly #secondScrapes = new ScrapeWatch()
   readonly #watches: readonly Watch[]
   readonly #acts = new Map<string, Act>()
   readonly #kafkaChanges = new KafkaChanges()
@@ -203,8 +204,12 @@ export class Session {
 
   /** With a `namespace`, the scrapes go on while that node is cut off. */
   scrapeSecond(url: string, namespace: string | undefined): void {
+    let hasAnswered = false
     const onResponse = (response: ScrapeResponse): void => {
       const scrape = scrapeOf(response)
+      hasAnswered ||= scrape.metrics !== undefined
+      if (!hasAnswered) return
+      this.#secondScrapes.hear(scrape, this.now)
       this.evidence.addScrape(this.now, scrape, 'second-scrapes.txt')
       if (scrape.metrics !== undefined)
         for (const line of metricChanges(this.#second, scrape.metrics)) this.print('metrics', `second: ${line}`)
@@ -268,7 +273,8 @@ export class Session {
   }
 
   checks(): readonly Check[] {
-    return [...this.#watches.flatMap((watch) => watch.checks()), ...this.#scrapes.checks()]
+    const ofSecondScrapes = this.#hasSecond ? this.#secondScrapes.checks().map(asSecond) : []
+    return [...this.#watches.flatMap((watch) => watch.checks()), ...this.#scrapes.checks(), ...ofSecondScrapes]
   }
 }
 

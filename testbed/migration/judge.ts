@@ -32,6 +32,18 @@ export function phaseDelays(samples: readonly Sample[]): ReadonlyMap<string, num
   return delays
 }
 
+/** The phases that an exporter reported after it had caught up, unless the controller went on to that phase next. */
+export function wrongPhases(samples: readonly Sample[]): readonly string[] {
+  let agreed: string | undefined
+  const found = samples.flatMap(({ truth, reported }, index) => {
+    if (truth !== agreed) agreed = truth === reported ? truth : undefined
+    if (agreed === undefined || reported === undefined || reported === agreed) return []
+    const next = samples.slice(index).find((later) => later.truth !== undefined && later.truth !== agreed)
+    return next?.truth === reported ? [] : [`reported ${reported} in ${agreed}`]
+  })
+  return [...new Set(found)]
+}
+
 /** The alerts of a migration go by their problem. */
 export const nameOf = ({ labels }: Pick<Delivery, 'labels'>): string =>
   (labels['alertname']?.startsWith('KafkaMigration') === true ? labels['problem'] : labels['alertname']) ?? ''

@@ -4,7 +4,7 @@ import type { Status } from '../../src/answers/status/status-json.ts'
 import { startWebhook, type Delivery, type Webhook } from '../monitoring/webhook.ts'
 import { waitUntil } from '../helpers/wait.ts'
 import { BROKERS, type MigratingCluster } from './cluster.ts'
-import { falseAlarms, firing, nameOf, phaseDelays, type FaultWindow, type Sample } from './judge.ts'
+import { falseAlarms, firing, nameOf, phaseDelays, wrongPhases, type FaultWindow, type Sample } from './judge.ts'
 import type { Timeline } from './timeline.ts'
 import { SETUPS, Watcher, type Setup } from './watcher.ts'
 
@@ -149,6 +149,7 @@ export class Observers {
     for (const setup of SETUPS) {
       for (const alarm of falseAlarms(this.#samples[setup], this.#alertsOf(setup), this.#faultsSeenBy(setup)))
         this.#timeline.find(`${setup}: ${alarm}`)
+      for (const phase of wrongPhases(this.#samples[setup])) this.#timeline.find(`${setup}: ${phase}`)
       for (const [state, ms] of phaseDelays(this.#samples[setup])) {
         const text = `DELAY ${setup}: ${state} ${(ms / 1_000).toFixed(1)} s`
         if (ms > STATUS_DEADLINE_MS) this.#timeline.find(text)

@@ -17,7 +17,7 @@ const GATE_DEADLINE_MS = 120_000
 const RECOVERY_DEADLINE_MS = 180_000
 /** A restarted broker is usually in sync within 2 s. */
 const CATCH_UP_MS = 20_000
-/** A harmless stop pauses writes for about a second, so a pause of this length is a stall. */
+/** How long writes must fail to show that a stop is harmful. */
 const MIN_STALL_MS = 12_000
 
 export interface Site {

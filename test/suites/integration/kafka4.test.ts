@@ -129,6 +129,8 @@ describe('a plan', { timeout: 900_000 }, () => {
     await configure(4, '--delete-config cordoned.log.dirs')
     expect(result.plan?.bytes).toBe((await stored()) - before)
     expect(seconds).toBeGreaterThan(0.7 * expected)
+    // At most three brokers receive, each at the throttled rate.
+    expect(result.plan?.seconds).toBeGreaterThanOrEqual(Math.floor((result.plan?.bytes ?? NaN) / 3 / throttleRate))
     await admin.deleteTopics({ topics: ['big'] })
   })
 })

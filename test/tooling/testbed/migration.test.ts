@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { falseAlarms, phaseDelays, type Sample } from '../../../testbed/migration/judge.ts'
+import { falseAlarms, phaseDelays, wrongPhases, type Sample } from '../../../testbed/migration/judge.ts'
 
-describe('the delay of the phase', () => {
+describe('the phase', () => {
   // One character a second. A dash is no state.
   const stateOf = (letter: string | undefined) => (letter === '-' ? undefined : letter)
   const samplesOf = (truths: string, reports: string): Sample[] =>
@@ -13,13 +13,18 @@ describe('the delay of the phase', () => {
     }))
 
   it.each([
-    ['lasts until the exporter agrees', 'aabbb', 'aaaab', { a: 0, b: 2_000 }],
-    ['counts a state that is never reported', 'aaaa', '----', { a: 3_000 }],
-    ['counts a relapse', 'aaaaaa', '-abbba', { a: 3_000 }],
-    ['leaves out the time without an active controller', 'a---a', 'abbba', { a: 0 }],
+    ['is late until the exporter agrees', 'aabbb', 'aaaab', { a: 0, b: 2_000 }],
+    ['is late if it is never reported', 'aaaa', '----', { a: 3_000 }],
+    ['is late again in a relapse', 'aaaaaa', '-abbba', { a: 3_000 }],
+    ['is not late without an active controller', 'a---a', 'abbba', { a: 0 }],
   ])('%s', (_, truths, reports, delays) => {
     expect(Object.fromEntries(phaseDelays(samplesOf(truths, reports)))).toEqual(delays)
   })
+
+  it.each([
+    ['may be behind, ahead or unknown', 'aaabbb', 'a-baab', []],
+    ['must not change while the state stays', 'aaaab', 'aacab', ['reported c in a']],
+  ])('%s', (_, truths, reports, wrong) => expect(wrongPhases(samplesOf(truths, reports))).toEqual(wrong))
 })
 
 describe('false alarms of a migration', () => {

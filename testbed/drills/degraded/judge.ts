@@ -72,30 +72,38 @@ function lasting(samples: readonly Sample[], isWrong: (sample: Sample) => boolea
   })
 }
 
-/** The samples of the first lasting failure of writes, without its end, at which the producer lags behind Kafka. */
-function failureOf(trial: Trial): { readonly since: number; readonly samples: readonly Sample[] } | undefined {
-  const held = heldOf(trial)
-  const lasted = held.find((sample) => visibleFailureS(trial, sample) >= LASTING_S)
-  if (lasted === undefined) return undefined
+/** A lasting failure of writes. Its samples omit the end, at which the producer lags behind Kafka. */
+interface Failure {
+  readonly since: number
+  readonly samples: readonly Sample[]
+}
+
+function failuresOf(trial: Trial, samples = heldOf(trial)): readonly Failure[] {
+  const lasted = samples.find((sample) => visibleFailureS(trial, sample) >= LASTING_S)
+  if (lasted === undefined) return []
   const since = lasted.at - visibleFailureS(trial, lasted)
-  const during = held.filter((sample) => sample.at >= since && visibleFailureS(trial, sample) >= sample.at - since - 1)
-  const end = (during.at(-1)?.at ?? since) - SKEW_S
-  return { since, samples: during.filter(({ at }) => at <= end) }
+  const during = samples.filter((one) => one.at >= since && visibleFailureS(trial, one) >= one.at - since - 1)
+  const end = (during.at(-1) ?? lasted).at
+  const later = samples.filter(({ at }) => at > end)
+  return [{ since, samples: during.filter(({ at }) => at <= end - SKEW_S) }, ...failuresOf(trial, later)]
 }
 
 /** No check if no write failed for long. */
 function seen(trial: Trial): readonly Check[] {
-  const failure = failureOf(trial)
-  if (failure === undefined) return []
-  // A passing complaint about something else does not count, so look behind the last "Serving".
-  const first = failure.samples[failure.samples.findLastIndex(saysServing) + 1]
-  return [shown(CHECKS.seen, first && first.at - failure.since, first?.summary ?? 'never')]
+  return failuresOf(trial).map(({ since, samples }) => {
+    // A passing complaint about something else does not count, so look behind the last "Serving".
+    const first = samples[samples.findLastIndex(saysServing) + 1]
+    return shown(CHECKS.seen, first && first.at - since, first?.summary ?? 'never')
+  })
 }
 
 function staysSeen(trial: Trial): Check {
-  const samples = failureOf(trial)?.samples ?? []
-  const first = samples.findIndex((sample) => !saysServing(sample) && (sample.stalledPartitions ?? 0) > 0)
-  const wrong = first === -1 ? undefined : samples.slice(first).find(saysServing)
+  const reportsIt = (sample: Sample): boolean =>
+    !saysServing(sample) && ((sample.stalledPartitions ?? 0) > 0 || causeIn(trial, sample) !== undefined)
+  const [wrong] = failuresOf(trial).flatMap(({ samples }) => {
+    const first = samples.findIndex(reportsIt)
+    return first === -1 ? [] : samples.slice(first).filter(saysServing)
+  })
   return rule('never "Serving" again while the writes still fail', wrong)
 }
 

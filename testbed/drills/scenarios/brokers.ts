@@ -246,8 +246,8 @@ const PAUSE: Scenario = {
     { act: 'resume', on: ['kafka1'] },
     ...BACK_TO_HEALTHY,
     { act: 'pause', on: ['kafka1'], as: 'pause again' },
-    { until: unregistered(1) },
     { act: 'kill', on: ['kafka1'] },
+    { until: unregistered(1) },
     { stage: 'broker 1 dead', kafkaTools: WITHOUT_1, shows: SHOWS_WITHOUT_1 },
     { act: 'start', on: ['kafka1'] },
     ...BACK_TO_HEALTHY,
@@ -293,6 +293,8 @@ const PAUSE: Scenario = {
       only: 'zookeeper',
       shows: ['zkc_session_expired', 'kafka_broker_registered'],
     },
+    // Broker 1 leads nothing by now, so no election is logged.
+    { since: 'pause again', until: 'start kafka1', only: 'zookeeper', shows: ['zk_session_expired'] },
     { since: 'pause again', until: 'start kafka1', never: ['kafka_signal'] },
     ...brokerStarts('start kafka1'),
   ],

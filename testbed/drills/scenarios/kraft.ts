@@ -2,7 +2,7 @@
  * Scenarios in which the KRaft quorum loses its active controller, then its majority. Without a majority the metadata
  * freezes and looks healthy.
  */
-import type { Hold, Reaction, Moment, Scenario, Shown, Step } from '../scenario.ts'
+import type { Condition, Hold, Reaction, Moment, Scenario, Shown, Step } from '../scenario.ts'
 import {
   elapsed,
   leadsNothing,
@@ -174,6 +174,10 @@ const KRAFT_CUT: Scenario = {
 
 const AVAILABLE = 'kafka_ha_quorum_available{kind="kraft"}'
 const LOST_BY_SILENCE: Shown = { [AVAILABLE]: 0, kafka_ha_controller_up: 0 }
+const quorumUnknownToSecond: Condition = {
+  name: 'the second exporter does not know the quorum',
+  holds: ({ second }) => second?.all('kafka_ha_quorum_available').length === 0,
+}
 
 /** The second exporter knows only the brokers. For it, the quorum is lost once they have not responded for 30 s. */
 const KRAFT_SEPARATE: Scenario = {
@@ -220,7 +224,7 @@ const KRAFT_SEPARATE: Scenario = {
       name: 'kill one more: no response for 30 s -> kafka_ha_quorum_available 0',
       since: { act: 'kill one more' },
       notBeforeS: 25,
-      shows: LOST_BY_SILENCE,
+      shows: { [AVAILABLE]: 0 },
       of: 'second',
     },
     backAfter('start both'),
@@ -230,6 +234,14 @@ const KRAFT_SEPARATE: Scenario = {
   holds: [
     dataPlaneStays('kill the active one', 'start both'),
     { ...dataPlaneStays('kill the active one', 'start both'), of: 'second' },
+    {
+      name: 'once the quorum is unknown, it is not shown as available again',
+      since: { act: 'kill one more', truth: quorumUnknownToSecond },
+      until: 'start both',
+      given: { [AVAILABLE]: 'present' },
+      shows: { [AVAILABLE]: 0 },
+      of: 'second',
+    },
   ],
   logs: [
     ...controllerElected('kill the active one', 'kill one more'),

@@ -155,12 +155,13 @@ const NOZK_CONFIGS: Scenario = {
     // Partitions that brokers 2 and 3 lead.
     { writes: ['three-replicas/1', 'three-replicas/2'] },
     { act: 'kill', on: ENSEMBLE, as: 'kill ensemble' },
+    { until: elapsed('kill ensemble', 95) },
+    handlersBlockedBy(EXPORTERS),
     // A broker whose handlers are all blocked would never acknowledge these.
     { until: written('kill ensemble', 10, 95) },
     { claim: noWriteFailed },
     // One request for topic configs, and one to each broker whose own configs are due.
     { claim: fewRequests('kill ensemble', DESCRIBE, 4) },
-    handlersBlockedBy(EXPORTERS),
     { writes: 'end' },
     {
       stage: 'Kafka serves, and the last known configs are still shown',

@@ -11,7 +11,7 @@ const step = (action: StepStatus['action'], reason: StepStatus['reason']): StepS
 
 /** Writes fail from second 0. The exporter says so at second 4, and names broker 3 at second 8. */
 function trial(change: Change = () => ({}), more: Partial<Trial> = {}): Trial {
-  const samples = Array.from({ length: 40 }, (_, at): Sample => {
+  const samples = Array.from({ length: 70 }, (_, at): Sample => {
     return {
       at,
       phase: 'held',
@@ -55,6 +55,16 @@ describe('the judge of a degraded broker', () => {
   it.each<[string, Change, RegExp]>([
     ['it says "Serving" to the end', () => ({ summary: 'Serving.' }), /^writes fail/],
     ['"Serving" returns while writes fail', (at) => (at === 30 ? { summary: 'Serving, but' } : {}), /^never "Serving"/],
+    [
+      '"Serving" returns after the cause was named',
+      (at) => ({ stalledPartitions: 0, ...(at === 20 && { summary: 'Serving.' }) }),
+      /^never "Serving"/,
+    ],
+    [
+      'it misses a second failure',
+      (at) => (at < 40 ? {} : { summary: 'Serving.', partitions: [{ silentS: at - 40, leader: 1, isr: [1, 2] }] }),
+      /^writes fail/,
+    ],
     ['no broker is ever named', () => ({ degraded: new Map() }), /^the cause is named/],
     ['the reason is wrong', () => ({ degraded: new Map([[3, 'slow']]) }), /^the cause is named/],
     ['the name is dropped once', (at) => (at === 20 ? { degraded: new Map() } : {}), /^the cause stays/],

@@ -36,8 +36,8 @@ export const SETS: Readonly<Record<string, readonly ClusterPlan[]>> = {
   controllers: [
     { kafka: '4.4.0', drills: ['KRAFT-PAUSE', 'CALM'] },
     { kafka: '4.4.0', drills: ['KRAFT-CUT'] },
+    { kafka: '4.4.0', drills: ['KRAFT-SEPARATE', 'ELECTION-LOSS'] },
     { kafka: '3.9.1', drills: ['KRAFT-SEPARATE'] },
-    { kafka: '4.4.0', drills: ['ELECTION-LOSS'] },
     { kafka: '4.1.1', drills: ['KRAFT-ELR'] },
   ],
   // Each fault once. `npm run trial -- drill degraded` runs them on every version, with and without the canary.

@@ -53,6 +53,10 @@ describe('rules', () => {
   ])('allow %s in a healthy cluster', (name, line) => {
     const known = truth(LED_BY_1)
     expect(holds(name, [...at([0], known, 'up 1'), ...at([100, 700], known, line)])).toBe(false)
+    // An alarm is left over only if there has been an outage.
+    const recovering = [...at([100, 700], known, line), ...at([800, 1400], known, 'up 1')]
+    expect(holds(name, recovering)).toBe(false)
+    expect(holds(name, [...unavailable(1, 0), ...recovering])).toBe(true)
   })
 
   it('require one reason for a broker that is down, if its address is known', () => {
@@ -138,6 +142,11 @@ describe('the leaders on /metrics', () => {
   it.each([
     ['are awaited while the exporter is behind', 'K2@1000 S1@30000', 'awaited'],
     ['may come late', 'K2@1000 S1@30000 S2@31000', 'ok'],
+    [
+      'must be ones that Kafka has named, also while the exporter is behind',
+      'K2@1000 S3@1100 S2@1200 S2@62000',
+      'wrong',
+    ],
     ['must not be invented', 'S-1@900 S1@1000 S1@2500', 'wrong'],
     ['are awaited until the brokers have been asked again', 'S-1@900 S1@1000', 'awaited'],
     ['may be ahead of the drill', 'S2@900 S1@2500 K2@20000 S2@20100', 'ok'],
