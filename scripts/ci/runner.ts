@@ -30,14 +30,8 @@ interface Result {
   readonly details: readonly string[]
 }
 
-const backgroundWorkers = 2
 const maxFailuresShown = 10
 const outputLinesShown = 30
-/**
- * Leaves a step about a tenth of a contested core: at idle priority, its tests would time out. With autogroup scheduling
- * Linux shares the CPU between sessions, so the step's session needs the priority too.
- */
-const lowerPriority = '{ echo 10 >/proc/self/autogroup; } 2>/dev/null; renice -n 10 -p $$ >/dev/null;'
 
 const directoryOf = ({ name }: Step): string => join('.ci/results', name)
 const passFileOf = (step: Step): string => join(directoryOf(step), 'passed')
@@ -52,13 +46,11 @@ export async function runSteps(steps: readonly Step[], { resumes, build }: RunOp
   const due = steps.filter((step) => !resumes || !hasPassedBefore(step))
   if (due.length > 0) build()
 
-  const foreground = due.filter(({ lane }) => lane === 'foreground')
-  const hasForeground = foreground.length > 0
   const results = new Map<Step, Result>()
   const work = async (queue: Step[]): Promise<void> => {
     for (let step = queue.shift(); step !== undefined; step = queue.shift()) {
       console.log(`== ${step.name} runs; see ${join(directoryOf(step), 'output.txt')}`)
-      const result = await runStep(step, hasForeground && step.lane === 'background')
+      const result = await runStep(step)
       console.log(`== ${result.line}`)
       // By their times, because the step may have tested a change that has been undone since.
       const haveChanged = sourcesOf(step, timesAtStart) !== sourcesOf(step, fingerprints('times'))
@@ -70,8 +62,9 @@ export async function runSteps(steps: readonly Step[], { resumes, build }: RunOp
       if (result.hasPassed && !haveChanged && sources !== undefined) writeFileSync(passFileOf(step), sources)
     }
   }
-  const background = due.filter(({ lane }) => lane === 'background')
-  await Promise.all([work(foreground), ...Array.from({ length: backgroundWorkers }, () => work(background))])
+  const paired = due.filter(({ runs }) => runs === 'paired')
+  await Promise.all([work(paired), work(paired)])
+  await work(due.filter(({ runs }) => runs === 'alone'))
 
   // The details come last, because a long log may be cut to its tail.
   for (const [{ name }, { details }] of results)
@@ -83,7 +76,7 @@ export async function runSteps(steps: readonly Step[], { resumes, build }: RunOp
   return failed === 0
 }
 
-async function runStep(step: Step, yields: boolean): Promise<Result> {
+async function runStep(step: Step): Promise<Result> {
   const directory = directoryOf(step)
   const problems = join(directory, 'problems.txt')
   // A rare failure must survive the repetition that passes.
@@ -93,7 +86,7 @@ async function runStep(step: Step, yields: boolean): Promise<Result> {
   writeFileSync(problems, 'The step has not finished.\n')
 
   const startedAt = performance.now()
-  const exit = await execute(step, directory, yields)
+  const exit = await execute(step, directory)
   const output = stripVTControlCharacters(readFileSync(join(directory, 'output.txt'), 'utf8'))
   writeFileSync(join(directory, 'output.txt'), output)
   const report = step.hasReport ? readReport(join(directory, 'report.json')) : undefined
@@ -115,10 +108,10 @@ async function runStep(step: Step, yields: boolean): Promise<Result> {
   return { hasPassed: false, line: `${step.name} FAILED after ${took}; evidence: ${directory}/`, details }
 }
 
-async function execute({ command, hasReport }: Step, directory: string, yields: boolean): Promise<number | string> {
+async function execute({ command, hasReport }: Step, directory: string): Promise<number | string> {
   const reporters = `--reporter=default --reporter=json --outputFile.json=${directory}/report.json`
   // The trap keeps the shell alive after SIGTERM, so that `timeout` goes on to kill whatever has not exited.
-  const script = `trap 'sleep 60' TERM; ${yields ? lowerPriority : ''} ${command} ${hasReport ? reporters : ''}`
+  const script = `trap 'sleep 60' TERM; ${command} ${hasReport ? reporters : ''}`
   const output = openSync(join(directory, 'output.txt'), 'w')
   // `timeout` signals all processes of the step: at the deadline, and through `setpriv` when this process is killed.
   const guards = ['--pdeathsig=TERM', 'timeout', '--kill-after=20s', `${deadlineMinutes}m`]

@@ -1,13 +1,10 @@
-/** The steps of .ci/run. Each lane starts its steps in this order. Keep a step under 15 minutes on two cores. */
+/** The steps of .ci/run. They start in this order. Keep a step under 15 minutes on two cores. */
 
 export interface Step {
   readonly name: string
   readonly in: 'gate' | 'all'
-  /**
-   * Steps that assert timings run in the foreground, one at a time. The background uses the CPU
-   * time that they leave.
-   */
-  readonly lane: 'foreground' | 'background'
+  /** Two `paired` steps run at a time. The others follow, one at a time: they rebuild dist/, share tools, or judge times. */
+  readonly runs: 'paired' | 'alone'
   readonly about: string
   readonly command: string
   /** The command takes vitest's flags. */
@@ -20,10 +17,10 @@ export interface Step {
   readonly part?: { readonly suite: string; readonly files: readonly string[] }
 }
 
-/** Only ends a step that hangs. A background step may spend most of the gate waiting for the CPU. */
+/** Only ends a step that hangs. */
 export const deadlineMinutes = 45
 
-type Work = Omit<Step, 'name' | 'in' | 'lane' | 'about'>
+type Work = Omit<Step, 'name' | 'in' | 'runs' | 'about'>
 
 const shell = (command: string): Work => ({ command, hasReport: false })
 const tests = (command: string): Work => ({ command, hasReport: true })
@@ -50,49 +47,49 @@ const integration = (names: string): Work => root(named('integration', names))
 const kubernetes = (names: string): Work => root(named('kubernetes', names))
 
 // prettier-ignore
-const table: readonly (readonly [name: string, Step['in'], Step['lane'], about: string, Work])[] = [
-  ['test',                  'gate', 'foreground', "the README's npm test",                     manual(tests('npm test --'))],
-  ['slow',                  'gate', 'foreground', 'slower tests, and those that need tools',   manual(suite('slow'))],
-  ['drills-zookeeper',      'gate', 'foreground', 'real failures with ZooKeeper',              drills('zookeeper')],
-  ['drills-kraft',          'gate', 'foreground', 'real failures with KRaft',                  drills('kraft')],
-  ['browser',               'gate', 'foreground', 'the pages in Chromium',                     suite('browser')],
-  ['types',                 'gate', 'background', 'the type check',                            shell('npm run typecheck')],
-  ['lint',                  'gate', 'background', 'the linter and the formatter',              manual(shell('npm run lint'))],
-  ['simulator',             'gate', 'background', 'stories of faults and of consumers',        long('suites/simulator/')],
-  ['recordings',            'gate', 'background', 'replays of real outages',                   long('suites/recordings/')],
+const table: readonly (readonly [name: string, Step['in'], Step['runs'], about: string, Work])[] = [
+  ['test',                  'gate', 'paired', "the README's npm test",                     manual(tests('npm test --'))],
+  ['drills-zookeeper',      'gate', 'paired', 'real failures with ZooKeeper',              drills('zookeeper')],
+  ['slow',                  'gate', 'paired', 'slower tests, and those that need tools',   manual(suite('slow'))],
+  ['drills-kraft',          'gate', 'paired', 'real failures with KRaft',                  drills('kraft')],
+  ['recordings',            'gate', 'paired', 'replays of real outages',                   long('suites/recordings/')],
+  ['simulator',             'gate', 'paired', 'stories of faults and of consumers',        long('suites/simulator/')],
+  ['browser',               'gate', 'paired', 'the pages in Chromium',                     suite('browser')],
+  ['lint',                  'gate', 'paired', 'the linter and the formatter',              manual(shell('npm run lint'))],
+  ['types',                 'gate', 'paired', 'the type check',                            shell('npm run typecheck')],
 
-  ['consumers',             'all',  'foreground', 'real consumers, broken and healthy',        suite('consumers')],
-  ['nights',                'all',  'foreground', 'random real faults, judged by clients',     suite('night')],
-  ['rules',                 'all',  'foreground', 'rules and dashboards, with promtool',       long('outputs/rules/ suites/dashboards/')],
-  ['long-inputs',           'all',  'foreground', 'subcommands, logs and fuzzing',             long('collect/ commands/ suites/fuzz/ tooling/')],
-  ['long-outputs',          'all',  'foreground', 'incidents, pages and the state file',       long('answers/ engine/ outputs/metrics/ outputs/state-file/ outputs/web/')],
-  ['services',              'all',  'foreground', 'mocks of managed services',                 suite('services')],
-  ['drills-reference',      'all',  'foreground', 'lost brokers on Kafka 2.6',                 drills('reference')],
-  ['drills-ensemble',       'all',  'foreground', 'ZooKeeper paused, cut off or lost',         root(drills('ensemble'))],
-  ['drills-operations',     'all',  'foreground', 'pauses, elections and reassignments',       root(drills('operations'))],
-  ['drills-causes',         'all',  'foreground', 'the causes and costs of failovers',         root(drills('causes'))],
-  ['drills-controllers',    'all',  'foreground', 'further failures with KRaft',               root(drills('controllers'))],
-  ['drills-degraded',       'all',  'foreground', 'brokers that respond and do not work',      root(drills('degraded'))],
-  ['integration-security',  'all',  'foreground', 'TLS, authentication and addresses',         integration('addresses ca-files certificates connections hostile java-parsers kerberos logins named secured')],
-  ['integration-zookeeper', 'all',  'foreground', 'ZooKeeper, and the migration to KRaft',     integration('migration zookeeper-admin zookeeper-clients zookeeper-session zookeeper-settings zookeeper-tls')],
-  ['integration-alerts',    'all',  'foreground', 'alerts and consumer lag',                   integration('alerts groups lag-alert')],
-  ['integration-features',  'all',  'foreground', "the canary, and Kafka's newer features",    integration('canary failover-test kafka4 other-servers settings tiered')],
-  ['integration-checks',    'all',  'foreground', 'check, logs and the testbed',               integration('check check-fixes log-faults log-rotation logs testbed')],
-  ['sidecars',              'all',  'foreground', 'exit causes through sidecars',              root(shell('npm run trial -- sidecars'))],
-  ['integration-packages',  'all',  'foreground', 'packages, upgrades and a fleet',            manual(integration('archive fleet installed package upgrades'))],
-  ['chart',                 'all',  'foreground', 'the rendered Helm chart',                   manual(root(suite('chart')))],
-  ['workflows',             'all',  'foreground', 'the GitHub workflows, with actionlint',     root(shell('eval "$(scripts/chart-tools.sh)" && actionlint'))],
-  ['kubernetes-chart',      'all',  'foreground', 'the chart on a real control plane',         kubernetes('chart lease pending-replica upgrades')],
-  ['kubernetes-drains',     'all',  'foreground', 'node drains',                               manual(kubernetes('drains public-reports'))],
-  ['kubernetes-sequences',  'all',  'foreground', 'random drains, and drains of real brokers', kubernetes('real-kafka sequences')],
-  ['kubernetes-logs',       'all',  'foreground', 'why the pods of real brokers died',         kubernetes('pod-logs')],
-  ['image',                 'all',  'foreground', 'the images, built and run with buildah',    root(shell('npm run suite -- image'))],
+  ['consumers',             'all',  'alone',  'real consumers, broken and healthy',        suite('consumers')],
+  ['nights',                'all',  'alone',  'random real faults, judged by clients',     suite('night')],
+  ['rules',                 'all',  'paired', 'rules and dashboards, with promtool',       long('outputs/rules/ suites/dashboards/')],
+  ['long-inputs',           'all',  'paired', 'subcommands, logs and fuzzing',             long('collect/ commands/ suites/fuzz/ tooling/')],
+  ['long-outputs',          'all',  'paired', 'incidents, pages and the state file',       long('answers/ engine/ outputs/metrics/ outputs/state-file/ outputs/web/')],
+  ['services',              'all',  'paired', 'mocks of managed services',                 suite('services')],
+  ['drills-reference',      'all',  'paired', 'lost brokers on Kafka 2.6',                 drills('reference')],
+  ['drills-ensemble',       'all',  'paired', 'ZooKeeper paused, cut off or lost',         root(drills('ensemble'))],
+  ['drills-operations',     'all',  'paired', 'pauses, elections and reassignments',       root(drills('operations'))],
+  ['drills-causes',         'all',  'paired', 'the causes and costs of failovers',         root(drills('causes'))],
+  ['drills-controllers',    'all',  'paired', 'further failures with KRaft',               root(drills('controllers'))],
+  ['drills-degraded',       'all',  'paired', 'brokers that respond and do not work',      root(drills('degraded'))],
+  ['integration-security',  'all',  'paired', 'TLS, authentication and addresses',         integration('addresses ca-files certificates connections hostile java-parsers kerberos logins named secured')],
+  ['integration-zookeeper', 'all',  'paired', 'ZooKeeper, and the migration to KRaft',     integration('migration zookeeper-admin zookeeper-clients zookeeper-session zookeeper-settings zookeeper-tls')],
+  ['integration-alerts',    'all',  'paired', 'alerts and consumer lag',                   integration('alerts groups lag-alert')],
+  ['integration-features',  'all',  'alone',  "the canary, and Kafka's newer features",    integration('canary failover-test kafka4 other-servers settings tiered')],
+  ['integration-checks',    'all',  'paired', 'check, logs and the testbed',               integration('check check-fixes log-faults log-rotation logs testbed')],
+  ['sidecars',              'all',  'paired', 'exit causes through sidecars',              root(shell('npm run trial -- sidecars'))],
+  ['integration-packages',  'all',  'alone',  'packages, upgrades and a fleet',            manual(integration('archive fleet installed package upgrades'))],
+  ['chart',                 'all',  'alone',  'the rendered Helm chart',                   manual(root(suite('chart')))],
+  ['workflows',             'all',  'alone',  'the GitHub workflows, with actionlint',     root(shell('eval "$(scripts/chart-tools.sh)" && actionlint'))],
+  ['kubernetes-chart',      'all',  'alone',  'the chart on a real control plane',         kubernetes('chart lease pending-replica upgrades')],
+  ['kubernetes-drains',     'all',  'alone',  'node drains',                               manual(kubernetes('drains public-reports'))],
+  ['kubernetes-sequences',  'all',  'alone',  'random drains, and drains of real brokers', kubernetes('real-kafka sequences')],
+  ['kubernetes-logs',       'all',  'alone',  'why the pods of real brokers died',         kubernetes('pod-logs')],
+  ['image',                 'all',  'alone',  'the images, built and run with buildah',    root(shell('npm run suite -- image'))],
 ]
 
-export const steps: readonly Step[] = table.map(([name, set, lane, about, work]) => ({
+export const steps: readonly Step[] = table.map(([name, set, runs, about, work]) => ({
   name,
   in: set,
-  lane,
+  runs,
   about,
   ...work,
 }))

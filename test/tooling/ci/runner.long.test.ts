@@ -50,7 +50,7 @@ function step(name: string, command = 'true', more: Partial<Step> = {}): Step {
     name,
     about: '',
     in: 'gate',
-    lane: 'foreground',
+    runs: 'alone',
     hasReport: false,
     command: `echo ${name} >>ran.tmp; ${command}`,
     ...more,
@@ -105,11 +105,11 @@ it('records no pass if the sources change during the step, even if they change b
   expect(await run([step('a')])).toMatchObject({ ran: 'a' })
 })
 
-it.each(['foreground', 'background'] as const)(
-  'lets a failure in the %s cancel an earlier pass, and keeps its evidence',
-  async (lane) => {
+it.each(['alone', 'paired'] as const)(
+  'lets the failure of a step that runs %s cancel an earlier pass, and keeps its evidence',
+  async (runs) => {
     await run([step('a')])
-    const failing = [step('a', 'echo log >"$TESTBED_EVIDENCE/server.log"; echo the reason; false', { lane }), step('b')]
+    const failing = [step('a', 'echo log >"$TESTBED_EVIDENCE/server.log"; echo the reason; false', { runs }), step('b')]
     const { code, output } = await run(failing, false)
     expect(code).toBe(1)
     expect(output).toMatch(/the reason[^]*a FAILED .*\.ci\/results\/a\/\nb passed/)
@@ -118,6 +118,15 @@ it.each(['foreground', 'background'] as const)(
     expect(kept('a', 'server.log')).toEqual(['log\n', 'log\n'])
   },
 )
+
+it('runs two paired steps at a time, and the others after them', async () => {
+  const meets = (own: string, other: string) =>
+    step(own, `touch ${own}.tmp; until [ -e ${other}.tmp ]; do sleep 0.05; done; touch ${own}-done.tmp`, {
+      runs: 'paired',
+    })
+  const steps = [step('last', '[ -e a-done.tmp ] && [ -e b-done.tmp ]'), meets('a', 'b'), meets('b', 'a')]
+  expect(await run(steps)).toMatchObject({ code: 0 })
+})
 
 const reportOf = (statuses: readonly string[], message = ''): string =>
   JSON.stringify({
