@@ -30,6 +30,9 @@ interface Result {
   readonly details: readonly string[]
 }
 
+/** The part of the testbed's port range that a step may use. */
+type Ports = 'lower' | 'upper' | 'all'
+
 const maxFailuresShown = 10
 const outputLinesShown = 30
 
@@ -47,10 +50,10 @@ export async function runSteps(steps: readonly Step[], { resumes, build }: RunOp
   if (due.length > 0) build()
 
   const results = new Map<Step, Result>()
-  const work = async (queue: Step[]): Promise<void> => {
+  const work = async (queue: Step[], ports: Ports): Promise<void> => {
     for (let step = queue.shift(); step !== undefined; step = queue.shift()) {
       console.log(`== ${step.name} runs; see ${join(directoryOf(step), 'output.txt')}`)
-      const result = await runStep(step)
+      const result = await runStep(step, ports)
       console.log(`== ${result.line}`)
       // By their times, because the step may have tested a change that has been undone since.
       const haveChanged = sourcesOf(step, timesAtStart) !== sourcesOf(step, fingerprints('times'))
@@ -63,8 +66,11 @@ export async function runSteps(steps: readonly Step[], { resumes, build }: RunOp
     }
   }
   const paired = due.filter(({ runs }) => runs === 'paired')
-  await Promise.all([work(paired), work(paired)])
-  await work(due.filter(({ runs }) => runs === 'alone'))
+  await Promise.all([work(paired, 'lower'), work(paired, 'upper')])
+  await work(
+    due.filter(({ runs }) => runs === 'alone'),
+    'all',
+  )
 
   // The details come last, because a long log may be cut to its tail.
   for (const [{ name }, { details }] of results)
@@ -76,7 +82,7 @@ export async function runSteps(steps: readonly Step[], { resumes, build }: RunOp
   return failed === 0
 }
 
-async function runStep(step: Step): Promise<Result> {
+async function runStep(step: Step, ports: Ports): Promise<Result> {
   const directory = directoryOf(step)
   const problems = join(directory, 'problems.txt')
   // A rare failure must survive the repetition that passes.
@@ -86,7 +92,7 @@ async function runStep(step: Step): Promise<Result> {
   writeFileSync(problems, 'The step has not finished.\n')
 
   const startedAt = performance.now()
-  const exit = await execute(step, directory)
+  const exit = await execute(step, directory, ports)
   const output = stripVTControlCharacters(readFileSync(join(directory, 'output.txt'), 'utf8'))
   writeFileSync(join(directory, 'output.txt'), output)
   const report = step.hasReport ? readReport(join(directory, 'report.json')) : undefined
@@ -108,7 +114,7 @@ async function runStep(step: Step): Promise<Result> {
   return { hasPassed: false, line: `${step.name} FAILED after ${took}; evidence: ${directory}/`, details }
 }
 
-async function execute({ command, hasReport }: Step, directory: string): Promise<number | string> {
+async function execute({ command, hasReport }: Step, directory: string, ports: Ports): Promise<number | string> {
   const reporters = `--reporter=default --reporter=json --outputFile.json=${directory}/report.json`
   // The trap keeps the shell alive after SIGTERM, so that `timeout` goes on to kill whatever has not exited.
   const script = `trap 'sleep 60' TERM; ${command} ${hasReport ? reporters : ''}`
@@ -118,7 +124,7 @@ async function execute({ command, hasReport }: Step, directory: string): Promise
   const child = spawn('setpriv', [...guards, 'bash', '-c', script], {
     detached: true,
     stdio: ['ignore', output, output],
-    env: { ...process.env, DIST_IS_BUILT: 'yes', TESTBED_EVIDENCE: resolve(directory) },
+    env: { ...process.env, DIST_IS_BUILT: 'yes', TESTBED_EVIDENCE: resolve(directory), TESTBED_PORTS: ports },
   })
   closeSync(output)
   await once(child, 'exit')

@@ -14,8 +14,7 @@ const MAX_TRACKED_PORTS = 2_000
  * server is down.
  */
 export async function freePorts(count: number): Promise<number[]> {
-  const top = firstEphemeralPort()
-  const bottom = Math.max(1_024, top - 16_000)
+  const [bottom, top] = range()
   const found = new Set<number>()
   for (let tries = 0; found.size < count && tries < count * 200; tries++) {
     const port = bottom + Math.floor(Math.random() * (top - bottom))
@@ -26,6 +25,15 @@ export async function freePorts(count: number): Promise<number[]> {
   handedOut.splice(0, Math.max(0, handedOut.length - MAX_TRACKED_PORTS))
   if (found.size < count) throw new Error(`no ${count} free ports between ${bottom} and ${top}`)
   return [...found]
+}
+
+/** Two steps of .ci/run run at a time, and each has its own half, because neither knows the other's stopped servers. */
+function range(): readonly [bottom: number, top: number] {
+  const top = firstEphemeralPort()
+  const bottom = Math.max(1_024, top - 16_000)
+  const middle = Math.floor((bottom + top) / 2)
+  const half = process.env['TESTBED_PORTS']
+  return [half === 'upper' ? middle : bottom, half === 'lower' ? middle : top]
 }
 
 function firstEphemeralPort(): number {
