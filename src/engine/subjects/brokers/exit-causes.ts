@@ -1,5 +1,4 @@
 /** Decides why a server exited or fails to start, from the last lines of its log and a broker's last report of its disks. */
-import { quoteText } from '../../../model/facts/log-errors.ts'
 import { exitClasses, type LogEvent } from '../../../model/facts/log-event.ts'
 import {
   causes,
@@ -7,7 +6,6 @@ import {
   mappedFileFault,
   mayBeFatalEvent,
   lastLineOfFailedStart,
-  quoteOfLine,
   transientCauses,
   wrongDirectory,
   type ExitCause,
@@ -18,6 +16,7 @@ import type { FailureReason } from '../../../model/helpers/result.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { isPortClosed, type BrokerVerdicts } from './brokers.ts'
 import type { DiskProblem } from './disks.ts'
+import { errorOf, messageOf } from './exit-quotes.ts'
 
 /** An exit cause. It is reported only with positive evidence: the broker's last disk report, or a line in its log. */
 export interface BrokerExit {
@@ -293,23 +292,6 @@ function addFatalLine(before: ExitEvidence, event: LogEvent, at: number): ExitEv
     phase: 'failed',
     exit: followsCrash ? recent : { ...failure, failedStartAt: at },
   }
-}
-
-/** The message of a file system exception is only a path, so such an exception keeps its name. */
-const exceptionName = /^java\.nio\.file\.|^(?:org\.apache\.kafka\.common\.KafkaException: )+|^(?:[\w$]+\.)+[\w$]+: /
-
-/** Fit for alerts and reports. In those, backticks mark the exporter's own commands. */
-const displayed = (text: string, maxLength = 200): string =>
-  quoteOfLine(text, maxLength).replaceAll('`', "'").replace(/\p{C}/gu, ' ')
-
-/** An error's message without the class of its exception. */
-export function messageOf({ fields, text }: LogEvent): string {
-  return displayed(quoteOfLine(fields.reason ?? text, Infinity).replace(exceptionName, ''))
-}
-
-function errorOf({ fields: { reason }, text }: LogEvent): string {
-  if (reason === undefined || text.includes(reason)) return displayed(text)
-  return quoteText({ message: displayed(text, 100), exception: displayed(reason, 300) })
 }
 
 function causeIn(logged: LogEvent, at: number): BrokerExit | undefined {
