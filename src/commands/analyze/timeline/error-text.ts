@@ -1,6 +1,7 @@
 /** Words a logged error. Where its name says little, the text quotes the exception. */
 import { exitCauseText } from '../../../answers/incidents/exit-cause-text.ts'
-import { messageOf, type BrokerExit } from '../../../engine/subjects/brokers/exit-causes.ts'
+import { type BrokerExit } from '../../../engine/subjects/brokers/exit-causes.ts'
+import { messageOf } from '../../../engine/subjects/brokers/exit-quotes.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
 
 /** `Unable to load database on disk (java.io.EOFException)` */

@@ -2,7 +2,7 @@
  * A start script that is run for a running broker starts a second process, which writes to the same log and exits. Its
  * lines would read as a crash and a restart of the first process.
  */
-import { messageOf } from '../../../engine/subjects/brokers/exit-causes.ts'
+import { messageOf } from '../../../engine/subjects/brokers/exit-quotes.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent } from '../parsed-logs.ts'
