@@ -86,7 +86,7 @@ const mayImport = {
 
   'answers/incidents/': [...verdicts, lifecycle],
   [incidentLog]: [...judged, store],
-  'answers/advice/': verdicts,
+  'answers/advice/': [...verdicts, 'answers/incidents/exit-cause-text.ts'],
   [turns]: [...verdicts, store, net],
   [journal]: [...judged, store],
   'answers/may-stop/': [...judged, store, turns, journal],

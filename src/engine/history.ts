@@ -15,7 +15,7 @@ import type { BrokerVerdicts } from './subjects/brokers/brokers.ts'
 import type { Racks } from './subjects/brokers/racks.ts'
 import { noDegradationHistory, type DegradationHistory } from './subjects/brokers/degraded.ts'
 import { noDisks, type DiskHistory } from './subjects/brokers/disks.ts'
-import type { FailedStarts, BrokerExit } from './subjects/brokers/exit-causes.ts'
+import type { BrokerExit } from './subjects/brokers/exit-causes.ts'
 import { noHandovers, type Handovers } from './subjects/brokers/handovers.ts'
 import { noRegistrations, type RegistrationHistory } from './subjects/brokers/registrations.ts'
 import { noSessions, type SessionHistory } from './subjects/brokers/sessions.ts'
@@ -54,6 +54,8 @@ import {
 import { noOverdueElections, type OverdueElections } from './subjects/quorum/overdue-elections.ts'
 import { nothingRecognized, type Recognition } from './subjects/service/recognition.ts'
 import { noMigration, type MigrationMemory } from './subjects/migration/memory.ts'
+import type { Lives } from './subjects/lives/life.ts'
+import type { ServerLog } from './subjects/lives/server-logs.ts'
 
 /** The state accumulated from all facts so far. It is immutable: each new fact produces a new history. */
 export interface History extends Coordination {
@@ -116,7 +118,9 @@ export interface History extends Coordination {
   readonly canary: CanaryHistory
   /** The newest summary of the log files. It is kept however old it is, because its counters must not decrease. */
   readonly logs: Logs | undefined
-  readonly failedStarts: FailedStarts
+  readonly serverLogs: readonly ServerLog[]
+  /** The store advances these with each judgement, because their evidence includes verdicts. */
+  readonly lives: Lives
   /**
    * The newest list of consumer groups. It is kept however old it is, because it is the only way to name the stalled
    * groups while their coordinators are down.
@@ -178,7 +182,8 @@ export function firstHistory(now: Instant): History {
     stalls: noStallHistory,
     silentFollowers: noSilentFollowers,
     logs: undefined,
-    failedStarts: new Map(),
+    serverLogs: [],
+    lives: new Map(),
     groups: undefined,
     groupUses: noGroupUses,
     stalledGroups: undefined,
@@ -232,7 +237,7 @@ const withoutMemoryOf: Readonly<Partial<Record<FactName, (history: History) => P
   disks: () => ({ disks: noDisks }),
   offsets: () => ({ heldOffsets: undefined }),
   groups: () => ({ groups: undefined, stalledGroups: undefined, heldGroups: undefined }),
-  logs: () => ({ logs: undefined }),
+  logs: () => ({ logs: undefined, serverLogs: [] }),
   // Keep `lostAt`, so that the alert about lost records lasts as long as usual.
   canary: ({ canary }) => ({ canary: { ...noCanaryHistory, lostAt: canary.lostAt } }),
 }

@@ -12,8 +12,7 @@ import { judgeAccess, type Access } from './subjects/brokers/access.ts'
 import { settledProblems, type AddressProblem } from './subjects/brokers/addresses.ts'
 import { judgeDegradation, type Degradation } from './subjects/brokers/degraded.ts'
 import { judgeDisks, type DiskProblem } from './subjects/brokers/disks.ts'
-import { lastResponseAt } from './subjects/brokers/responses.ts'
-import { judgeExitCauses, type BrokerExit } from './subjects/brokers/exit-causes.ts'
+import type { BrokerExit } from './subjects/brokers/exit-causes.ts'
 import { liveSessions, type LiveSessions } from './subjects/brokers/live-sessions.ts'
 import { judgeRegistrations, type Registrations } from './subjects/brokers/registrations.ts'
 import { judgeStandings, type Brokers } from './subjects/brokers/standing.ts'
@@ -116,7 +115,7 @@ export interface Judgement {
   readonly disagreements: ReadonlyMap<DisagreementKind, number>
   readonly registrations: Registrations
   readonly disks: readonly DiskProblem[]
-  /** Broker id -> exit cause, for the brokers that are down for a known reason. */
+  /** Broker id -> exit cause, if the broker's own log or disks show it. `exitOfBroker` also knows weaker evidence. */
   readonly exitCauses: ReadonlyMap<number, BrokerExit>
   /** Lost records and unclean leader elections. */
   readonly dataLoss: DataLoss
@@ -155,8 +154,8 @@ export function judge(view: View, history: History, now: Instant): Judgement {
   // The servers.
   const quorums = judgeQuorums(history.quorums, view, liveness, now.mono)
   const sessions = liveSessions(history.sessions, view, brokers, now)
-  const disks = judgeDisks(history.disks, brokers, now)
-  const exitCauses = exitCausesOf(history, disks)
+  const disks = judgeDisks(history.disks, brokers, now, history.lives)
+  const exitCauses = exitCausesOf(history)
   const degradation = degradationOf(view, history, canary, now)
   const standings = standingsOf(view, history, { quorums, sessions, degradation, exitCauses }, now)
 
@@ -259,14 +258,13 @@ function wereReassignmentsRequested(view: View, { topologyAt }: History, now: In
   return topologyAt !== undefined && now.mono - topologyAt.first >= firstReassignmentsMs
 }
 
-/** A cause that the disks or the logs show now replaces one from the state file. */
-function exitCausesOf(
-  { exitCauses: restored, brokers, logs, sessions, failedStarts }: History,
-  disks: readonly DiskProblem[],
-): Judgement['exitCauses'] {
-  const ranOnMs = (id: number): number =>
-    (lastResponseAt(sessions.responseTimes, id) ?? -Infinity) - (failedStarts.get(id)?.readAt ?? Infinity)
-  return new Map([...restored, ...judgeExitCauses(brokers, disks, logs, ranOnMs)])
+function exitCausesOf({ lives }: History): Judgement['exitCauses'] {
+  const causes = new Map<number, BrokerExit>()
+  for (const { kind, id, outage } of lives.values()) {
+    const own = kind === 'broker' ? outage?.ownCause : undefined
+    if (own !== undefined && own.isInferred !== true) causes.set(Number(id), own.exit)
+  }
+  return causes
 }
 
 export function degradationOf(

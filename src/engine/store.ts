@@ -43,6 +43,7 @@ import { ClockSteps } from './clock-steps.ts'
 import { stableAfterMs } from './tracking/failovers/failure-runs.ts'
 import type { ConditionState } from './records/faults.ts'
 import { applyNewFact } from './update/apply-fact.ts'
+import { nextLives } from './tracking/lives/lives.ts'
 
 export interface State extends WithClockSteps {
   readonly at: Instant
@@ -409,12 +410,12 @@ export class Store {
     return applyNewFact(known, { ...view, [name]: observed }, name, at, this.#options)
   }
 
-  #update({ view, history }: ViewAndHistory, at: Instant, currentTurns: readonly Turn[] = this.#state.turns): void {
+  #update(known: ViewAndHistory, at: Instant, currentTurns: readonly Turn[] = this.#state.turns): void {
     const before = this.#state
     this.#steadyUntil = -Infinity
-    const fresh = this.#withoutStaleFacts(view, at)
+    const fresh = this.#withoutStaleFacts(known.view, at)
     const sources = new Map([...this.#counters].map(([name, counters]) => [name, counters.status]))
-    const judgement = judge(fresh, history, at)
+    const { history, judgement } = judgeWithLives(before, fresh, known.history, at)
     const facts = { at, view: fresh, history, judgement }
     const turns = nextTurns(currentTurns, facts)
     const isNeeded = (kind: 'zookeeper' | 'kraft'): boolean => decidesFailover({ history }, kind)
@@ -453,6 +454,15 @@ export class Store {
   #isStale(name: FactName, fact: Observed<unknown> | undefined, now: Instant): boolean {
     return fact !== undefined && now.mono - fact.at.mono > (this.#maxAgesMs.get(name) ?? Infinity)
   }
+}
+
+/** The servers' records need the verdicts, and an exit cause in turn proves that a broker is down. */
+function judgeWithLives({ conditions, turns, failovers }: State, view: View, known: History, at: Instant) {
+  const judgement = judge(view, known, at)
+  const lives = nextLives({ at, view, history: known, judgement, conditions, turns, failovers })
+  if (lives === known.lives) return { history: known, judgement }
+  const history = { ...known, lives }
+  return { history, judgement: judge(view, history, at) }
 }
 
 /** Until when (`mono` ms) the judgements after this state may be postponed. */

@@ -6,6 +6,9 @@ import { serversInMaintenance } from '../../src/engine/tracking/turn-phases.ts'
 import { withMaintenance } from '../../src/engine/tracking/faults/maintenance.ts'
 import { decidesFailover } from '../../src/engine/subjects/quorum/metadata-mode.ts'
 import type { QuorumKind } from '../../src/engine/subjects/quorum/quorum.ts'
+import type { ExitCause } from '../../src/model/facts/exit-lines.ts'
+import type { BrokerExit } from '../../src/engine/subjects/brokers/exit-causes.ts'
+import { nextLives } from '../../src/engine/tracking/lives/lives.ts'
 
 /** The state with these verdicts, and with the conditions that follow from them. */
 export function withJudgement(state: State, verdicts: Partial<Judgement>): State {
@@ -21,4 +24,19 @@ export function withJudgement(state: State, verdicts: Partial<Judgement>): State
   )
   const conditions = withMaintenance(state.conditions, measured, { ...state, judgement }, serversInMaintenance(state))
   return { ...state, judgement, conditions }
+}
+
+/** Gives brokers that are down an exit cause, as their logs would. */
+export function withExitCauses(state: State, causes: Readonly<Record<number, ExitCause>>, detail = '/data'): State {
+  const lives = new Map(state.history.lives)
+  const exitCauses = new Map<number, BrokerExit>()
+  for (const [id, cause] of Object.entries(causes)) {
+    const exit = { cause, at: state.at.wall, detail }
+    const life = lives.get(`broker ${id}`)
+    if (life?.outage === undefined) throw new Error(`broker ${id} is not down`)
+    lives.set(`broker ${id}`, { ...life, outage: { ...life.outage, ownCause: { exit } } })
+    exitCauses.set(Number(id), exit)
+  }
+  const history = { ...state.history, lives: nextLives({ ...state, history: { ...state.history, lives } }) }
+  return { ...state, history, judgement: { ...state.judgement, exitCauses } }
 }

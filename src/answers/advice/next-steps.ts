@@ -65,6 +65,7 @@ import { firstToStart } from '../../engine/questions/what-if/start-order.ts'
 import { inAgreementWith, inSafeOrder, withoutMaintenanceStarts } from './step-guards.ts'
 import { migrationStep } from './migration-steps.ts'
 import type { MigrationProblemName } from '../../engine/questions/migration/problems.ts'
+import { isStarting } from '../../engine/questions/servers/exits.ts'
 
 export type ProblemKind = KindWith<{ readonly shows: 'steps' }>
 
@@ -291,7 +292,7 @@ function stepsIfDegraded(situation: Situation, ids: Brokers): readonly Step[] {
 }
 
 const waitIfStarting: Rule<Brokers> = (situation, ids) =>
-  ids.every((id) => sessionStateOf(situation, id).isStarting) ? recoverBrokers(situation, ids, 'down') : undefined
+  ids.every((id) => isStarting(situation, id)) ? recoverBrokers(situation, ids, 'down') : undefined
 
 // No broker answers.
 

@@ -5,6 +5,7 @@ import type { PodReport, PodState } from '../../model/facts/pod-state.ts'
 import { count } from '../../model/text/text.ts'
 import type { Action, Step } from './recovery.ts'
 import { code, type Sentence } from './sentences.ts'
+import { outageOf } from '../../engine/questions/servers/exits.ts'
 
 const maxPods = 3
 const startActions: readonly Action[] = ['start', 'bring_back']
@@ -34,11 +35,15 @@ export function isStartedByKubernetes({ action, targets }: Step, situation: Situ
 }
 
 /** For the steps that bring back a server that is down, or repair it. */
-export function podSentences({ action, targets, hasStartFailed }: Step, situation: Situation): readonly Sentence[] {
+export function podSentences(
+  { action, kind, targets, hasStartFailed }: Step,
+  situation: Situation,
+): readonly Sentence[] {
+  if (kind === 'topic') return []
   if (![...startActions, 'resume'].includes(action) && hasStartFailed === undefined) return []
   return targets.slice(0, maxPods).flatMap(({ id }) => {
     const pod = podOfServer(situation, id)
-    return pod === undefined ? [] : podSentence(pod, podReportsOf(situation, id))
+    return pod === undefined ? [] : podSentence(pod, podReportsOf(situation, id, outageOf(situation, kind, id)))
   })
 }
 

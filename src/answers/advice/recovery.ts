@@ -8,13 +8,12 @@ import type { FailureReason } from '../../model/helpers/result.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
 import { isFailedStart, type BrokerExit } from '../../engine/subjects/brokers/exit-causes.ts'
 import { isDiskFault, type ExitCause } from '../../model/facts/exit-lines.ts'
-import { hasLastStartFailed, wasStartedTooEarly } from '../../engine/tracking/failovers/failure-runs.ts'
 import { isUnseen } from '../../engine/tracking/faults/connections.ts'
 import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
 import { unusableAtStart } from '../../engine/questions/servers/certificates.ts'
 import { combinedVoters, controllerIdAt } from '../../engine/questions/servers/controllers.ts'
-import { loggedExits, exitOfBroker } from '../../engine/questions/servers/exits.ts'
+import { cannotStart, isStarting, outageOf } from '../../engine/questions/servers/exits.ts'
 import { foreignControllers } from '../../engine/questions/servers/foreign-disks.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
 import type { Situation } from '../../engine/situation.ts'
@@ -238,12 +237,12 @@ export function recoverBrokers(
   needed = ids.length,
 ): readonly Step[] {
   if (ids.length === 0) return []
-  const starting = ids.filter((id) => sessionStateOf(situation, id).isStarting)
+  const starting = ids.filter((id) => isStarting(situation, id))
   if (starting.length >= needed) return waitForStart(situation, starting)
   // These brokers are running, so they get a check instead of a start. Either the exporter cannot reach them, or they
   // reject its connection.
   const alive = ids.filter((id) => sessionStateOf(situation, id).sessionAlive)
-  const refusing = ids.filter((id) => rejections.has(downReasonOf(situation.judgement, id)))
+  const refusing = ids.filter((id) => rejections.has(reasonForSteps(situation, id)))
   const gone = ids.filter(
     (id) => !isUnseen(situation, id) && ![starting, alive, refusing].some((running) => running.includes(id)),
   )
@@ -254,6 +253,12 @@ export function recoverBrokers(
   const chosen = withoutRepairIfEnough(situation, gone, needed)
   const repairs = withOneRenewal(chosen.flatMap((id) => repairBeforeStart(situation, id) ?? []))
   return [...repairs, ...startSteps(situation, chosen, reason, needed), ...checks]
+}
+
+/** What accepts connections for a broker that cannot start is its next attempt, or the process that took its port. */
+function reasonForSteps(situation: Situation, id: number): FailureReason | undefined {
+  const reason = downReasonOf(situation.judgement, id)
+  return cannotStart(situation, id) && (reason === 'hung' || reason === 'protocol') ? 'refused' : reason
 }
 
 /** The certificates of a cluster usually end together. */
@@ -277,7 +282,7 @@ function startSteps(situation: Situation, ids: readonly number[], reason: Reason
   const longestWait = Math.max(0, ...blocked.map(({ startBlockedSeconds = 0 }) => startBlockedSeconds))
   const awaitsShutdown = blocked.length > 0 && blocked.every(({ isStopping }) => isStopping)
   const notBefore = longestWait || (mayHaveOldSession(situation, ids) ? sessionWaitAfterQuorumSeconds : undefined)
-  const groups = groupsByAction(ids, (id) => downReasonOf(situation.judgement, id), needed)
+  const groups = groupsByAction(ids, (id) => reasonForSteps(situation, id), needed)
   // "In any order" is said of all brokers, so it does not fit a step for some of them.
   const groupReason = reason === 'all_down' && groups.length > 1 ? 'down' : reason
   return groups.map(([action, group]) => {
@@ -332,31 +337,26 @@ function isOnlyRefusing(situation: Situation, id: number): boolean {
 export function repairBeforeStart(situation: Situation, id: number): Step | undefined {
   const { disks, degradation } = situation.judgement
   if (unusableAtStart(situation, id) !== undefined) return brokerStep('renew_certificate', [id], 'certificate_expired')
-  const exit = exitOfBroker(situation, id)
+  const { cause: exit, failedStart } = outageOf(situation, 'broker', id) ?? {}
   const disk = disks.find(({ broker, state }) => broker === id && state !== 'failed')
   const fault = degradation?.stopped?.get(id)
   // An exit code names no repair, so it must not displace one.
   const isVaguer = exit?.cause === 'container_exit' && (disk ?? fault) !== undefined
-  if (exit !== undefined && !isVaguer && !isCuredByOtherSteps(situation, id, exit)) {
+  // The start lacked only what the steps provide anyway: a quorum, or the end of the old session.
+  const wasEarly = exit?.failedStartAt !== undefined && failedStart?.isEarly === true
+  if (exit !== undefined && !isVaguer && !wasEarly) {
     const action = exit.cause === 'disk_failed' ? failedDirAction(situation, id, exit.error) : repairOf(exit.cause)
     return { ...brokerStep(action, [id], exit.cause), ...factsOf(exit) }
   }
   if (disk === undefined) {
     // A paused process writes nothing either. The step that resumes it says what to do if it is not paused.
-    if (downReasonOf(situation.judgement, id) === 'hung') return undefined
+    if (reasonForSteps(situation, id) === 'hung') return undefined
     if (fault !== undefined) return brokerStep('repair', [id], fault)
-    const isUnexplained = exit === undefined && hasLastStartFailed(situation, id) && lostQuorum(situation) === undefined
+    const isUnexplained = exit === undefined && cannotStart(situation, id)
     return isUnexplained ? brokerStep('check_broker', [id], 'start_failed') : undefined
   }
   const reason = disk.state === 'full' ? 'disk_full' : 'disk_filling'
   return { ...brokerStep('make_room', [id], reason), detail: disk.path, lastFreeBytes: disk.usableBytes }
-}
-
-/** The start failed for lack of what the steps provide anyway: a quorum, or the end of the old session. */
-function isCuredByOtherSteps(situation: Situation, id: number, { cause, failedStartAt }: BrokerExit): boolean {
-  if (wasStartedTooEarly(situation, id, failedStartAt)) return true
-  if (cause === 'quorum_timeout') return lostQuorum(situation) !== undefined
-  return cause === 'id_in_use' && (sessionStateOf(situation, id).startBlockedSeconds ?? 0) > 0
 }
 
 function factsOf(exit: BrokerExit): Pick<Step, 'detail' | 'error' | 'hasStartFailed'> {
@@ -383,10 +383,9 @@ export function failedDirAction(situation: Situation, id: number, error: string 
  * operator must decide, because only the broker's log shows whether it is recovering its logs or is stuck.
  */
 function waitForStart(situation: Situation, ids: readonly number[]): readonly Step[] {
-  const { at, conditions } = situation
+  const { at } = situation
   // If only the quorum shows the start, its time is not known, and the whole downtime counts.
-  const downSince = (id: number): number =>
-    conditions.find(({ condition, broker }) => condition === 'broker_down' && broker === String(id))?.since ?? at.mono
+  const downSince = (id: number): number => outageOf(situation, 'broker', id)?.since ?? at.mono
   const slow = ids.filter(
     (id) => (sessionStateOf(situation, id).startingForMs ?? at.mono - downSince(id)) >= slowStartMs,
   )
@@ -489,26 +488,20 @@ function startServers(situation: Situation, quorum: QuorumKind): readonly Step[]
 
 function repairServers(situation: Situation, quorum: QuorumKind): readonly Step[] {
   const kind = serverKinds[quorum]
-  const own = loggedExits(situation).filter(({ servers }) => servers.every((server) => server.kind === kind))
-  const alike = groupBy(own, (each) => (each.isOfAll ? `${each.exit.detail} ${each.exit.error}` : each))
-  return [...alike.values()].flatMap((group) => {
-    const [{ exit, isOfAll } = {}] = group
-    if (exit === undefined) return []
-    const servers = group.flatMap((each) => each.servers)
+  const causes = quorumServers(situation, quorum).flatMap((server) => {
+    const { cause, ownCause, failedStart } = outageOf(situation, kind, server.id) ?? {}
+    const exit = cause ?? ownCause?.exit
     // The starts themselves restore the quorum that this server waited for.
-    if (exit.cause === 'quorum_timeout' && lostQuorum(situation) !== undefined) return []
-    const suspects = quorumServers(situation, quorum).filter(({ id }) => servers.some((server) => server.id === id))
-    const targets = targetsOf(situation, quorum, suspects)
-    return [
-      {
-        action: repairOf(exit.cause),
-        kind,
-        targets,
-        needed: isOfAll === true ? targets.length : 1,
-        reason: exit.cause,
-        ...factsOf(exit),
-      },
-    ]
+    return exit === undefined || failedStart?.isEarly === true ? [] : { server, exit, isCertain: cause !== undefined }
+  })
+  const alike = groupBy(causes, ({ exit, isCertain }) => `${isCertain} ${exit.detail} ${exit.error}`)
+  return [...alike.values()].flatMap((group) => {
+    const [{ exit, isCertain } = {}] = group
+    if (exit === undefined) return []
+    const servers = group.map(({ server }) => server)
+    const targets = targetsOf(situation, quorum, servers)
+    const needed = isCertain === true ? targets.length : 1
+    return { action: repairOf(exit.cause), kind, targets, needed, reason: exit.cause, ...factsOf(exit) }
   })
 }
 

@@ -54,7 +54,7 @@ export function keepDisks(ids: readonly number[]): Caution {
 /** A broker that hangs, starts or is cut off still has a process that a restart would end. */
 export function possiblyRunning({ judgement }: Situation): readonly number[] {
   return [...judgement.brokers].flatMap(([id, { session }]) =>
-    !isPortClosed(downReasonOf(judgement, id)) || session.isStarting === true || session.sessionAlive === true
+    !isPortClosed(downReasonOf(judgement, id)) || session.hasNewProcess === true || session.sessionAlive === true
       ? [id]
       : [],
   )

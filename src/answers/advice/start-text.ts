@@ -9,6 +9,8 @@ import { idsOf, type Step } from './recovery.ts'
 import { caution, type Caution, type Line } from './sentences.ts'
 import { targetsText } from './step-words.ts'
 import { keepDisks } from './shared-cautions.ts'
+import { hasStartBegun } from '../../engine/questions/servers/exits.ts'
+import { missingStartText } from './life-text.ts'
 
 export function copyFirstText(starts: readonly Step[], state: Situation): readonly Caution[] {
   const holders = [...new Set(starts.flatMap(idsOf))]
@@ -75,6 +77,16 @@ export function stillRunsText(step: Step, { judgement }: Situation): readonly Li
 
 function timeoutText(step: Step): string {
   return `Connections to ${targetsText(step)} time out: if the process is paused, resume it; otherwise check the host and the network.`
+}
+
+/** The operator may have started the server already. */
+export function earlierStartText(steps: readonly Step[], situation: Situation): readonly string[] {
+  const servers = steps.flatMap(({ action, kind, targets }) =>
+    action === 'start' && kind !== 'topic' ? targets.map(({ id }) => ({ kind, id })) : [],
+  )
+  const isRetried = servers.some(({ kind, id }) => hasStartBegun(situation, kind, id))
+  if (isRetried) return ['A start has begun: do not interrupt it while the log shows progress.']
+  return [missingStartText(situation, servers) ?? []].flat()
 }
 
 export function keepDiskText(starts: readonly Step[]): readonly Caution[] {

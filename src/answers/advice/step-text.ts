@@ -11,6 +11,7 @@ import { sessionWaitBefore, startsBrokers, type Step } from './recovery.ts'
 import { roomSentences } from './room-text.ts'
 import { sentence, textOf, unsaid, type Line, type Sentence } from './sentences.ts'
 import {
+  earlierStartText,
   copyFirstText,
   keepDiskText,
   newIdText,
@@ -83,6 +84,7 @@ function notesOn(steps: readonly Step[], state: Situation): readonly Line[] {
     ...keepDiskText(starts),
     ...newIdText(starts, state),
     ...unconfirmedText(starts),
+    ...earlierStartText(steps, state),
   ]
 }
 

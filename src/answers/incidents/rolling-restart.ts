@@ -20,6 +20,7 @@ import {
 import { maxFailoverMs, simultaneousWithinMs } from './story.ts'
 import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
 import { minOutageMs, serverKey } from '../../engine/tracking/failovers/server-loss.ts'
+import type { AlertName } from '../../engine/tracking/faults/alerts.ts'
 
 type Record = Omit<IncidentRecord, 'lanes'>
 
@@ -112,8 +113,11 @@ export function showsIntent(losses: readonly Loss[]): boolean {
   return losses.length > 0 && exits.every(({ host }) => stoppedHosts.has(host))
 }
 
-/** Only a turn keeps a stop from alerting. Whether a longer stop without one was a restart shows once it is over. */
-function hasAlertingStop({ losses, until }: Record, now: number): boolean {
+const stopAlerts: readonly AlertName[] = ['KafkaBrokerDown', 'KafkaQuorumNoFailureMargin', 'KafkaHaClusterUnreachable']
+
+/** A stop that raised an alert is no maintenance. While a stop without a turn lasts, its alert may be on its way. */
+function hasAlertingStop({ losses, until, alerts }: Record, now: number): boolean {
+  if (alerts.some(({ name, state }) => state === 'firing' && stopAlerts.some((each) => each === name))) return true
   const waitMs = faultKinds.broker_down.waitSeconds * 1_000
   return (
     until === undefined &&

@@ -11,6 +11,7 @@ import { degradedLabels, lossVerbOf, serverName } from './loss-text.ts'
 import { isPlanned, lengthOf, type Loss, type Period, type Run, type Severity } from './record.ts'
 import type { Observed, Sample } from './sample.ts'
 import { serverKey } from '../../engine/tracking/failovers/server-loss.ts'
+import { isFailedStart } from '../../engine/subjects/brokers/exit-causes.ts'
 
 /** The state of a lane now. While `phase` stays the same, the segment continues and takes the newest state and label. */
 interface Reading extends Pick<Segment, 'state' | 'label'> {
@@ -186,6 +187,8 @@ function serverReading(server: Server, loss: Loss | undefined, state: Observed):
   if (server.state === 'down') {
     const down = { phase: 'down', since: loss?.lostAt }
     if (loss !== undefined && isPlanned(loss)) return { ...down, state: 'maintenance', label: 'stopped' }
+    if (loss?.reason !== undefined && isFailedStart(loss.reason, loss))
+      return { ...down, state: 'critical', label: 'could not start' }
     const unexplained = loss?.hasEnded === true ? 'down' : 'no response'
     return {
       ...down,

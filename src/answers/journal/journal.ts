@@ -29,6 +29,7 @@ import { StartupEntries } from './since-start.ts'
 import { turnEntries } from './turns.ts'
 import type { AddressProblemName } from '../../engine/subjects/brokers/addresses.ts'
 import { changedProbes, firstResponse } from '../../engine/tracking/transitions.ts'
+import { isStarting } from '../../engine/questions/servers/exits.ts'
 
 /**
  * Produces the journal entries, and logs a persistent fault only once. While a source has no data, some values are
@@ -198,7 +199,7 @@ function targetEntries(before: State, after: State): readonly Entry[] {
     const fields = broker === undefined ? { address } : { address, broker }
     if (failure === undefined) return entry('broker_answers', fields)
     const { reason, detail } = failure
-    if (broker !== undefined && reason === 'hung' && after.judgement.brokers.get(broker)?.session.isStarting === true) {
+    if (broker !== undefined && reason === 'hung' && isStarting(after, broker)) {
       return entry('broker_starting', { address, broker })
     }
     return entry('broker_silent', { ...fields, reason, detail })

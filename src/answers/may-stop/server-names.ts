@@ -16,7 +16,7 @@ import {
 } from '../../engine/questions/servers/names.ts'
 
 /** The query keys that are options, not server names. */
-export const optionKeys: ReadonlySet<string> = new Set(['accept', 'force', 'turn', 'reason', 'holder'])
+export const optionKeys: ReadonlySet<string> = new Set(['accept', 'force', 'turn', 'start-within', 'reason', 'holder'])
 
 /** Whether a server of the cluster runs on this host. undefined if the hosts of some servers are not known. */
 export function runsServer(state: State, host: string): boolean | undefined {

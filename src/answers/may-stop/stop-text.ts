@@ -15,7 +15,14 @@ import {
   type StopReason,
 } from '../../engine/questions/what-if/objections.ts'
 import { listHas } from '../../model/helpers/int-lists.ts'
-import { heldTurns, isSameServer, serverListText, type Turn, type TurnServer } from '../../model/records/turns.ts'
+import {
+  serverText,
+  heldTurns,
+  isSameServer,
+  serverListText,
+  type Turn,
+  type TurnServer,
+} from '../../model/records/turns.ts'
 import {
   brokers,
   count,
@@ -35,6 +42,9 @@ import { obstacleText, restartCautions } from './migration-text.ts'
 import { migrationOf } from '../../engine/questions/migration/phase.ts'
 import { isSingleNode } from '../../engine/questions/servers/controllers.ts'
 import { presenceOf } from '../../engine/questions/brokers/presence.ts'
+import { cannotStart } from '../../engine/questions/servers/exits.ts'
+import { failureClause } from '../advice/life-text.ts'
+import { allProcesses } from '../../engine/questions/servers/processes.ts'
 
 export const premiseTexts: Readonly<Record<PremiseName, string>> = {
   servers: 'each broker answers, is known to be down, or may stop either way',
@@ -294,7 +304,10 @@ const sentences: Readonly<Record<Cause, (phrases: Phrases) => Sentence>> = {
     text: `${coordinators(phrases)} has not confirmed yet that it has loaded its partitions`,
   }),
   moving: (phrases) => ({ text: `Kafka is reassigning ${phrases.partitions}` }),
-  starting: (phrases) => ({ text: `${phrases.brokers} ${phrases.ofBrokers('is', 'are')} still starting` }),
+  starting: ({ state, objection, brokers: names, ofBrokers }) => {
+    const hasFailed = objection.brokers?.some((id) => cannotStart(state, id)) === true
+    return { text: `${names} ${ofBrokers('is', 'are')} ${hasFailed ? 'attempting a start' : 'still starting'}` }
+  },
   open_fault: ({ objection: { clause = '', brokers: ids }, brokers: names }) => ({
     text: ids === undefined ? clause : `this stop relies on ${names} (${clause})`,
   }),
@@ -470,6 +483,7 @@ export function answerText(state: State, verdict: StopVerdict): string {
   const opening = `${answer === 'unknown' ? 'Not known' : refusal}: ${listed(state, against)}`
   return [
     opening,
+    ...failedServers(state).values(),
     ...missingReplicas(state, against),
     ...turnsOfAbsent(state, against),
     ...todos(state, against),
@@ -554,6 +568,17 @@ function overrideText({ against }: StopVerdict): readonly string[] {
   ]
 }
 
+const maxFailedServers = 3
+
+/** A caller that waits must learn of a server that will not come back by itself. The key is the server's name. */
+function failedServers(state: State): ReadonlyMap<string, string> {
+  const failed = allProcesses(state).flatMap((server) => {
+    const [name, clause] = [serverText(server), failureClause(state, server)]
+    return clause === undefined ? [] : [[name, `${capitalize(name)} ${clause}.`] as const]
+  })
+  return new Map(failed.slice(0, maxFailedServers))
+}
+
 type Absence = Doubt | 'offline' | 'behind'
 
 const absences: Readonly<Record<Absence, readonly [singular: string, plural: string]>> = {
@@ -568,9 +593,11 @@ const absences: Readonly<Record<Absence, readonly [singular: string, plural: str
 /** Explains why the partitions in these objections are already short of in-sync replicas. */
 function missingReplicas(state: State, objections: readonly Objection[]): readonly string[] {
   const offline = state.judgement.partitions?.offline
+  const failed = failedServers(state)
   const absenceOf = new Map<number, Absence>()
   for (const { missing = [], partitions } of objections) {
     for (const id of missing) {
+      if (failed.has(`broker ${id}`)) continue
       const isOffline = offline !== undefined && listHas(offline, partitions?.first ?? -1, id)
       const broker = state.judgement.brokers.get(id)
       const doubt = isImpaired(broker?.degraded) ? 'impaired' : broker === undefined ? 'silent' : broker.doubt

@@ -86,6 +86,7 @@ interface Request {
   readonly query: URLSearchParams
   readonly caller: Caller
   readonly durationMs: number
+  readonly startWithinMs: number | undefined
 }
 
 interface Grant extends TurnChange {
@@ -115,7 +116,11 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
   }
 
   /** Judges the stop. A yes comes with the new turns, which must be stored before another request is judged. */
-  function judge({ query, caller, durationMs }: Request, requestedAt: number, leaseProblem?: string): Grant {
+  function judge(
+    { query, caller, durationMs, startWithinMs }: Request,
+    requestedAt: number,
+    leaseProblem?: string,
+  ): Grant {
     // A caller that has disconnected would never learn of its turn, and the turn would only block others.
     if (caller.signal.aborted)
       return { answer: { answer: 'unknown', text: 'Not known: the caller has disconnected.', reasons: [] } }
@@ -130,6 +135,7 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
       isForced: answer.isForced ?? false,
       eviction: caller.eviction,
       durationMs,
+      startWithinMs,
     })
     const text = [answer.text, ...sharedTurns(turns, turn)].join(' ')
     const turnUntil = new Date(turn.until.wall).toISOString()
@@ -224,7 +230,7 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
 
   return {
     mayStop(query) {
-      if (durationOf(query) === undefined) return undefined
+      if (timesOf(query) === undefined) return undefined
       const isUnknown = lease?.isUsed === true && lease.status.state !== 'shared'
       const problem = isUnknown ? (lease.status.problem ?? 'it has not been read yet') : undefined
       return answerTo(decideStop(now(), query), query, problem)
@@ -232,9 +238,9 @@ export function turnRequests(store: Store, effects: TurnEffects): TurnRequests &
 
     async takeTurn(query, caller) {
       const arrivedAt = now().at.mono
-      const durationMs = durationOf(query)
-      if (durationMs === undefined || namesIn(query).length === 0) return undefined
-      const request = { query, caller, durationMs }
+      const times = timesOf(query)
+      if (times === undefined || namesIn(query).length === 0) return undefined
+      const request = { query, caller, ...times }
       const requestedAt = afterLastTurn(arrivedAt)
       const withinMs = caller.withinMs ?? (lease && leaseTimeoutMs)
       const refreshMs = withinMs === undefined ? undefined : withinMs - saveTimeoutMs - (requestedAt - arrivedAt)
@@ -315,10 +321,13 @@ function releaseOf(state: State, query: URLSearchParams, holder: string | undefi
   return { missing, servers, released, remaining, turns: released.length === 0 ? undefined : turns }
 }
 
-function durationOf(query: URLSearchParams): number | undefined {
-  const given = query.get('turn')
-  const ms = given === null ? defaultTurnMs : parseDuration(given)
-  return ms !== undefined && ms <= maxTurnMs ? ms : undefined
+/** undefined if a time is not valid. */
+function timesOf(query: URLSearchParams): Pick<Request, 'durationMs' | 'startWithinMs'> | undefined {
+  const [durationMs = defaultTurnMs, startWithinMs] = ['turn', 'start-within'].map((key) => {
+    const given = query.get(key)
+    return given === null ? undefined : (parseDuration(given) ?? Infinity)
+  })
+  return Math.max(durationMs, startWithinMs ?? 0) <= maxTurnMs ? { durationMs, startWithinMs } : undefined
 }
 
 function namesIn(query: URLSearchParams): readonly (readonly [kind: string, value: string])[] {

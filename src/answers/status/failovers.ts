@@ -15,6 +15,8 @@ import type { Situation } from '../../engine/situation.ts'
 import { stableAfterMs } from '../../engine/tracking/failovers/failure-runs.ts'
 import type { LossCause, LostMember, Failover, FailureRun } from '../../engine/records/failovers.ts'
 import type { Wording } from './finding.ts'
+import { outageOf } from '../../engine/questions/servers/exits.ts'
+import { startupCauses } from '../../engine/subjects/brokers/exit-causes.ts'
 
 /**
  * One failover in the public JSON. Times are ISO 8601. A time is absent if the event has not happened or was not seen.
@@ -175,6 +177,7 @@ function lastCauseText(state: Situation, broker: number): string | undefined {
   // The probes alone can show a failed start, and the pod's own sentence has what Kubernetes reports.
   if (reason === undefined || isPodCause(reason) || (reason === 'start_failed' && startError === undefined))
     return undefined
+  if (startupCauses.includes(reason) && outageOf(state, 'broker', broker) === undefined) return undefined
   return `Check that the cause of its last failure is fixed: ${exitCauseText[reason](startError)}.`
 }
 

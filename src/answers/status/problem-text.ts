@@ -46,6 +46,8 @@ import { providerAdvice } from '../advice/managed-steps.ts'
 import { migrationSentence } from '../advice/migration-steps.ts'
 import { withEachCautionOnce } from '../advice/shared-cautions.ts'
 import { allBrokersText } from '../advice/step-words.ts'
+import { cannotStart } from '../../engine/questions/servers/exits.ts'
+import { missingStartText } from '../advice/life-text.ts'
 
 /** `serves` is true if no finding is critical or unknown. Only then may the text say "Serving". */
 export function findingOf(situation: Situation, problem: Problem, serves: boolean, option = asFlag): TypedFinding {
@@ -241,7 +243,11 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     return { text }
   },
   broker_down: (situation, { brokers: ids, serves }) => ({
-    text: degraded(situation, serves, `${brokers(ids)} ${doOrDoes(ids)} not answer.`),
+    text: degraded(
+      situation,
+      serves,
+      `${brokers(ids)} ${ids.every((id) => cannotStart(situation, id)) ? 'cannot start' : `${doOrDoes(ids)} not answer`}.`,
+    ),
   }),
   log_dir_offline: offlineLogDir,
   replicas_offline: offlineLogDir,
@@ -280,13 +286,18 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     return { text }
   },
   maintenance: (situation, { steps, serves }) => {
-    const servers = serverListText(serversIn(serversInMaintenance(situation)))
+    const maintained = serversIn(serversInMaintenance(situation))
+    const servers = serverListText(maintained)
+    const missingStart = missingStartText(situation, maintained)
     const are = steps.flatMap(({ targets }) => targets).length === 1 ? 'is' : 'are'
-    if (!serves) return { text: `${capitalize(servers)} ${are} in maintenance.`, advice: '' }
+    if (!serves) return { text: `${capitalize(servers)} ${are} in maintenance.`, advice: missingStart ?? '' }
     const text = `Serving, with ${servers} in maintenance.${replicaLagSuffix(situation)}${marginSuffix(situation)}`
     const pods = restartingPodsOf(situation)?.map(({ pod }) => `pod ${pod}`)
     const why = pods === undefined ? 'this stop was planned with may-stop' : `Kubernetes is restarting ${list(pods)}`
-    return { text, advice: `Nothing to do: ${why}.` }
+    return {
+      text,
+      advice: missingStart === undefined ? `Nothing to do: ${why}.` : `${capitalize(why)}. ${missingStart}`,
+    }
   },
 }
 

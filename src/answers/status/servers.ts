@@ -10,17 +10,16 @@ import { isThrottled } from '../../model/facts/throttling.ts'
 import { asProbed, downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
 import type { State } from '../../engine/store.ts'
 import { sessionAliveText } from '../advice/failover-text.ts'
-import { exitCauseText } from '../incidents/exit-cause-text.ts'
 import type { DegradedReason } from '../../engine/subjects/brokers/degraded.ts'
-import { isFailedStart, type BrokerExit } from '../../engine/subjects/brokers/exit-causes.ts'
 import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
 import { seemsAvailable } from '../../engine/subjects/quorum/quorum.ts'
 import { brokerFailure, isClosedInHandshake } from '../../engine/situation.ts'
 import { slowStartMs, type SessionState } from '../../engine/subjects/brokers/session-state.ts'
 import { controllerIdAt, isSingleNode } from '../../engine/questions/servers/controllers.ts'
-import { exitOfBroker, exitOfServer } from '../../engine/questions/servers/exits.ts'
+import { hasStartBegun, lifeOf } from '../../engine/questions/servers/exits.ts'
 import { isOutsideQuorum, quorumServers, type QuorumRole } from '../../engine/questions/servers/quorum-servers.ts'
 import { symptoms } from '../advice/replication-clauses.ts'
+import { failureClause } from '../advice/life-text.ts'
 
 /** A broker, a ZooKeeper server or a KRaft controller. Part of the public JSON. */
 export interface ServerStatus {
@@ -168,16 +167,18 @@ export function brokerText(state: State, id: number, { omitsState = false } = {}
   }
   const planned = serversInMaintenance(state).brokers.has(id) ? 'in maintenance, ' : ''
   const { session } = broker
-  if (session.isStarting === true) return `${planned}${startText(session)}`
-  if (session.isStopping === true)
+  const life = lifeOf(state, 'broker', id)
+  if (life?.state === 'starting') return `${planned}${startText(session)}`
+  if (life?.state === 'stopping')
     return `${planned}is shutting down: ${mode === 'kraft' ? 'only its controller still runs' : 'it is still registered'}`
   return `${planned}${[downReasonText(state, id, omitsState), ...sessionTexts(session, state)].join('. ')}`
 }
 
-function exitText(exit: BrokerExit, state: State, id: string): string {
+function exitText(state: State, kind: ServerStatus['kind'], id: string): string | undefined {
+  const clause = failureClause(state, { kind, id })
   const pod = podOfServer(state, id)
   const where = pod === undefined ? '' : ` (${podClause(pod)})`
-  return `${isFailedStart(exit.cause, exit) ? 'cannot start' : 'exited'}: ${exitCauseText[exit.cause](exit.detail)}${where}`
+  return clause && `${clause}${where}${hasStartBegun(state, kind, id) ? '. Another start has begun' : ''}`
 }
 
 function backOffText(state: State, id: string): string {
@@ -186,14 +187,13 @@ function backOffText(state: State, id: string): string {
 }
 
 function quorumFailureText(state: State, kind: ServerStatus['kind'], address: string, failure: Failure): string {
-  const exit = exitOfServer(state, kind, address)
-  return exit === undefined ? `${failureText(failure)}${backOffText(state, address)}` : exitText(exit, state, address)
+  return exitText(state, kind, address) ?? `${failureText(failure)}${backOffText(state, address)}`
 }
 
 function downReasonText(state: State, id: number, omitsState: boolean): string {
-  const exit = exitOfBroker(state, id)
-  if (exit !== undefined) return exitText(exit, state, String(id))
-  return `${symptomText(state, id, omitsState)}${backOffText(state, String(id))}`
+  return (
+    exitText(state, 'broker', String(id)) ?? `${symptomText(state, id, omitsState)}${backOffText(state, String(id))}`
+  )
 }
 
 function symptomText(state: State, id: number, omitsState: boolean): string {

@@ -33,6 +33,7 @@ export const savedTurn = z.object({
   reason: text.optional(),
   takenAt: time,
   until: time,
+  startWithinMs: z.number().min(0).optional(),
   isForced: z.boolean(),
   eviction: z.object({ namespace: text, pod: text, uid: text, review: text }).optional().catch(undefined),
   grant: text.optional(),
@@ -41,7 +42,7 @@ export const savedTurn = z.object({
 export const savedTurns = listOf(savedTurn, maxTurns)
 
 export function saveTurn(turn: Turn, state: State): z.infer<typeof savedTurn> {
-  const { servers, holder, reason, takenAt, until, isForced, eviction, grant } = turn
+  const { servers, holder, reason, takenAt, until, startWithinMs, isForced, eviction, grant } = turn
   const { at, history } = state
   const ledBy = ({ kind, id, phase, seen }: TurnServer): z.infer<typeof savedServer>['led'] => {
     if (kind !== 'broker' || (phase !== 'running' && phase !== 'down')) return undefined
@@ -59,6 +60,7 @@ export function saveTurn(turn: Turn, state: State): z.infer<typeof savedTurn> {
     // Derive the expiry from the monotonic clock, because the system clock may have been changed since the turn was
     // taken.
     until: Math.round(at.wall + until.mono - at.mono),
+    startWithinMs,
     isForced,
     eviction,
     grant,
@@ -79,6 +81,7 @@ export function restoreTurn(saved: z.infer<typeof savedTurn>, from: number, now:
     takenAt: { mono: now.mono - (now.wall - saved.takenAt), wall: saved.takenAt },
     until: { mono: now.mono + remainingMs, wall: now.wall + remainingMs },
     isForced: saved.isForced,
+    ...(saved.startWithinMs !== undefined && { startWithinMs: saved.startWithinMs }),
     ...(saved.eviction && { eviction: saved.eviction }),
     ...(saved.grant !== undefined && { grant: saved.grant }),
   }

@@ -31,6 +31,7 @@ turn (a restart lock): the exporter answers other callers as if these servers we
   --force              Take the turn despite a no, and print the impact. A forced turn is logged and silences no
                        alerts. With --wait, the turn is forced only if waiting brings no yes.
   --turn=5m            Maximum duration of the turn. It ends earlier once every server has restarted.
+  --start-within=TIME  Alert if a server has been down for this long and is not starting, although the turn lasts.
   --reason=TEXT        Reason for the stop, shown on the status page and in the log.
   --holder=NAME        Holder of the turn (default USER@HOST). With --release, release only this holder's turn.
   --release            Release the turn for these servers, for example if the maintenance is cancelled.
@@ -92,6 +93,7 @@ const options = {
   accept: repeatable,
   wait: text,
   turn: text,
+  'start-within': text,
   reason: text,
   holder: text,
   force: flag,
@@ -173,16 +175,19 @@ export function durationOf(name: string, value: string | undefined): number | un
   return ms
 }
 
-function queryOf(servers: readonly string[], { accept = [], turn, reason, holder, force }: Values): URLSearchParams {
+function queryOf(servers: readonly string[], values: Values): URLSearchParams {
+  const { accept = [], reason, holder, force } = values
   if (servers.length === 0) throw new Error('specify a broker, as in: kafka-ha-exporter may-stop 2; see --help')
   if (servers.some((word) => word.includes('://'))) throw new Error("pass the exporter's address as --url=URL")
-  const turnMs = turn === undefined ? 0 : parseDuration(turn)
-  if (turnMs === undefined || turnMs > maxTurnMs) {
-    throw new Error(`--turn=${turn}: write a number and a unit, as in 30m; a week at most`)
-  }
   const query = new URLSearchParams(servers.map(queryParameterOf))
   for (const value of accept) query.append('accept', value)
-  if (turn !== undefined) query.append('turn', turn)
+  for (const name of ['turn', 'start-within'] as const) {
+    const value = values[name]
+    if (value === undefined) continue
+    if ((parseDuration(value) ?? Infinity) > maxTurnMs)
+      throw new Error(`--${name}=${value}: write a number and a unit, as in 30m; a week at most`)
+    query.append(name, value)
+  }
   if (reason !== undefined) query.append('reason', reason)
   if (holder !== undefined) query.append('holder', holder)
   if (force === true) query.append('force', 'true')

@@ -118,6 +118,8 @@ export interface FailoverCost {
 export interface FailureRun {
   readonly broker: number
   readonly failures: number
+  /** How many of them are failed starts whose cause a successful start disproves. */
+  readonly disprovable?: number | undefined
   readonly firstAt: number
   readonly lastAt: number
   /** Identifies the last failed start that was counted, until the broker responds again. */

@@ -14,6 +14,8 @@ import {
   type QuorumRole,
   type QuorumServer,
 } from '../questions/servers/quorum-servers.ts'
+import { lifeOf } from '../questions/servers/exits.ts'
+import type { Life } from '../subjects/lives/life.ts'
 
 export type ServerLevel = 'critical' | 'warning' | 'unknown' | 'maintenance' | 'ok'
 
@@ -48,7 +50,8 @@ export function brokerCondition(situation: Watched, id: number): BrokerCondition
   const broker = judgement.brokers.get(id)
   if (broker === undefined || broker.state === 'unknown') return unknown
   const isPlanned = serversInMaintenance(situation).brokers.has(id)
-  if (broker.state === 'down') return isPlanned ? maintenance : silentCondition(broker)
+  if (broker.state === 'down')
+    return isPlanned ? maintenance : silentCondition(broker, lifeOf(situation, 'broker', id)?.state)
   if (broker.degraded) return { kind: 'degraded', level: isImpaired(broker.degraded) ? 'critical' : 'warning' }
   if (judgement.registrations.lost.includes(id)) return { kind: 'not_registered', level: 'critical' }
   if (broker.newConnectionFailure !== undefined) return { kind: 'no_new_connections', level: 'warning' }
@@ -65,9 +68,9 @@ export function brokerCondition(situation: Watched, id: number): BrokerCondition
 }
 
 /** "Down" needs Kafka's agreement, because a load balancer in front of a live broker can refuse connections too. */
-function silentCondition({ presence }: Broker): BrokerCondition {
-  if (presence === 'starting') return { kind: 'starting', level: 'warning' }
-  return { kind: presence === 'down' ? 'down' : 'no_answer', level: 'critical' }
+function silentCondition({ presence }: Broker, state: Life['state'] | undefined): BrokerCondition {
+  if (state === 'starting') return { kind: 'starting', level: 'warning' }
+  return { kind: presence === 'down' || state === 'cannot_start' ? 'down' : 'no_answer', level: 'critical' }
 }
 
 /** A ZooKeeper server, or a controller that is not a broker. */

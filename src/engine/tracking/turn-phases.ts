@@ -2,14 +2,12 @@
  * Tracks the phase of each server in a turn (restart lock): running, down, catching up or back.
  *
  * A server is in maintenance if it stopped cleanly during a turn. The turn must be neither forced nor expired.
- * Maintenance lasts while the server is down, starts and catches up. A crash is never maintenance.
+ * Maintenance lasts while the server is down, starts and catches up. The server's record
+ * (subjects/lives/life.ts) says how it stopped, and whether it has failed since.
  * pod-restarts.ts applies the same phases to a pod that is deleted without a turn.
  */
-import { addressText } from '../../model/helpers/address.ts'
 import { listOf } from '../../model/helpers/int-lists.ts'
-import { probeResponsesOf } from '../../model/facts/liveness.ts'
 import type { PodRestart } from '../../model/facts/pods.ts'
-import type { FailureReason } from '../../model/helpers/result.ts'
 import { topicsByName, type Partitions } from '../../model/facts/topology.ts'
 import {
   isComplete,
@@ -23,19 +21,15 @@ import {
   type Turn,
   type TurnServer,
 } from '../../model/records/turns.ts'
-import { exitEvidenceByBroker } from '../subjects/brokers/exit-causes.ts'
-import { mayBeFatalEvent } from '../../model/facts/exit-lines.ts'
 import { sharingAnIsr } from '../subjects/brokers/handovers.ts'
-import { lastResponseAt } from '../subjects/brokers/responses.ts'
-import { kraftTimeoutMs, zookeeperTimeoutMs } from '../subjects/brokers/session-timeout.ts'
-import { isPortClosed, downReasonOf } from '../subjects/brokers/brokers.ts'
-import { hasFailedAgain, relistedAtOf } from './failovers/failed-restart.ts'
+import { isPortClosed } from '../subjects/brokers/brokers.ts'
 import { isPreferred } from '../subjects/partitions/replication.ts'
 import { serversOf, type Server } from '../subjects/quorum/metadata-mode.ts'
-import { seemsAvailable } from '../subjects/quorum/quorum.ts'
 import type { Situation } from '../situation.ts'
-import { processesOn } from '../questions/servers/processes.ts'
 import { isQuorumNeeded } from '../questions/migration/phase.ts'
+import { hasStartBegun, outageOf } from '../questions/servers/exits.ts'
+import { hasLeftQuorum, isDeregistered } from './lives/signs.ts'
+import { controllerReach } from '../questions/servers/controllers.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
 
@@ -92,7 +86,18 @@ export function enterTurn(name: ServerName, turns: readonly Turn[], moment: Mome
 export function nextTurns(turns: readonly Turn[], moment: Moment): readonly Turn[] {
   if (turns.length === 0) return turns
   const open = turns.filter((turn) => turn.until.mono > moment.at.mono && !isComplete(turn))
-  return open.map((turn) => ({ ...turn, servers: followServers(turn.servers, moment) }))
+  return open.map((turn) => {
+    const servers = followServers(turn.servers, moment).map((server): TurnServer =>
+      isStartOverdue(turn, server, moment) ? { ...server, exit: 'unclean' } : server,
+    )
+    return { ...turn, servers }
+  })
+}
+
+/** A JVM that fails before it opens its log looks like a server that was left stopped, so only the caller's limit helps. */
+function isStartOverdue({ startWithinMs = Infinity }: Turn, { kind, id, phase }: TurnServer, moment: Moment): boolean {
+  const outage = phase === 'down' ? outageOf(moment, kind, id) : undefined
+  return outage !== undefined && moment.at.mono - outage.since > startWithinMs && !hasStartBegun(moment, kind, id)
 }
 
 export function followServers(servers: readonly TurnServer[], moment: Moment): readonly TurnServer[] {
@@ -113,7 +118,7 @@ const unknown: Reach = { state: 'unknown' }
 
 function reachOf({ kind, id }: ServerName, moment: Moment): Reach {
   if (kind === 'broker') return moment.judgement.brokers.get(Number(id)) ?? unknown
-  if (kind === 'controller') return controllerReach(id, moment)
+  if (kind === 'controller') return controllerReach(moment, id)
   return serversOf(moment.view, 'zookeeper').find((server) => server.id === id) ?? unknown
 }
 
@@ -125,6 +130,12 @@ export function hasStopped(seen: StopEvidence = {}): boolean {
 function enterPhase(server: TurnServer, phase: TurnServer['phase'], { at }: Moment): TurnServer {
   const { kind, id, exit } = server
   return { kind, id, phase, since: at.mono, exit: phase === 'running' || phase === 'down' ? undefined : exit }
+}
+
+/** A stop that the turn already knows may have been seen by another exporter, or before this one restarted. */
+function exitOf({ kind, id, exit }: TurnServer, moment: Moment): TurnServer['exit'] {
+  const outage = outageOf(moment, kind, id)
+  return outage?.hasFailed === true ? 'unclean' : (exit ?? outage?.stop)
 }
 
 // Brokers
@@ -151,7 +162,7 @@ function followStoppedBroker(broker: TurnServer, moment: Moment): TurnServer {
   if (isDecommissioned(id, moment)) return enterPhase(broker, 'back', moment)
   const seen = observeBroker(broker, moment)
   if (!hasRejoined(id, seen, moment)) {
-    return { ...broker, seen, exit: isDown(broker, moment) ? brokerExit(broker, seen, moment) : broker.exit }
+    return { ...broker, seen, exit: exitOf(broker, moment) }
   }
   if (hasStopped(seen)) return followBroker({ ...enterPhase(broker, 'catching_up', moment), seen: {} }, moment)
   // The broker never stopped: the exporter had merely lost contact with it. So the planned stop is still to come.
@@ -205,8 +216,6 @@ function observeBroker({ id: name, since, seen = {} }: TurnServer, moment: Momen
     isPortClosed: seen.isPortClosed === true || isPortClosed(down?.reason),
     hasLeft: seen.hasLeft === true || isDeregistered(id, moment) || hasHandedOver(id, seen, moment),
     wasListed: seen.wasListed === true || (down !== undefined && isListedAfter(since, id, moment)),
-    hasStarted: seen.hasStarted === true || down?.startingSince !== undefined,
-    wasRelisted: seen.wasRelisted === true || relistedAtOf(id, moment) !== undefined,
     answersSince: verdict === undefined || down !== undefined ? undefined : (seen.answersSince ?? moment.at.mono),
   }
 }
@@ -219,64 +228,8 @@ function isListedAfter(since: number, id: number, moment: Moment): boolean {
   return moment.view.topology !== undefined && moment.view.topology.at.mono > since && isListed(id, moment)
 }
 
-/** Decides whether a stopped broker shut down cleanly or crashed. undefined: there is no evidence yet. */
-function brokerExit({ id: name, exit }: TurnServer, seen: StopEvidence, moment: Moment): TurnServer['exit'] {
-  const { history, judgement } = moment
-  const id = Number(name)
-  const hasFailedToStart =
-    (seen.hasStarted === true && downReasonOf(judgement, id) === 'refused') ||
-    (seen.wasRelisted === true && hasFailedAgain(id, moment))
-  if (hasFailedToStart || judgement.exitCauses.has(id)) return 'unclean'
-  if (exit !== undefined) return exit
-  if (exitEvidenceByBroker(history.logs?.newest ?? []).get(id)?.phase === 'stopping') return 'clean'
-  // In a single-broker cluster, treat a closed port as a clean stop. There is no other evidence: the broker hands over
-  // no leadership, and no other broker can report that it has left.
-  if (judgement.brokers.size === 1) return seen.isPortClosed === true ? 'clean' : undefined
-  return exitByTiming(id, seen, moment)
-}
-
-/**
- * In a controlled shutdown a broker hands over leadership, leaves the ISRs and deregisters. After a crash the same
- * happens, but only once the broker's session has expired. So a broker that left before its session could expire has
- * stopped cleanly.
- */
-function exitByTiming(id: number, seen: StopEvidence, moment: Moment): TurnServer['exit'] {
-  const { sessions } = moment.history
-  const answeredAt = lastResponseAt(sessions.responseTimes, id)
-  if (answeredAt === undefined) return 'unclean'
-  if (moment.at.mono - answeredAt <= earliestExpiryMs(id, moment)) return seen.hasLeft === true ? 'clean' : undefined
-  // Also check how the ZooKeeper session ended. A cleanly stopping broker may deregister late: if it has no leadership
-  // to hand over, it stays registered until it has closed its logs.
-  const sessionEnd = sessions.ends.newest.findLast((end) => end.broker === id && end.at.mono >= answeredAt)
-  if (sessionEnd?.kind === 'closed') return 'clean'
-  return seen.wasInSync === true || sessionEnd !== undefined ? 'unclean' : undefined
-}
-
-/**
- * The shortest time between a broker's crash and the expiry of its session. The last heartbeat is at most a third of
- * the timeout old, so at least two thirds remain. The code uses 0.6 instead of two thirds, to be safe.
- */
-function earliestExpiryMs(id: number, { view, history, judgement }: Moment): number {
-  const configs = view.configs?.value
-  const timeoutMs =
-    history.mode === 'kraft'
-      ? kraftTimeoutMs(configs)
-      : zookeeperTimeoutMs(judgement.sessions.get(id)?.timeoutMs, configs, id)
-  return timeoutMs * 0.6
-}
-
 function isListed(id: number, { view }: Moment): boolean {
   return view.topology?.value.brokers.some((broker) => broker.id === id) === true
-}
-
-/**
- * Whether Kafka has stopped listing the broker. Checks the probe responses as well as the topology, because on a large
- * cluster the probes are far more frequent.
- */
-function isDeregistered(id: number, moment: Moment): boolean {
-  const answers = [...probeResponsesOf(moment.view.liveness?.value).values()]
-  const isInNoAnswer = answers.length > 0 && answers.every(({ brokerIds }) => !brokerIds.includes(id))
-  return isInNoAnswer || (moment.view.topology !== undefined && !isListed(id, moment))
 }
 
 function hasHandedOver(id: number, { wasInSync }: StopEvidence, { view }: Moment): boolean {
@@ -320,18 +273,10 @@ function hasLostLeaders(id: number, ledBefore: readonly LedPartition[], partitio
 
 // ZooKeeper servers, and controllers that are not brokers
 
-/**
- * A voter must be missing this long before it is assumed to have restarted. A shorter absence proves nothing, because a
- * new quorum leader briefly reports every voter as missing, and a single probe may be lost.
- */
-const minAbsenceMs = 5_000
-/** A server logs its crash up to this long before the exporter notices that the server is down. */
-const logLeadMs = 10_000
 /** A starting controller fetches before it opens its port, which it needs to vote. That took 0.6 s on Kafka 4.4.0. */
 const portOpensWithinMs = 3_000
 
 function followVoter(voter: TurnServer, moment: Moment): TurnServer {
-  const { at, judgement } = moment
   const { state, reason } = reachOf(voter, moment)
   if (voter.phase !== 'down') return state === 'down' ? followVoter(enterPhase(voter, 'down', moment), moment) : voter
   const { seen: before = {} } = voter
@@ -340,12 +285,11 @@ function followVoter(voter: TurnServer, moment: Moment): TurnServer {
     return enterPhase(voter, 'back', moment)
   if (state === 'unknown') return voter
   if (state === 'up') return hasStopped(before) ? followReturn(voter, moment) : enterPhase(voter, 'running', moment)
-  const hasQuorum = seemsAvailable(judgement.quorums.get(voter.kind === 'zookeeper' ? 'zookeeper' : 'kraft')) === true
   const seen = {
     isPortClosed: before.isPortClosed === true || isPortClosed(reason),
-    hasLeft: before.hasLeft === true || (hasQuorum && at.mono - voter.since >= minAbsenceMs),
+    hasLeft: before.hasLeft === true || hasLeftQuorum(voter.kind, voter.since, moment),
   }
-  return { ...voter, seen, exit: voterExit(voter, seen, reason, moment) }
+  return { ...voter, seen, exit: exitOf(voter, moment) }
 }
 
 /** Without a probe, the quorum shows only that a controller fetches again. */
@@ -359,53 +303,4 @@ function followReturn(voter: TurnServer, moment: Moment): TurnServer {
 
 function isReturningVoter(server: TurnServer, servers: readonly TurnServer[]): boolean {
   return server.kind !== 'broker' && !isPartOfBroker(server, servers) && server.seen?.answersSince !== undefined
-}
-
-/**
- * Decides whether a stopped voter shut down cleanly. A voter has no controlled shutdown, so a clean stop and a kill
- * look the same from outside. The stop is therefore assumed to be clean unless the voter's log shows a crash. A voter
- * that hangs or is cut off is not treated as stopped.
- */
-function voterExit(
-  { kind, since, exit }: TurnServer,
-  seen: StopEvidence,
-  reason: FailureReason | undefined,
-  moment: Moment,
-): TurnServer['exit'] {
-  const { at, history } = moment
-  const from = at.wall - (at.mono - since) - logLeadMs
-  const mayBeOwn = (host: string | undefined): boolean => {
-    const onHost = processesOn(moment, host)
-    return onHost.length === 0 || onHost.some((each) => each.kind === kind && each.state === 'down')
-  }
-  const hasCrashed = (history.logs?.newest ?? []).some((event) => {
-    const isOfKind = (event.component === 'zookeeper') === (kind === 'zookeeper')
-    return isOfKind && (event.readAt ?? event.at ?? -Infinity) >= from && mayBeFatalEvent(event) && mayBeOwn(event.host)
-  })
-  if (hasCrashed) return 'unclean'
-  // A voter has stopped if its port is closed. A voter that is missing from the quorum has also stopped if:
-  // - the exporter does not probe it (`reason` is undefined), or
-  // - its address has disappeared, as when a pod is deleted (`reason` is `no_route`).
-  const isGone =
-    seen.isPortClosed === true || (seen.hasLeft === true && (reason === undefined || reason === 'no_route'))
-  return exit ?? (isGone ? 'clean' : undefined)
-}
-
-/** `name` is a voter's id or its address. A controller is up once it responds and takes part in the quorum. */
-function controllerReach(name: string, { view, history, judgement }: Moment): Reach {
-  const probed = serversOf(view, 'kraft')
-  const address = history.quorums.kraft?.last?.addresses?.get(Number(name))
-  const listed = view.quorum?.value.migration?.find(({ id }) => String(id) === name)?.address
-  const probe = probed.find(({ id }) => id === (address === undefined ? (listed ?? name) : addressText(address)))
-  if (probe?.state === 'down') return probe
-  const quorum = judgement.quorums.get('kraft')
-  if (quorum?.absent.includes(name) === true) {
-    if (probe?.state === 'up') return unknown
-    // The voter is missing from the quorum, so use the failed probe of any controller. The voter cannot be matched to
-    // its own probe before Kafka 3.9, because DescribeQuorum reports no addresses.
-    return probed.find(({ state }) => state === 'down') ?? { state: 'down' }
-  }
-  const isUnmatchedDown =
-    probe === undefined && probed.some(({ state }) => state === 'down') && quorum?.absent.length === 0
-  return seemsAvailable(quorum) === true && !isUnmatchedDown ? { state: 'up' } : unknown
 }

@@ -14,7 +14,6 @@ import { nextGranted } from '../subjects/brokers/access.ts'
 import { nextHandovers } from '../subjects/brokers/handovers.ts'
 import { nextSessions } from '../subjects/brokers/sessions.ts'
 import { nextDisks } from '../subjects/brokers/disks.ts'
-import { nextFailedStarts } from '../subjects/brokers/exit-causes.ts'
 import { nextUncleanTopics } from '../subjects/data-loss/unclean-topics.ts'
 import { nextLeaderEnds } from '../subjects/data-loss/leader-ends.ts'
 import { nextMigration } from '../subjects/migration/memory.ts'
@@ -36,6 +35,7 @@ import {
   updateRegistrations,
   updateChangeTimes,
 } from './steps.ts'
+import { nextServerLogs } from '../subjects/lives/server-logs.ts'
 
 interface Settings extends ServiceSettings {
   readonly brokerRetentionMs: number
@@ -104,6 +104,7 @@ function applyOnce(
   // The remaining subjects are updated where the history is built, because no step reads their results.
   const { knownBrokers, brokers } = brokerUpdate
   const { quorums, controller } = quorumUpdate
+  const logs = view.logs?.value ?? before.logs
   return {
     view: { ...view, groups, knownBrokers, lastTopology: topology, epochQueries: epochHistory?.queries },
     history: {
@@ -152,8 +153,12 @@ function applyOnce(
       stalls: writeUpdate.stalls,
       silentFollowers: writeUpdate.silentFollowers,
       canary: writeUpdate.canary,
-      logs: view.logs?.value ?? before.logs,
-      failedStarts: nextFailedStarts(before.failedStarts, view.logs?.value, now),
+      logs,
+      serverLogs:
+        logs?.newest === before.logs?.newest
+          ? before.serverLogs
+          : nextServerLogs(before.serverLogs, logs?.newest ?? [], now, before.startedAt),
+      lives: before.lives,
       groups: groups?.value ?? before.groups,
       groupUses,
       stalledGroups,

@@ -84,7 +84,7 @@ export interface TurnServer extends ServerName {
   readonly since: number
   /** How the server shut down. Undefined if it is still running, or if the evidence is not complete yet. */
   readonly exit?: 'clean' | 'unclean' | undefined
-  /** The observations from which engine/tracking/turn-phases.ts derives `phase` and `exit`. */
+  /** The observations from which engine/tracking/turn-phases.ts derives `phase`. */
   readonly seen?: StopEvidence | undefined
 }
 
@@ -103,10 +103,6 @@ export interface StopEvidence {
    * that the broker stopped, because a proxy may have refused the connections.
    */
   readonly wasListed?: boolean
-  /** A new process has opened the port. */
-  readonly hasStarted?: boolean
-  /** Kafka has listed the restarted broker again. */
-  readonly wasRelisted?: boolean
   /** The time at which the server began to respond again, in `mono` ms. */
   readonly answersSince?: number | undefined
   /**
@@ -143,6 +139,8 @@ export interface Turn {
   readonly takenAt: Instant
   /** The turn expires at this time, whatever the state of its servers. */
   readonly until: Instant
+  /** Maintenance ends if a server has been down for this long, and no start is under way. The turn is still held. */
+  readonly startWithinMs?: number | undefined
   /**
    * True if the turn was taken with `--force` although may-stop answered no or unknown. A forced stop is never treated
    * as maintenance.

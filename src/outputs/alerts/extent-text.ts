@@ -9,9 +9,10 @@ import { partitionsIn } from '../../answers/status/problem-text.ts'
 import type { AlertName, AlertSubject } from '../../engine/tracking/faults/alerts.ts'
 import { health } from '../../engine/subjects/partitions/health.ts'
 import { downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
-import { exitOfBroker } from '../../engine/questions/servers/exits.ts'
+import { cannotStart, isStarting, exitOfBroker } from '../../engine/questions/servers/exits.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
 import type { Situation } from '../../engine/situation.ts'
+import { failureClause } from '../../answers/advice/life-text.ts'
 
 /** undefined if it is not known. */
 type Extent = (situation: Situation, labels: Labels) => string | undefined
@@ -29,9 +30,9 @@ const symptoms: Readonly<Record<FailureReason, string>> = {
 
 function whyDown(situation: Situation, id: number): string | undefined {
   const { judgement } = situation
-  if (judgement.brokers.get(id)?.session.isStarting === true) return 'starting'
+  if (isStarting(situation, id)) return 'starting'
+  if (cannotStart(situation, id)) return failureClause(situation, { kind: 'broker', id: String(id) })
   const exit = exitOfBroker(situation, id)
-  if (exit?.failedStartAt !== undefined) return `cannot start: ${exitCauseText[exit.cause](exit.detail)}`
   if (exit !== undefined) return exitCauseText[exit.cause](isPodCause(exit.cause) ? exit.detail : undefined)
   const reason = downReasonOf(judgement, id)
   return reason && symptoms[reason]

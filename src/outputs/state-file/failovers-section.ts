@@ -35,6 +35,7 @@ const record = objectOf<Failover>({
 const run = objectOf<FailureRun>({
   broker: z.number(),
   failures: z.number(),
+  disprovable: amount.optional(),
   firstAt: time,
   lastAt: time,
   failedStartAt: time.optional(),

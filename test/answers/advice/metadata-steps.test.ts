@@ -6,7 +6,7 @@ import type { State } from '../../../src/engine/store.ts'
 import { findingsOf } from '../../../src/answers/status/findings.ts'
 import { described, kraftQuorum, replica } from '../../../testbed/scenes/coordinators.ts'
 import { liveness, up } from '../../../testbed/scenes/facts.ts'
-import { withJudgement } from '../../support/judgement.ts'
+import { withExitCauses, withJudgement } from '../../support/judgement.ts'
 import { allDown, onlyAnswering, rf3, running, storedInZookeeper } from '../../support/outages.ts'
 
 const outages = {
@@ -20,8 +20,7 @@ function without(store: ReturnType<typeof running>, chroot: Partial<WrongChroot>
   return store.receives('znodes', { ...storedInZookeeper([]), brokers: undefined, isrs: undefined, wrongChroot }).state
 }
 
-const exited = (state: State): State =>
-  withJudgement(state, { exitCauses: new Map([[1, { cause: 'wrong_disk', at: 0, detail: '' }]]) })
+const exited = (state: State): State => withJudgement(withExitCauses(state, { 1: 'wrong_disk' }, ''), {})
 const reasonsIn = (state: State) => nextSteps(state).map(({ reason }) => reason)
 
 it.each(Object.entries(outages))('the restore is the only step after a loss, with or without logs: %s', (_, outage) => {

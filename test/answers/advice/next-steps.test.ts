@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest'
 import type { State } from '../../../src/engine/store.ts'
 import { adviceOf } from '../../../src/answers/advice/step-text.ts'
 import type { DiskProblem } from '../../../src/engine/subjects/brokers/disks.ts'
-import type { ExitCause } from '../../../src/model/facts/exit-lines.ts'
 import { down, liveness, topology, up, type PartitionSpec } from '../../../testbed/scenes/facts.ts'
 import {
   beforeAnything,
@@ -15,7 +14,7 @@ import {
 } from '../../../testbed/scenes/scenes.ts'
 import type { TestStore } from '../../../testbed/scenes/state.ts'
 import { nextSteps } from '../../../src/answers/advice/next-steps.ts'
-import { withJudgement } from '../../support/judgement.ts'
+import { withExitCauses, withJudgement } from '../../support/judgement.ts'
 
 /** The next steps in short form. `start broker 2|3 (awaited)` means either broker, and `2&3` means both. */
 function stepsOf(state: State): readonly string[] {
@@ -25,15 +24,6 @@ function stepsOf(state: State): readonly string[] {
   })
 }
 
-const withExitCauses = (state: State, causes: Readonly<Record<number, ExitCause>>): State => ({
-  ...state,
-  judgement: {
-    ...state.judgement,
-    exitCauses: new Map(
-      Object.entries(causes).map(([id, cause]) => [Number(id), { cause, at: state.at.wall, detail: '/data' }]),
-    ),
-  },
-})
 const withDisk = (state: State, disk: Pick<DiskProblem, 'broker' | 'state'>): State => ({
   ...state,
   judgement: {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { findingsOf } from '../../../src/answers/status/findings.ts'
-import { withJudgement } from '../../support/judgement.ts'
+import { withExitCauses, withJudgement } from '../../support/judgement.ts'
 import { wordingOf } from '../../support/wording.ts'
 import { offlineDir, statusIn, stepsIn } from '../../support/outages.ts'
 import { statusOf } from '../../../src/answers/status/status.ts'
@@ -1006,9 +1006,7 @@ describe('what is known beyond the state of brokers', () => {
 
   it('the exit cause of a broker', () => {
     const store = cluster([rf3(2, [2, 3])], { 1: down() }, { brokers: [2, 3], minIsr: 1 })
-    const exitCauses = new Map([[1, { cause: 'disk_full', at: 0, detail: '/data' }]] as const)
-    const { state } = store
-    const status = statusOf({ ...state, judgement: { ...state.judgement, exitCauses } }, { version: '1', changes: [] })
+    const status = statusOf(withExitCauses(store.state, { 1: 'disk_full' }), { version: '1', changes: [] })
     expect(status.advice).toMatchInlineSnapshot(`"Make room on broker 1, whose disk is full (/data), then start it."`)
     expect(status.nodes[0]?.servers[0]?.text).toMatchInlineSnapshot(`"exited: disk full (/data)"`)
   })

@@ -7,9 +7,10 @@ import type { Follower, FollowerEvents, LinesSink, LogStream } from '../../../sr
 import { LogsSource, type LogsOptions } from '../../../src/collect/sources/logs.ts'
 import { createParser } from '../../../src/collect/logs/parse/line-parser.ts'
 import type { LogParser, ParserOptions, ParserSink } from '../../../src/collect/logs/parse/parser.ts'
-import { judgeExitCauses } from '../../../src/engine/subjects/brokers/exit-causes.ts'
 import { logEvent, logFile } from '../../../testbed/scenes/logs.ts'
 import { pollOf, TestCounters, paceOf } from '../../support/counters.ts'
+import { running } from '../../support/restarts.ts'
+import { exitOfBroker } from '../../../src/engine/questions/servers/exits.ts'
 
 const stream = (id: number, path = '/logs/server.log'): LogStream => ({ id, path, component: 'kafka' })
 
@@ -196,8 +197,10 @@ describe('the logs source', () => {
       'kafka_fatal',
       'kafka_started',
     ])
-    const brokers = new Map([[2, { state: 'down', reason: 'refused' } as const]])
-    expect(judgeExitCauses(brokers, [], logs).get(2)).toMatchObject({ cause: 'out_of_memory', detail: 'Java heap' })
+    const { state } = running()
+      .poll(5_000, { silent: { 2: 'refused' } })
+      .receives('logs', logs)
+    expect(exitOfBroker(state, 2)).toMatchObject({ cause: 'out_of_memory', detail: 'Java heap' })
     expect((await observe()).newest).toBe(logs.newest)
   })
 

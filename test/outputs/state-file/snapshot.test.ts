@@ -212,7 +212,7 @@ describe('after a restart', () => {
         after.receives('liveness', liveness({ 1: down(), 2: down(), 3: up({}, after.now.mono) }))
         after.receives('topology', topology({ topics: { t: [{ leader: 3, replicas: [3, 2, 1] }] } }))
       }
-      expect([1, 2].map((id) => sessionStateOf(after.state, id).isStarting)).toEqual([undefined, true])
+      expect([1, 2].map((id) => sessionStateOf(after.state, id).hasNewProcess)).toEqual([undefined, true])
     },
   )
 

@@ -5,6 +5,8 @@
 import { addressText, parseAddressText } from '../../../model/helpers/address.ts'
 import type { Situation } from '../../situation.ts'
 import { quorumServers } from './quorum-servers.ts'
+import { serversOf, type Server } from '../../subjects/quorum/metadata-mode.ts'
+import { seemsAvailable } from '../../subjects/quorum/quorum.ts'
 
 type ViewAndHistory = Pick<Situation, 'view' | 'history'>
 
@@ -83,4 +85,26 @@ export function storageFormat({
 }: ViewAndHistory): { readonly clusterId: string | undefined; readonly isDynamic: boolean } | undefined {
   if (history.mode !== 'kraft') return undefined
   return { clusterId: history.topology?.clusterId, isDynamic: history.quorums.kraft?.last?.isDynamic === true }
+}
+
+/** `name` is a voter's id or its address. A controller is up once it responds and takes part in the quorum. */
+export function controllerReach(
+  { view, history, judgement }: Pick<Situation, 'view' | 'history' | 'judgement'>,
+  name: string,
+): Pick<Server, 'state' | 'reason'> {
+  const probed = serversOf(view, 'kraft')
+  const address = history.quorums.kraft?.last?.addresses?.get(Number(name))
+  const listed = view.quorum?.value.migration?.find(({ id }) => String(id) === name)?.address
+  const probe = probed.find(({ id }) => id === (address === undefined ? (listed ?? name) : addressText(address)))
+  if (probe?.state === 'down') return probe
+  const quorum = judgement.quorums.get('kraft')
+  if (quorum?.absent.includes(name) === true) {
+    if (probe?.state === 'up') return { state: 'unknown' }
+    // The voter is missing from the quorum, so use the failed probe of any controller. The voter cannot be matched to
+    // its own probe before Kafka 3.9, because DescribeQuorum reports no addresses.
+    return probed.find(({ state }) => state === 'down') ?? { state: 'down' }
+  }
+  const isUnmatchedDown =
+    probe === undefined && probed.some(({ state }) => state === 'down') && quorum?.absent.length === 0
+  return seemsAvailable(quorum) === true && !isUnmatchedDown ? { state: 'up' } : { state: 'unknown' }
 }

@@ -1,12 +1,14 @@
 /** Finds the servers whose disk has another cluster's id, and decides whether they can start over with an empty one. */
 import type { Situation } from '../../situation.ts'
-import { exitEvidenceByBroker, isOfOtherCluster } from '../../subjects/brokers/exit-causes.ts'
+import { isOfOtherCluster } from '../../subjects/brokers/exit-causes.ts'
 import { missingMetadata } from '../quorum/missing-metadata.ts'
 import { lostQuorum } from '../quorum/proof.ts'
 import { surveyOf } from '../what-if/start-order.ts'
 import { controllerIdAt, isCombinedController } from './controllers.ts'
-import { exitOfBroker } from './exits.ts'
+import { lifeOf, exitOfBroker } from './exits.ts'
 import { quorumServers, type QuorumServer } from './quorum-servers.ts'
+import { evidenceSince } from '../../subjects/lives/server-logs.ts'
+import { ownLogOf } from './processes.ts'
 
 /**
  * The separate controllers that run with another cluster id, by their response or their log. The quorum must miss them,
@@ -23,12 +25,12 @@ export function foreignControllers(situation: Situation): readonly QuorumServer[
   })
 }
 
-/** A refusal is counted once a minute for as long as it lasts. */
-const maxRefusalAgeMs = 180_000
-
-function logsRefusals({ history, at }: Situation, id: number): boolean {
-  const { clue } = exitEvidenceByBroker(history.logs?.newest ?? []).get(id) ?? {}
-  return clue !== undefined && isOfOtherCluster(clue) && at.wall - clue.at <= maxRefusalAgeMs
+/** A refusal is counted once a minute for as long as it lasts, so the controller outlives only one that has ended. */
+function logsRefusals(situation: Situation, id: number): boolean {
+  const life = lifeOf(situation, 'controller', id)
+  const log = life && ownLogOf(life, situation)
+  const clue = log && evidenceSince(log, -Infinity, situation.at.mono).clue
+  return clue !== undefined && isOfOtherCluster(clue)
 }
 
 /**

@@ -8,11 +8,14 @@ import { downReasonOf } from '../../subjects/brokers/brokers.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { controllerIdAt, isCombinedController } from './controllers.ts'
 import { quorumServers } from './quorum-servers.ts'
+import type { ServerLog } from '../../subjects/lives/server-logs.ts'
 
 export interface Process extends Pick<Server, 'kind' | 'id' | 'state' | 'reason'> {
   /** The node id, or ZooKeeper's myid. */
   readonly nodeId: number | undefined
 }
+
+type Named = Pick<Process, 'kind' | 'id' | 'nodeId'>
 
 type Judged = Pick<Situation, 'view' | 'history' | 'judgement'>
 
@@ -63,10 +66,32 @@ export function candidatesFor(
   const onHost = processesOn(situation, host).filter(({ kind }) => (kind === 'zookeeper') === isZookeeper)
   // The owner of a pod may be a controller that the exporter does not query.
   const isPod = situation.history.logs?.origins?.some((origin) => origin.host === host && origin.pod !== undefined)
-  return onHost.length > 0 || isPod === true ? onHost : processesOf(situation, isZookeeper)
+  return onHost.length > 0 || isPod === true
+    ? onHost
+    : processesOf(situation, isZookeeper).filter((server) => mayLogOn(situation, server, host))
 }
 
-/** When the server last went down, in Unix ms. -Infinity if the exporter did not see that. */
-export function lostAtOf(losses: readonly LostMember[], id: string): number {
-  return Math.max(...losses.filter((loss) => loss.id === id && !loss.isFoundLost).map(({ lostAt }) => lostAt))
+/**
+ * False if the server's own host has an origin, and this host is another one. A host of a shared ZooKeeper ensemble may
+ * run another cluster's broker with the same id.
+ */
+export function mayLogOn(situation: Judged, server: Named, host: string | undefined): boolean {
+  const runsOn = (name: string): boolean =>
+    processesOn(situation, name).some(({ kind, id }) => kind === server.kind && id === server.id)
+  return (
+    host === undefined || runsOn(host) || !(situation.history.logs?.origins ?? []).some((each) => runsOn(each.host))
+  )
+}
+
+export function isNamedBy({ id, isZookeeper, host }: ServerLog, server: Named, situation: Situation): boolean {
+  const hasSameId = id !== undefined && id === server.nodeId && isZookeeper === (server.kind === 'zookeeper')
+  return hasSameId && mayLogOn(situation, server, host)
+}
+
+const lastLineAt = ({ lines }: ServerLog): number => lines.at(-1)?.writtenAt ?? -Infinity
+
+/** A server that has moved has a log on each host. */
+export function ownLogOf(server: Named, situation: Situation): ServerLog | undefined {
+  const own = situation.history.serverLogs.filter((log) => isNamedBy(log, server, situation))
+  return own.sort((a, b) => lastLineAt(b) - lastLineAt(a))[0]
 }

@@ -5,10 +5,9 @@
 import type { Disks, LogDir } from '../../../model/facts/disks.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { respondingAddresses } from '../../../model/facts/liveness.ts'
-import type { LogEvent } from '../../../model/facts/log-event.ts'
 import type { View } from '../../../model/view.ts'
 import type { BrokerVerdicts } from './brokers.ts'
-import { exitEvidenceByBroker } from './exit-causes.ts'
+import { lifeKey, type Lives } from '../lives/life.ts'
 
 /** A log directory that is offline, full or filling up. For a broker that is down, this is the last known state. */
 export interface DiskProblem {
@@ -52,11 +51,9 @@ export interface DiskHistory {
   readonly brokers: ReadonlyMap<number, { readonly at: Instant; readonly directories: readonly Directory[] }>
   /** The brokers that have come back since they reported an offline directory. A restart may have repaired it. */
   readonly outdated?: readonly number[]
-  /** Events from the followed log files. */
-  readonly events: readonly LogEvent[]
 }
 
-export const noDisks: DiskHistory = { newest: undefined, brokers: new Map(), events: [] }
+export const noDisks: DiskHistory = { newest: undefined, brokers: new Map() }
 
 /**
  * Kafka deletes old segments every 5 minutes (`log.retention.check.interval.ms`), and their files a minute later
@@ -101,10 +98,9 @@ export function hasCurrentReport({ newest, outdated = [] }: DiskHistory, broker:
   return newest?.brokers.has(broker) === true && !outdated.includes(broker)
 }
 
-function withReports(before: DiskHistory, { disks, logs, knownBrokers }: View): DiskHistory {
-  const events = logs?.value.newest ?? before.events
+function withReports(before: DiskHistory, { disks, knownBrokers }: View): DiskHistory {
   if (disks === undefined || disks.value === before.newest) {
-    return events === before.events ? before : { ...before, events }
+    return before
   }
   const { value, at } = disks
   const brokers = new Map([...before.brokers].filter(([id]) => knownBrokers.has(id)))
@@ -115,7 +111,7 @@ function withReports(before: DiskHistory, { disks, logs, knownBrokers }: View): 
       .map((directory) => nextDirectory(known.get(directory.path), directory, at.mono))
     brokers.set(id, { at, directories: next })
   }
-  return { newest: value, brokers, events }
+  return { newest: value, brokers }
 }
 
 function nextDirectory(before: Directory | undefined, newest: LogDir, at: number): Directory {
@@ -157,13 +153,18 @@ export function withRestoredLogDirs(
 const urgency = { full: 0, failed: 1, filling: 2 } as const
 
 /** Returns the most urgent problem first. */
-export function judgeDisks(history: DiskHistory, brokers: BrokerVerdicts, now: Instant): readonly DiskProblem[] {
+export function judgeDisks(
+  history: DiskHistory,
+  brokers: BrokerVerdicts,
+  now: Instant,
+  lives?: Lives,
+): readonly DiskProblem[] {
   const found: DiskProblem[] = []
   for (const [broker, { at, directories }] of history.brokers) {
     const state = brokers.get(broker)?.state
     const isFresh = hasCurrentReport(history, broker) && now.mono - at.mono <= maxReportAgeMs
     if (state === undefined || (state !== 'down' && !isFresh)) continue
-    const { dirErrors = [] } = exitEvidenceByBroker(history.events).get(broker) ?? {}
+    const { dirErrors = [] } = lives?.get(lifeKey({ kind: 'broker', id: String(broker) })) ?? {}
     const problems = directories.flatMap((directory): readonly DiskProblem[] => {
       const { newest, levels, totalBytes, fullInMs } = directory
       const errors = dirErrors.filter(({ detail }) => `${detail}/`.startsWith(`${newest.path}/`))

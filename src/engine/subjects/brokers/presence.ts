@@ -34,7 +34,7 @@ export function judgePresence(evidence: PresenceEvidence, id: number, session: S
   const state = evidence.brokers.get(id)?.state
   if (state === 'up' || runsUnseen(evidence.brokers.get(id))) return 'running'
   if (state !== 'down') return 'unknown'
-  if (session.isStarting === true) return 'starting'
+  if (session.hasNewProcess === true) return 'starting'
   if (session.sessionAlive === true) return 'running'
   if (session.isFencingOverdue === true) return 'unknown'
   return proofsOfDown.some((holds) => holds(evidence, id)) ? 'down' : 'unknown'

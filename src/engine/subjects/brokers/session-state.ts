@@ -34,8 +34,8 @@ export interface SessionState {
    * heartbeats, or its host is down and the controller does not work.
    */
   readonly isFencingOverdue?: true
-  /** The broker was restarted but does not respond yet. Loading its logs may take many minutes. */
-  readonly isStarting?: true
+  /** The port, the session or the vote is that of a new process. lives/life.ts decides what to expect of it. */
+  readonly hasNewProcess?: true
   /**
    * The process is shutting down. With ZooKeeper, the broker has handed over its partitions and closes its logs. With
    * KRaft, the broker of a combined node has shut down, and its controller still runs.
@@ -93,7 +93,7 @@ export function judgeSessionState(evidence: SessionEvidence, id: number): Sessio
   // If another process has taken the broker's port, accepted connections do not mean that the broker is starting.
   const isPortTaken = exitCauses.get(id)?.cause === 'port_taken'
   if (verdict.startingSince !== undefined && !isPortTaken) {
-    return { isStarting: true, startingForMs: at.mono - verdict.startingSince }
+    return { hasNewProcess: true, startingForMs: at.mono - verdict.startingSince }
   }
   const silentMs = unrenewedForMs(evidence, id)
   return mode === 'kraft' ? kraftSessionState(evidence, id, silentMs) : zookeeperSessionState(evidence, id, silentMs)
@@ -119,7 +119,7 @@ function kraftSessionState(evidence: SessionEvidence, id: number, silentMs: numb
   if (!canSessionExpire) return {}
   // Kafka lists a broker again only after unfencing it. The list of fenced brokers is polled later, and may lag behind.
   const relistedAt = departures.relistedAt.get(id)
-  if (relistedAt !== undefined && at.mono - relistedAt < certainlyAliveMs) return { isStarting: true }
+  if (relistedAt !== undefined && at.mono - relistedAt < certainlyAliveMs) return { hasNewProcess: true }
   if (view.quorum?.value.fenced?.has(id) === true) return {}
   const timeoutMs = kraftTimeoutMs(view.configs?.value)
   // During an election the full timeout is left, because the next quorum leader restarts every broker's timeout.
@@ -155,7 +155,7 @@ function isControllerOnly(evidence: SessionEvidence, id: number): boolean {
 }
 
 function startingOrStopping({ sessionHistory }: SessionEvidence, id: number): SessionState {
-  return sessionHistory.stillFetching.has(id) ? { isStopping: true } : { isStarting: true }
+  return sessionHistory.stillFetching.has(id) ? { isStopping: true } : { hasNewProcess: true }
 }
 
 function isElectingController({ at, quorums, kraft, quorumChangedAt }: SessionEvidence): boolean {
@@ -173,7 +173,7 @@ function zookeeperSessionState(evidence: SessionEvidence, id: number, silentMs: 
   const isExtended = session.expiry.basis === 'dump' && !session.isRunningOut && extendedByMs > expirySlackMs
   const isRenewed = isExtended && silentMs > (timeoutMs * 2) / 3
   if (isRenewed || silentMs > timeoutMs + certainlyAliveMs) return { sessionAlive: true }
-  if (!session.isRunningOut && isNewProcess(evidence, id)) return { isStarting: true }
+  if (!session.isRunningOut && isNewProcess(evidence, id)) return { hasNewProcess: true }
   const left = secondsOf(session.expiry.at - at.wall)
   // The broker will close its session, so there is no expiry to count down to. A start must wait all the same.
   if (!session.isRunningOut && isShuttingDown(evidence, id)) return { isStopping: true, startBlockedSeconds: left }

@@ -26,10 +26,8 @@ import {
   serverKey,
   sourceOfKind,
   withCauseOfProcess,
-  withFailedStart,
   withLateShutdown,
 } from './server-loss.ts'
-import { exitedNodeOf, hasClosedPortAgain } from './failed-restart.ts'
 import { isQuorumStillLost } from './recovery-proofs.ts'
 import { allServers } from './servers.ts'
 import { nextFailureRuns, shiftFailureRuns } from './failure-runs.ts'
@@ -315,14 +313,7 @@ function withLoss(
       earlierCauses: lossCausesOf(earlier),
       ...(hasNotServedSince(earlier, current) && { hasNeverServed: true }),
     })
-    // The controller of a combined node came up and exited, while its broker stayed down.
-    const cameUpAt = ongoing.members.find((other) => isSame(other) && other.hasEnded)?.backAt ?? -Infinity
-    const hasFailedToStart = (other: LostMember): boolean =>
-      other.kind === 'broker' && other.id === exitedNodeOf(server, current) && other.lostAt < cameUpAt
-    const members = ongoing.members.map((other) => {
-      if (isSame(other)) return lostAgain(other)
-      return hasFailedToStart(other) ? withFailedStart(other, now) : other
-    })
+    const members = ongoing.members.map((other) => (isSame(other) ? lostAgain(other) : other))
     return records.map((record) => (record === ongoing ? { ...ongoing, members } : record))
   }
   const together = records.findLast(
@@ -339,11 +330,6 @@ function follow(record: Failover, servers: ReadonlyMap<string, Server>, previous
   const known = record.members
     .map((member) => followMember(member, servers.get(serverKey(member)), current))
     .map((member) => withLateShutdown(member, previous, current))
-    .map((member) =>
-      member.kind === 'broker' && hasClosedPortAgain(Number(member.id), previous, current)
-        ? withFailedStart(member, current.at.wall)
-        : member,
-    )
   const voters = current.history.quorums.kraft?.voters ?? []
   const members = known.map((member) => withCauseOfProcess(member, known, voters))
   const hasNoQuorum = isQuorumStillLost(current, current.history.coordinator ?? 'zookeeper')

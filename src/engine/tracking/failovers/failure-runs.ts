@@ -6,28 +6,14 @@ import { isSameInput } from '../../../model/helpers/memoize.ts'
 import { eachOf, fieldsOf, fixed, time } from '../../../model/time/time-shift.ts'
 import type { Situation } from '../../situation.ts'
 import type { LostMember, FailureRun } from '../../records/failovers.ts'
+import { startupCauses } from '../../subjects/brokers/exit-causes.ts'
+import { isMember } from '../../subjects/brokers/standing.ts'
 
 /** A second failure may be an operator's attempt at a repair. */
 export const minLoopFailures = 3
 
 export const isFailedBroker = ({ kind, cause }: Pick<LostMember, 'kind' | 'cause'>): boolean =>
   kind === 'broker' && cause !== 'clean_stop' && cause !== 'unknown'
-
-export function hasLastStartFailed({ failovers }: Situation, id: number): boolean {
-  return failovers?.runs.some(({ broker, failedStartAt }) => broker === id && failedStartAt !== undefined) === true
-}
-
-/** Whether this start failed while the old session lived or the quorum was lost, so that the next one needs no repair. */
-export function wasStartedTooEarly(
-  { failovers }: Situation,
-  broker: number,
-  failedStartAt: number | undefined,
-): boolean {
-  if (failovers === undefined || failedStartAt === undefined) return false
-  return failovers.records.some(({ members }) =>
-    members.some(({ id, earlyStartAt }) => id === String(broker) && earlyStartAt === failedStartAt),
-  )
-}
 
 /** A run ends when the broker has been up for this long. Time without a response never ends it. */
 export const stableAfterMs = 600_000
@@ -57,14 +43,21 @@ export function nextFailureRuns(
       })
   }
   const { judgement, at } = situation
-  for (const { id, failedStartAt, backAt } of members) {
+  for (const { kind, id, failedStartAt, backAt, reason = 'start_failed' } of members) {
     const broker = Number(id)
-    const { failures = 0, firstAt = at.wall, lastAt = -Infinity, failedStartAt: counted } = runs.get(broker) ?? {}
-    if (failedStartAt === undefined || failedStartAt === counted || backAt !== undefined) continue
+    const {
+      failures = 0,
+      disprovable = 0,
+      firstAt = at.wall,
+      lastAt = -Infinity,
+      failedStartAt: counted,
+    } = runs.get(broker) ?? {}
+    if (kind !== 'broker' || failedStartAt === undefined || failedStartAt === counted || backAt !== undefined) continue
     const isNew = at.wall - lastAt > sameStartMs
     runs.set(broker, {
       broker,
       failures: failures + Number(isNew),
+      disprovable: startupCauses.includes(reason) ? disprovable + Number(isNew) : 0,
       firstAt,
       lastAt: isNew ? at.wall : lastAt,
       failedStartAt,
@@ -76,9 +69,17 @@ export function nextFailureRuns(
     if (broker === undefined || broker.state === 'unknown') return [run]
     const upSince = broker.state === 'up' ? (run.upSince ?? at.wall) : undefined
     if (upSince !== undefined && at.wall - upSince >= stableAfterMs) return []
-    return [upSince === run.upSince ? run : { ...run, upSince, failedStartAt: undefined }]
+    const followed = upSince === run.upSince ? run : { ...run, upSince, failedStartAt: undefined }
+    return isMember(broker) ? withoutDisproved(followed) : [followed]
   })
   return isSameInput(next, before) ? before : next
+}
+
+/** A wrong setting that failed 18 starts cannot fail the broker that now runs. Too little memory can. */
+function withoutDisproved(run: FailureRun): readonly FailureRun[] {
+  const { failures, disprovable = 0 } = run
+  if (disprovable === 0) return [run]
+  return failures > disprovable ? [{ ...run, failures: failures - disprovable, disprovable: 0 }] : []
 }
 
 /**
@@ -102,6 +103,7 @@ export const shiftFailureRuns = eachOf(
   fieldsOf<FailureRun>({
     broker: fixed,
     failures: fixed,
+    disprovable: fixed,
     firstAt: time,
     lastAt: time,
     failedStartAt: fixed,

@@ -9,7 +9,7 @@ import { listHas, listLength } from '../../../model/helpers/int-lists.ts'
 import { fixed, time, type FieldShifts } from '../../../model/time/time-shift.ts'
 import { mapRows, type Topology } from '../../../model/facts/topology.ts'
 import { runsUnseen, isPortClosed } from '../../subjects/brokers/brokers.ts'
-import { isFailedStart, exitEvidenceByBroker, type BrokerExit } from '../../subjects/brokers/exit-causes.ts'
+import { isFailedStart } from '../../subjects/brokers/exit-causes.ts'
 import { podOfServer } from '../../questions/servers/pod-causes.ts'
 import { maintainedServers } from '../turn-phases.ts'
 import { configuredKraftTimeoutMs } from '../../subjects/brokers/session-timeout.ts'
@@ -18,11 +18,10 @@ import { rowsLedBy } from '../../subjects/partitions/leader-rows.ts'
 import { serversOf, type Server } from '../../subjects/quorum/metadata-mode.ts'
 import { unknownQuorum } from '../../subjects/quorum/quorum.ts'
 import type { Situation } from '../../situation.ts'
-import { hasFailedAgain, relistedAtOf } from './failed-restart.ts'
-import { lostQuorum } from '../../questions/quorum/proof.ts'
-import { presenceOf, sessionStateOf } from '../../questions/brokers/presence.ts'
+import { hasFailedAgain, relistedAtOf } from '../lives/relisting.ts'
+import { presenceOf } from '../../questions/brokers/presence.ts'
 import { controllerIdAt } from '../../questions/servers/controllers.ts'
-import { exitOfBroker, exitOfServer } from '../../questions/servers/exits.ts'
+import { outageOf } from '../../questions/servers/exits.ts'
 import type { LostMember, LossCause } from '../../records/failovers.ts'
 
 export const lostMemberShifts: FieldShifts<LostMember> = {
@@ -80,7 +79,7 @@ export function followMember(member: LostMember, server: Server | undefined, sit
   // For a ZooKeeper server or a controller, a clean stop and a crash look the same.
   const cause = probed.hasEnded ? 'unknown' : causeByProbe(probed)
   const isOver = isBack && (member.kind !== 'controller' || hasRejoinedQuorum(member, situation))
-  const logged = causeFields(exitOfServer(situation, member.kind, member.id, member), member, situation)
+  const logged = causeFields(member, situation)
   return { ...probed, ...logged, cause: isBack ? cause : member.cause, overAt: isOver ? now : undefined }
 }
 
@@ -91,19 +90,18 @@ function isExplained(member: LostMember, situation: Situation): boolean {
   return maintainedServers(situation).some(({ id }) => ids.includes(id))
 }
 
-function causeFields(exit: BrokerExit | undefined, member: LostMember, situation: Situation): Partial<LostMember> {
-  if (exit === undefined || (exit.cause === 'pod_waiting' && isExplained(member, situation))) return {}
+/** Copies the cause and the last failed start from the server's record, which forgets them when the server is back. */
+function causeFields(member: LostMember, situation: Situation): Partial<LostMember> {
+  const { cause: exit, failedStart } = outageOf(situation, member.kind, member.id) ?? {}
+  if (failedStart?.isEarly === true && exit?.failedStartAt !== undefined) return { earlyStartAt: failedStart.id }
+  const start = failedStart?.isEarly === false &&
+    failedStart.id !== member.failedStartAt && { failedStartAt: failedStart.id, failedStartSeenAt: situation.at.wall }
+  if (exit === undefined) return start ? { reason: member.reason ?? 'start_failed', ...start } : {}
+  if (exit.cause === 'pod_waiting' && isExplained(member, situation)) return {}
   // A completed start clears the log's cause a moment before the server responds, and leaves only the exit code.
   if (exit.cause === 'container_exit' && member.reason !== undefined) return {}
-  const { cause: reason, failedStartAt, detail } = exit
-  if (failedStartAt === undefined)
-    return {
-      reason,
-      startError: reason === 'fatal_error' || isPodCause(reason) ? detail : undefined,
-      failedStartSeenAt: undefined,
-    }
-  const failedStartSeenAt = failedStartAt === member.failedStartAt ? member.failedStartSeenAt : situation.at.wall
-  return { reason, failedStartAt, failedStartSeenAt, startError: detail }
+  const needsDetail = exit.failedStartAt !== undefined || exit.cause === 'fatal_error' || isPodCause(exit.cause)
+  return { reason: exit.cause, startError: needsDetail ? exit.detail : undefined, ...start }
 }
 
 /**
@@ -143,12 +141,8 @@ function followBroker(member: LostMember, situation: Situation): LostMember {
   const listedAt = relistedAtOf(id, situation) ?? -Infinity
   // An earlier listing belongs to the start that this loss ended.
   const relistedAt = member.relistedAt ?? (listedAt > (givenUpAt ?? Infinity) ? listedAt : undefined)
-  const logged = exitOfBroker(situation, id, member)
-  const isEarly = logged !== undefined && isEarlyStart(logged, { ...member, givenUpAt }, situation)
-  const exit = isEarly ? undefined : logged
   const updated = {
     ...member,
-    ...(isEarly && { earlyStartAt: logged.failedStartAt }),
     ...(mayHaveStoppedWithoutQuorum(member, situation) && { hadNoQuorum: true }),
     relistedAt,
     // A broker that is back and down is a new loss.
@@ -156,7 +150,7 @@ function followBroker(member: LostMember, situation: Situation): LostMember {
     neededAt: isNeeded ? metadata.readAt : member.neededAt,
     givenUpAt,
     ...electionProgress(member, metadata, situation),
-    ...causeFields(exit, member, situation),
+    ...causeFields(member, situation),
     sessionMs: member.sessionMs ?? sessionTimeoutMs(situation, id),
     overAt: isBackInSync(member, metadata, situation) && servesItsPartitions(member, situation) ? at.wall : undefined,
   }
@@ -168,22 +162,6 @@ function mayHaveStoppedWithoutQuorum({ id, lostAt }: LostMember, situation: Situ
   const { coordinator, topology } = situation.history
   if (coordinator !== 'zookeeper' || situation.at.wall - lostAt > leavesWithinMs) return false
   return isQuorumLost(situation) && topology !== undefined && !isInSyncWithOthers(Number(id), topology)
-}
-
-/** The default of zookeeper.session.timeout.ms. */
-const usualSessionMs = 18_000
-/** ZooKeeper expires a session up to a tick late, and a log line is read a moment after it was written. */
-const sessionSlackMs = 3_000
-
-/** Whether a start failed only because the broker's old session still lived, or because there was no quorum. */
-function isEarlyStart({ cause, failedStartAt }: BrokerExit, member: LostMember, situation: Situation): boolean {
-  if (failedStartAt === undefined) return false
-  if (failedStartAt === member.earlyStartAt) return true
-  if (cause === 'quorum_timeout') return lostQuorum(situation) !== undefined
-  if (cause !== 'id_in_use') return false
-  const { startBlockedSeconds = 0 } = sessionStateOf(situation, Number(member.id))
-  const sessionEndsAt = member.givenUpAt ?? member.lostAt + (member.sessionMs ?? usualSessionMs)
-  return startBlockedSeconds > 0 || situation.at.wall <= sessionEndsAt + sessionSlackMs
 }
 
 function metadataAfterLoss({ id, lostAt }: LostMember, { view, at }: Situation): MetadataAfterLoss | undefined {
@@ -302,8 +280,8 @@ const sessionClosed: CauseRule = ({ session }) => (session?.kind === 'closed' ? 
  * A single KRaft node leaves no witness but its log. The broker must have been lost during the logged shutdown, or else
  * that shutdown may be another process's.
  */
-const loggedShutdown: CauseRule = ({ member: { id, lostAt }, situation: { history } }) => {
-  const { shutdown } = exitEvidenceByBroker(history.logs?.newest ?? []).get(Number(id)) ?? {}
+const loggedShutdown: CauseRule = ({ member: { id, lostAt }, situation }) => {
+  const { shutdown } = outageOf(situation, 'broker', id) ?? {}
   if (shutdown?.until === undefined) return undefined
   return shutdown.from - leavesWithinMs <= lostAt && lostAt <= shutdown.until + leavesWithinMs
     ? 'clean_stop'
@@ -442,12 +420,6 @@ export function withCauseOfProcess(
   // The counts alone do not show it, because the exporter may have missed an earlier loss of the controller.
   const isLaterExit = member.losses > 1 && broker.failedStartAt !== undefined
   return isLaterExit || member.losses > broker.losses ? member : { ...member, cause: broker.cause }
-}
-
-/** Records a failed start that only the probes show. The broker's log, where it is followed, says more. */
-export function withFailedStart(member: LostMember, at: number): LostMember {
-  if (member.backAt !== undefined || member.startError !== undefined) return member
-  return { ...member, reason: member.reason ?? 'start_failed', failedStartAt: at, failedStartSeenAt: at }
 }
 
 export function lossCausesOf(...members: readonly LostMember[]): readonly LossCause[] {

@@ -3,13 +3,13 @@
  * faults, so a new kind of fault blocks a stop unless its row says why it need not.
  */
 import { memoize } from '../../../model/helpers/memoize.ts'
-import { exitEvidenceByBroker } from '../../subjects/brokers/exit-causes.ts'
 import type { BlockedStops, Row } from './fault.ts'
 import { faultsOf } from './faults.ts'
 import { allKinds, faultKinds } from './kinds.ts'
 import type { Evidence, GateSituation, Objection, Question } from '../../questions/what-if/objections.ts'
 import { leavingServers, mayVote } from '../../questions/what-if/processes.ts'
 import { isrPeers } from '../../questions/what-if/shared-isrs.ts'
+import { lifeOf } from '../../questions/servers/exits.ts'
 
 /** The open faults of one kind. */
 interface Blocker {
@@ -48,17 +48,11 @@ export function hasNoOpenFault(question: Question): Evidence | undefined {
   return { objections: blockers.flatMap((blocker) => objectionOf(question, blocker) ?? []) }
 }
 
-/** An older signal may be from a log that the broker's current process does not write. */
-const maxShutdownMs = 120_000
-
 /** Until a controller responds to a shutdown, only the broker's log shows it. The premise `turn` covers announced ones. */
 const loggedShutdowns = memoize((situation: GateSituation): Blocker => {
-  const { history, at } = situation
-  const evidence = history.logs === undefined ? [] : [...exitEvidenceByBroker(history.logs.newest)]
-  const brokers = evidence.flatMap(([id, { shutdown }]) => {
-    if (shutdown === undefined || shutdown.until !== undefined) return []
-    return Math.abs(at.wall - shutdown.from) < maxShutdownMs && !leavingServers(situation).brokers.has(id) ? [id] : []
-  })
+  const brokers = [...situation.judgement.brokers.keys()].filter(
+    (id) => lifeOf(situation, 'broker', id)?.state === 'stopping' && !leavingServers(situation).brokers.has(id),
+  )
   return { blocks: 'reliance', clause: 'shutting down', brokers }
 })
 

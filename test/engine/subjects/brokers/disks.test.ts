@@ -6,6 +6,7 @@ import { judgeDisks, nextDisks, noDisks, type DiskProblem } from '../../../../sr
 import { knownBrokersOf } from '../../../support/clusters.ts'
 import { logEvent, logsOf } from '../../../../testbed/scenes/logs.ts'
 import { viewOf } from '../../../support/views.ts'
+import { running } from '../../../support/restarts.ts'
 
 const [mib, gib, tib] = [1024 ** 2, 1024 ** 3, 1024 ** 4]
 const minute = 60_000
@@ -41,11 +42,11 @@ function after(
       usableBytes: known ? free : undefined,
     }
     const disks = { value: { brokers: new Map([[2, [directory, ...others]]]) }, at: { mono, wall: 1e12 + mono } }
-    const logs = { value: logsOf({ newest: events }), at: disks.at }
-    history = nextDisks(history, viewOf({ knownBrokers, disks, logs }))
+    history = nextDisks(history, viewOf({ knownBrokers, disks }))
   }
   const now = { mono: mono + 10_000, wall: 1e12 + mono + 10_000 }
-  return judgeDisks(history, brokers, now)
+  const { lives } = running().receives('logs', logsOf({ newest: events })).state.history
+  return judgeDisks(history, brokers, now, lives)
 }
 
 const steady = (free: number, polls = 600): readonly Poll[] => Array.from({ length: polls }, () => free)

@@ -1,17 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import type { LogEvent } from '../../../../src/model/facts/log-event.ts'
-import type { BrokerVerdict, BrokerVerdicts } from '../../../../src/engine/subjects/brokers/brokers.ts'
 import type { DiskProblem } from '../../../../src/engine/subjects/brokers/disks.ts'
-import { judgeExitCauses } from '../../../../src/engine/subjects/brokers/exit-causes.ts'
 import { parseText } from '../../../collect/logs/lines.ts'
 import { logsOf } from '../../../../testbed/scenes/logs.ts'
+import { running } from '../../../support/restarts.ts'
+import { nextLives } from '../../../../src/engine/tracking/lives/lives.ts'
+import { judge } from '../../../../src/engine/judgement.ts'
 
-const down = { state: 'down', reason: 'refused' } as const
-const brokers: BrokerVerdicts = new Map<number, BrokerVerdict>([
-  [1, { state: 'up' }],
-  [2, down],
-  [3, down],
-])
 const day = Date.UTC(2026, 11, 22)
 
 /** Parses lines of the form `10:00:00 ERROR message (logger)`. Indented lines belong to a stack trace. */
@@ -20,8 +15,16 @@ function eventsOf(lines: string, file = 'kafka2/server.log'): readonly LogEvent[
   return parseText(`${text}\n`, { file, noise: false }).events
 }
 
-const exitCausesOf = (events: readonly LogEvent[], disks: readonly DiskProblem[] = []) =>
-  Object.fromEntries(judgeExitCauses(brokers, disks, logsOf({ newest: events })))
+const down = { silent: { 2: 'refused', 3: 'refused' } } as const
+
+/** Brokers 2 and 3 are down when the lines are read. */
+function exitCausesOf(events: readonly LogEvent[], disks: readonly DiskProblem[] = []) {
+  const { state } = running()
+    .poll(500, down)
+    .receives('logs', logsOf({ newest: events }))
+  const lives = nextLives({ ...state, judgement: { ...state.judgement, disks } })
+  return Object.fromEntries(judge(state.view, { ...state.history, lives }, state.at).exitCauses)
+}
 
 const ran = `09:00:00 INFO [KafkaServer id=2] started (kafka.server.KafkaServer)
 09:59:00 INFO [BrokerServer id=2] Starting broker (kafka.server.BrokerServer)`
@@ -248,7 +251,7 @@ describe('a failed start', () => {
 
   it('says nothing about a broker that has responded since', () => {
     const logs = logsOf({ newest: eventsOf(`${ran}\n${lostAndFound}`) })
-    expect(judgeExitCauses(brokers, [], logs, () => 60_000).size).toBe(0)
+    expect(running().receives('logs', logs).poll(60_000).poll(500, down).state.judgement.exitCauses.size).toBe(0)
   })
 })
 

@@ -134,6 +134,6 @@ describe('a combined KRaft node', () => {
     poll(store, false, 4_000, [1, 2])
     expect(sessionStateOf(store.state, 3)).toEqual({})
     poll(store, false, 100, [1, 2])
-    expect(sessionStateOf(store.state, 3)).toEqual({ isStarting: true })
+    expect(sessionStateOf(store.state, 3)).toEqual({ hasNewProcess: true })
   })
 })

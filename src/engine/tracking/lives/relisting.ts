@@ -4,9 +4,7 @@
  */
 import { wallOf } from '../../../model/time/instant.ts'
 import { listHas } from '../../../model/helpers/int-lists.ts'
-import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { downReasonOf, isPortClosed } from '../../subjects/brokers/brokers.ts'
-import { controllerIdAt } from '../../questions/servers/controllers.ts'
 import type { Situation } from '../../situation.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
@@ -31,18 +29,4 @@ export function hasFailedAgain(id: number, { history, judgement }: Moment): bool
   const { stalls, partitions } = judgement
   if (stalls === undefined || stalls.layout !== partitions?.layout) return false
   return stalls.rows.some((row) => listHas(partitions.isr, row, id))
-}
-
-/** Whether a broker opened its port, and closed it without a response or a registration. Only ZooKeeper mode binds so early. */
-export function hasClosedPortAgain(id: number, previous: Moment, { history, judgement }: Moment): boolean {
-  // A proxy accepts and closes connections by itself.
-  if (history.mode !== 'zookeeper' || downReasonOf(judgement, id) !== 'refused') return false
-  const before = previous.judgement.brokers.get(id)
-  const wasStarting = before?.state === 'down' && before.startingSince !== undefined
-  return wasStarting && judgement.brokers.get(id)?.isListed !== true
-}
-
-/** The id of the node whose process has exited, if this server is its controller. */
-export function exitedNodeOf({ kind, id, reason }: Server, situation: Situation): string | undefined {
-  return kind === 'controller' && isPortClosed(reason) ? controllerIdAt(situation, id)?.toString() : undefined
 }

@@ -1,0 +1,32 @@
+/** The words for the state of a server that is down. The status, the alerts and may-stop share them. */
+import { hasStartBegun, lifeOf, outageOf } from '../../engine/questions/servers/exits.ts'
+import type { Situation } from '../../engine/situation.ts'
+import { serverText, type ServerName } from '../../model/records/turns.ts'
+import { capitalize, durationText } from '../../model/text/text.ts'
+import { exitCauseText } from '../incidents/exit-cause-text.ts'
+
+/** `cannot start: port already in use`, or `exited: out of memory`. undefined if neither is known. */
+export function failureClause(situation: Situation, { kind, id }: ServerName): string | undefined {
+  const { state, outage } = lifeOf(situation, kind, id) ?? {}
+  const why = outage?.cause && exitCauseText[outage.cause.cause](outage.cause.detail)
+  if (state === 'cannot_start') return `cannot start: ${why ?? exitCauseText.start_failed()}`
+  return state === 'down' && why !== undefined ? `exited: ${why}` : undefined
+}
+
+/** A restart usually shows its new process within this time. */
+const usualPauseMs = 60_000
+
+/** For the first of these servers that stopped cleanly a while ago, and has shown no start since. */
+export function missingStartText(situation: Situation, servers: readonly ServerName[]): string | undefined {
+  for (const server of servers) {
+    const { kind, id } = server
+    const outage = outageOf(situation, kind, id)
+    if (outage?.stop !== 'clean' || outage.cause !== undefined || lifeOf(situation, kind, id)?.state !== 'down')
+      continue
+    const downMs = situation.at.mono - outage.since
+    if (downMs < usualPauseMs || hasStartBegun(situation, kind, id)) continue
+    const duration = `${outage.isDated ? '' : 'at least '}${durationText(60 * Math.floor(downMs / 60_000))}`
+    return `${capitalize(serverText(server))} has been down for ${duration}. If it was started and its log shows no start, read the service's output (journalctl, kubectl logs).`
+  }
+  return undefined
+}

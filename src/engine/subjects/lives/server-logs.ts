@@ -1,0 +1,132 @@
+/**
+ * Sorts the log lines that can explain an exit by their writer, and dates them on the exporter's clock. A line can then
+ * be compared with its server's last response, which ends all older evidence.
+ */
+import { mayBeFatalEvent } from '../../../model/facts/exit-lines.ts'
+import { exitClasses, type LogEvent } from '../../../model/facts/log-event.ts'
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import { memoize } from '../../../model/helpers/memoize.ts'
+import type { Instant } from '../../../model/time/instant.ts'
+import { exitEvidenceIn, startedEvents, startEvents, type ExitEvidence } from '../brokers/exit-causes.ts'
+
+interface Line {
+  /** Its `at` is that of the log's clock. */
+  readonly event: LogEvent & { readonly at: number }
+  /** `mono` ms. */
+  readonly writtenAt: number
+}
+
+export interface ServerLog {
+  readonly isZookeeper: boolean
+  /** The node id, or ZooKeeper's myid. undefined if no line of the file has one. */
+  readonly id: number | undefined
+  /** See `LogEvent`. */
+  readonly host: string | undefined
+  readonly lines: readonly Line[]
+}
+
+const lineKey = ({ file, line, event, at }: LogEvent): string => `${file} ${line} ${event} ${at}`
+/** Kafka and ZooKeeper may share a file, and their ids are unrelated. */
+const fileKey = ({ component, file }: LogEvent): string => `${component === 'zookeeper'} ${file}`
+
+/** `startedAt` is the start of the exporter, in `mono` ms. */
+export function nextServerLogs(
+  before: readonly ServerLog[],
+  events: readonly LogEvent[],
+  now: Instant,
+  startedAt: number,
+): readonly ServerLog[] {
+  const known = new Map(before.flatMap(({ lines }) => lines.map((line) => [lineKey(line.event), line] as const)))
+  const owners = ownersOf(events)
+  const idOf = (event: LogEvent): number | undefined => owners.get(fileKey(event)) ?? event.fields.self
+  const lines = events.flatMap((logged) => {
+    const at = logged.readAt ?? logged.at
+    if (at === undefined || !exitClasses.has(logged.class)) return []
+    if (owners.has(fileKey(logged)) && idOf(logged) === undefined) return []
+    const event = { ...logged, at }
+    const writtenAt = known.get(lineKey(event))?.writtenAt ?? now.mono - ageOf(event, now, startedAt)
+    return { event, writtenAt }
+  })
+  const byWriter = groupBy(
+    lines,
+    ({ event }) => `${event.component === 'zookeeper'} ${event.host} ${idOf(event) ?? event.file}`,
+  )
+  return [...byWriter.values()].flatMap((own) => {
+    const event = own[0]?.event
+    if (event === undefined) return []
+    return { isZookeeper: event.component === 'zookeeper', id: idOf(event), host: event.host, lines: inOrder(own) }
+  })
+}
+
+/** What local files already hold is read within this time after the exporter's start. */
+const backlogMs = 5_000
+/** Time zones are at most this far apart. */
+const maxZoneGapMs = 26 * 3_600_000
+
+/**
+ * A remote line may arrive days late, but it is dated by the exporter's clock. A new line of a local file is read at
+ * once, and only seems old if the file has another time zone.
+ */
+function ageOf({ at, host }: Line['event'], now: Instant, startedAt: number): number {
+  const ageMs = Math.max(0, now.wall - at)
+  const isReadAtOnce = host === undefined && now.mono - startedAt > backlogMs && ageMs <= maxZoneGapMs
+  return isReadAtOnce ? 0 : ageMs
+}
+
+/** The id of the server that writes each file. undefined if the file's lines give different ids. */
+function ownersOf(events: readonly LogEvent[]): ReadonlyMap<string, number | undefined> {
+  const owners = new Map<string, number | undefined>()
+  for (const event of events) {
+    const { self } = event.fields
+    if (self === undefined) continue
+    const file = fileKey(event)
+    owners.set(file, owners.has(file) && owners.get(file) !== self ? undefined : self)
+  }
+  return owners
+}
+
+/** A backlog is read file by file, so controller.log may bring an exit that precedes the last start in server.log. */
+function inOrder(lines: readonly Line[]): readonly Line[] {
+  let start: Line['event'] | undefined
+  return lines.filter(({ event }) => {
+    if (start !== undefined && start.file !== event.file && event.at < start.at) return false
+    if (startedEvents.has(event.event)) start = event
+    return true
+  })
+}
+
+/** A process may still respond for this long after its fatal line. */
+const afterFatalLineMs = 10_000
+/** It may hand over its partitions for this long after a signal, or write a heap dump after an OutOfMemoryError. */
+const afterOtherLineMs = 120_000
+
+function isOutlived({ event, writtenAt }: Line, respondedAt: number): boolean {
+  const ranOnMs = respondedAt - writtenAt
+  if (ranOnMs > afterOtherLineMs) return true
+  if (startEvents.has(event.event)) return ranOnMs > 0
+  return ranOnMs > afterFatalLineMs && mayBeFatalEvent(event)
+}
+
+/** A process that is failing its start may give its first response just after the fatal line. */
+const beforeReturnMs = 1_000
+
+const linesSince = ({ lines }: ServerLog, returnedAt: number): readonly Line[] =>
+  lines.filter(({ writtenAt }) => writtenAt >= returnedAt - beforeReturnMs)
+
+/**
+ * What the log shows of a server that has responded from `returnedAt` until `respondedAt` (`mono` ms).
+ *
+ * Say that a second process fails on the lock at 10:00:00, and the broker responds until it is killed at 10:00:30. The
+ * broker has outlived that line by more than 10 s, so the kill has no cause. Likewise, a broker that has responded after
+ * the line "starting" has started, even if the line "started" was never read.
+ */
+export const evidenceSince = memoize((log: ServerLog, returnedAt: number, respondedAt: number): ExitEvidence => {
+  const lines = linesSince(log, returnedAt).filter((line) => !isOutlived(line, respondedAt))
+  return exitEvidenceIn(lines.map(({ event }) => event))
+})
+
+/** A broker runs on with an offline log directory, so only a restart ends these errors. */
+export const dirErrorsSince = memoize(
+  (log: ServerLog, returnedAt: number) =>
+    exitEvidenceIn(linesSince(log, returnedAt).map(({ event }) => event)).dirErrors,
+)

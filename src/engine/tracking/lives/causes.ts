@@ -1,0 +1,60 @@
+/**
+ * Relates the followed logs to the servers, and finds why a server is down. A log may lack its server's id, and the
+ * exporter may not know the id of a ZooKeeper server, so they are also matched by elimination.
+ */
+import { groupBy } from '../../../model/helpers/group-by.ts'
+import { isNamedBy, ownLogOf, candidatesFor, type Process } from '../../questions/servers/processes.ts'
+import type { Situation } from '../../situation.ts'
+import { diskExitCause, loggedExit, type ExitEvidence } from '../../subjects/brokers/exit-causes.ts'
+import type { Outage, OwnCause } from '../../subjects/lives/life.ts'
+import { evidenceSince, type ServerLog } from '../../subjects/lives/server-logs.ts'
+
+export interface Followed extends Process {
+  /** Set while the server is down. */
+  readonly outage: Outage | undefined
+  /** See `evidenceSince`. */
+  readonly returnedAt: number
+  readonly respondedAt: number
+}
+
+export function ownCauseOf(server: Process, log: ExitEvidence, { judgement }: Situation): OwnCause | undefined {
+  const logged = loggedExit(log, server.reason)
+  const mayBeDisk = server.kind === 'broker' && log.phase !== 'stopping'
+  const byDisks = mayBeDisk ? diskExitCause(judgement.disks, Number(server.id)) : undefined
+  const exit = logged?.cause === 'fatal_error' ? (byDisks ?? logged) : (logged ?? byDisks)
+  return exit && { exit }
+}
+
+/**
+ * The causes in the logs that name no known server. If two ZooKeeper servers of unknown myid are down, one log with a
+ * full disk makes both suspects. Two such logs, with different ids, explain both.
+ */
+export function inferredCauses(servers: readonly Followed[], situation: Situation): ReadonlyMap<Followed, OwnCause> {
+  const down = servers.filter(({ outage }) => outage !== undefined)
+  const found = (down.length === 0 ? [] : situation.history.serverLogs).flatMap((log) => {
+    if (servers.some((server) => isNamedBy(log, server, situation))) return []
+    const exitOf = ({ returnedAt, respondedAt, reason }: Followed) =>
+      loggedExit(evidenceSince(log, returnedAt, respondedAt), reason)
+    const writers = down.filter((server) => mayHaveWritten(server, log, situation) && exitOf(server) !== undefined)
+    const exit = writers[0] && exitOf(writers[0])
+    return exit === undefined ? [] : [{ exit, writers, id: log.id }]
+  })
+  const alike = groupBy(found, ({ exit, writers }) => [exit.cause, exit.detail, ...writers.map(({ id }) => id)].join())
+  const causes = new Map<Followed, OwnCause>()
+  for (const group of alike.values()) {
+    const logCount = Math.max(1, new Set(group.flatMap(({ id }) => id ?? [])).size)
+    for (const { exit, writers } of group) {
+      const isUncertain = logCount < writers.length
+      for (const server of writers) causes.set(server, { exit, isInferred: true, isUncertain })
+    }
+  }
+  return causes
+}
+
+function mayHaveWritten(server: Followed, log: ServerLog, situation: Situation): boolean {
+  const candidates = candidatesFor(situation, log.isZookeeper, log.host)
+  if (!candidates.some(({ kind, id }) => kind === server.kind && id === server.id)) return false
+  if (server.nodeId === undefined) return true
+  const isAloneOnHost = candidates.length === 1 && log.host !== undefined
+  return log.id === undefined && (isAloneOnHost || ownLogOf(server, situation) === undefined)
+}

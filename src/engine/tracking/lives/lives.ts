@@ -1,0 +1,130 @@
+/** Gathers the evidence about each server, and advances its record (subjects/lives/life.ts). */
+import { isDeepStrictEqual } from 'node:util'
+import { wallOf } from '../../../model/time/instant.ts'
+import { controllerReach, kraftVoters } from '../../questions/servers/controllers.ts'
+import { podReportsOf } from '../../questions/servers/pod-causes.ts'
+import { ownLogOf, allProcesses, lossesOf, type Process } from '../../questions/servers/processes.ts'
+import { lostQuorum } from '../../questions/quorum/proof.ts'
+import type { Situation } from '../../situation.ts'
+import { runsUnseen } from '../../subjects/brokers/brokers.ts'
+import { noEvidence } from '../../subjects/brokers/exit-causes.ts'
+import { lastResponseAt } from '../../subjects/brokers/responses.ts'
+import { mayBeNextProcess } from '../../subjects/brokers/unseen.ts'
+import { lifeKey, nextLife, type Life, type LifeEvidence, type Lives, type Outage } from '../../subjects/lives/life.ts'
+import { dirErrorsSince, evidenceSince } from '../../subjects/lives/server-logs.ts'
+import { inferredCauses, ownCauseOf, type Followed } from './causes.ts'
+import { brokerSigns, voterStop } from './signs.ts'
+
+/** Returns the same map if no record has changed. The failovers of `situation` are those of the last judgement. */
+export function nextLives(situation: Situation): Lives {
+  const before = situation.history.lives
+  const probed = allProcesses(situation).map((each) => follow(each, situation))
+  const unprobed = unprobedControllers(situation).map((each) => follow(each, situation))
+  const inferred = inferredCauses(probed, situation)
+  const next = new Map<string, Life>()
+  for (const server of [...probed, ...unprobed]) {
+    const key = lifeKey(server)
+    next.set(key, nextLife(before.get(key), evidenceOf(server, inferred.get(server), situation), situation.at))
+  }
+  // A stale source lists no servers, which ends no outage.
+  for (const [key, life] of before) {
+    const source = life.kind === 'zookeeper' ? 'zookeeper' : 'quorum'
+    const isStale = life.kind !== 'broker' && situation.view[source] === undefined
+    if (isStale && !next.has(key)) next.set(key, { ...life, state: 'unknown' })
+  }
+  return isDeepStrictEqual(next, before) ? before : next
+}
+
+/** The separate controllers that match no probe. They have their node id in place of an address. */
+function unprobedControllers(situation: Situation): readonly Process[] {
+  const isProbed = (id: number): boolean =>
+    allProcesses(situation).some(({ kind, nodeId }) => kind === 'controller' && nodeId === id)
+  return (kraftVoters(situation) ?? []).flatMap(({ id, isCombined }) => {
+    if (isCombined || isProbed(id)) return []
+    const { state, reason } = controllerReach(situation, String(id))
+    return { kind: 'controller', id: String(id), nodeId: id, state, reason }
+  })
+}
+
+/**
+ * If a server was not seen to go down, it may have run on after any line. Only lines this recent are then taken for its
+ * last. A supervisor renews them: Kubernetes waits up to five minutes between two starts.
+ */
+const recentLinesMs = 900_000
+
+function follow(process: Process, situation: Situation): Followed {
+  const { kind, id, state, reason } = process
+  const before = situation.history.lives.get(lifeKey(process))
+  const outage = state === 'down' ? (before?.outage ?? newOutage(process, before, situation)) : undefined
+  const { since = situation.at.mono, isDated = true } = outage ?? {}
+  const answeredAt = outage && lastResponseOf(process, situation)
+  return {
+    kind,
+    id,
+    nodeId: process.nodeId ?? before?.nodeId,
+    state,
+    reason,
+    outage,
+    returnedAt: before?.returnedAt ?? -Infinity,
+    respondedAt: Math.max(since - recentLinesMs, answeredAt ?? (isDated ? since : -Infinity)),
+  }
+}
+
+function lastResponseOf({ kind, id }: Process, { history }: Situation): number | undefined {
+  return kind === 'broker' ? lastResponseAt(history.sessions.responseTimes, Number(id)) : undefined
+}
+
+/** After a restart of the exporter, the outage continues from what the state file has of it. */
+function newOutage({ kind, id }: Process, before: Life | undefined, situation: Situation): Outage {
+  const { at, history } = situation
+  if (before?.hasResponded === true) return { since: at.mono, isDated: true }
+  const loss = lossesOf(situation).findLast(
+    (each) => each.kind === kind && each.id === id && (each.backAt ?? each.overAt) === undefined,
+  )
+  const exit = kind === 'broker' ? history.exitCauses.get(Number(id)) : undefined
+  const failedStartAt = exit?.failedStartAt ?? loss?.failedStartAt
+  return {
+    since: at.mono - Math.max(0, at.wall - (loss?.lostAt ?? at.wall)),
+    isDated: loss?.isFoundLost === false,
+    ownCause: exit && { exit },
+    ...(failedStartAt !== undefined && {
+      failedStart: { id: failedStartAt, isEarly: failedStartAt === loss?.earlyStartAt },
+    }),
+  }
+}
+
+function evidenceOf(server: Followed, inferred: Outage['ownCause'], situation: Situation): LifeEvidence {
+  const { kind, id, nodeId, outage, returnedAt, respondedAt } = server
+  const own = ownLogOf(server, situation)
+  const log = own === undefined ? noEvidence : evidenceSince(own, returnedAt, respondedAt)
+  const dirErrors = own === undefined ? [] : dirErrorsSince(own, returnedAt)
+  if (outage === undefined)
+    return { kind, id, nodeId, dirErrors, log, probe: isRunning(server, situation) ? 'responds' : 'unknown' }
+  return {
+    kind,
+    id,
+    nodeId,
+    dirErrors,
+    log,
+    probe: 'silent',
+    outage,
+    ownCause: ownCauseOf(server, log, situation) ?? inferred,
+    podReport: podReportOf(server, outage, situation),
+    isQuorumLost: lostQuorum(situation) !== undefined,
+    ...(kind === 'broker'
+      ? brokerSigns(Number(id), outage, log, situation)
+      : { stop: voterStop(server, outage, situation) }),
+  }
+}
+
+function isRunning({ kind, id, state }: Process, { view, history, judgement }: Situation): boolean {
+  if (state === 'up' || kind !== 'broker') return state === 'up'
+  return runsUnseen(judgement.brokers.get(Number(id))) && !mayBeNextProcess(view, history, Number(id))
+}
+
+/** A container that began and ended within the outage is a start that failed. */
+function podReportOf({ id }: Process, outage: Outage, situation: Situation) {
+  const report = podReportsOf(situation, id, outage).at(-1)
+  const isOfStart = (report?.startedAt ?? -Infinity) > wallOf(outage.since, situation.at)
+  return report !== undefined && isOfStart ? { ...report, failedStartAt: report.at } : report
+}
