@@ -40,6 +40,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     upgrade: onBuild('testbed/monitoring/upgrade.ts', 'an upgrade and a rollback in the middle of an outage'),
     vmalert: onSource('test/outputs/rules/vmalert.ts', 'the plain rules on a real vmalert'),
     stops: onBuild('testbed/stops/main.ts', 'clean stops and kills, sampled ten times a second'),
+    restarts: onBuild('testbed/restarts/main.ts', "starts that fail, in the guide's restart loop"),
     sidecars: onBuild('testbed/sidecars/main.ts', 'exit causes from the logs of other hosts'),
     nights: onBuild('testbed/nights/main.ts', 'random faults on a real cluster'),
     consumers: onBuild('testbed/consumers/main.ts', 'real consumers, broken and healthy'),

@@ -9,7 +9,7 @@ import { idsOf, type Step } from './recovery.ts'
 import { caution, type Caution, type Line } from './sentences.ts'
 import { targetsText } from './step-words.ts'
 import { keepDisks } from './shared-cautions.ts'
-import { hasStartBegun } from '../../engine/questions/servers/exits.ts'
+import { lifeOf, hasStartBegun } from '../../engine/questions/servers/exits.ts'
 import { missingStartText } from './life-text.ts'
 
 export function copyFirstText(starts: readonly Step[], state: Situation): readonly Caution[] {
@@ -84,8 +84,10 @@ export function earlierStartText(steps: readonly Step[], situation: Situation): 
   const servers = steps.flatMap(({ action, kind, targets }) =>
     action === 'start' && kind !== 'topic' ? targets.map(({ id }) => ({ kind, id })) : [],
   )
-  const isRetried = servers.some(({ kind, id }) => hasStartBegun(situation, kind, id))
-  if (isRetried) return ['A start has begun: do not interrupt it while the log shows progress.']
+  const isRetried = servers.some(
+    ({ kind, id }) => lifeOf(situation, kind, id)?.state === 'cannot_start' && hasStartBegun(situation, kind, id),
+  )
+  if (isRetried) return ['If you have fixed the cause, let the current start finish.']
   return [missingStartText(situation, servers) ?? []].flat()
 }
 
