@@ -18,10 +18,10 @@ import type { Situation } from '../../situation.ts'
 import { clusterMsOf } from '../ledger/account.ts'
 import { chronicMs, maxJudgementGapMs, passedMs, type Ledger } from '../ledger/ledger.ts'
 import {
+  wasQuorumLostFirst,
   lossCausesOf,
   minOutageMs,
   followMember,
-  isQuorumLost,
   lostMemberShifts,
   serverKey,
   sourceOfKind,
@@ -300,7 +300,7 @@ function withLoss(
     ...(kind === 'broker' && current.judgement.brokers.size === 1 && { isOnlyBroker: true }),
     // The broker was out of reach and working until now, so its silence does not show that it is down.
     ...(kind === 'broker' && isFound && current.history.unseen.aliveAt.has(Number(id)) && { neededAt: now }),
-    hadNoQuorum: isQuorumLost(previous),
+    hadNoQuorum: wasQuorumLostFirst(previous),
     ...(isUnregistered === true && { isUnregistered }),
   }
   const ongoing = records.findLast(({ until, members }) => until === undefined && members.some(isSame))

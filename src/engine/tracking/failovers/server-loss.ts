@@ -56,6 +56,17 @@ export function isQuorumLost({ judgement, history }: Situation): boolean {
   return judgement.quorums.get(history.coordinator ?? 'zookeeper')?.available === false
 }
 
+/**
+ * Whether the quorum was lost before a server that goes down now. One kill of two combined nodes closes four ports, and
+ * the probes find them in any order. A KRaft broker that is stopped without a quorum takes far longer to exit.
+ */
+export function wasQuorumLostFirst(situation: Situation): boolean {
+  const { conditions, history, at } = situation
+  const lostAt = conditions.find(({ condition, kind }) => condition === 'quorum_lost' && kind === 'kraft')?.since
+  const isSameMoment = history.mode === 'kraft' && lostAt !== undefined && at.mono - lostAt <= leavesWithinMs
+  return isQuorumLost(situation) && !isSameMoment
+}
+
 /** Updates a lost server's record from the current facts. `server` is undefined if no source lists it any more. */
 export function followMember(member: LostMember, server: Server | undefined, situation: Situation): LostMember {
   if (member.overAt !== undefined) return member

@@ -104,3 +104,15 @@ it.each([0, 900])('the state file has no reason that 1.1.0 rejects, %d s after t
   expect(cluster.store.state.failovers.records).toMatchObject([{ members: [{ reason: 'start_failed' }] }])
   expect(cluster.pass(1).incidents[0]?.servers[0]?.causeText).toContain('could not start')
 })
+
+it('the timeline calls a broker that could not start by that name', () => {
+  const lane = logsError(stopped()).incidents[0]?.lanes.find(({ name }) => name === 'broker 3')
+  expect(lane?.segments.at(-1)?.label).toBe('could not start')
+})
+
+it.each([
+  [10, 'maintenance'],
+  [90, 'reduced_redundancy'],
+])('a clean stop of %d s without a turn is %s, by whether it alerts', (seconds, kind) => {
+  expect(stopped().pass(seconds).start(3).pass(120).incidents).toMatchObject([{ kind }])
+})

@@ -1,0 +1,168 @@
+/** One record decides a server's state, so each case is read from the outputs. */
+import { describe, expect, it } from 'vitest'
+import { restoreTurn, savedTurn, saveTurn } from '../../../../src/answers/turns/saved-turns.ts'
+import { exitOfServer, lifeOf } from '../../../../src/engine/questions/servers/exits.ts'
+import type { LogEvent } from '../../../../src/model/facts/log-event.ts'
+import type { PodReport } from '../../../../src/model/facts/pod-state.ts'
+import { dead, ensemble, follows, leads } from '../../../../testbed/scenes/coordinators.ts'
+import { logsOf } from '../../../../testbed/scenes/logs.ts'
+import { outcome } from '../../../../testbed/scenes/stops.ts'
+import { parseText } from '../../../collect/logs/lines.ts'
+import { statusIn } from '../../../support/outages.ts'
+import { killed, Restarts, running, stopped } from '../../../support/restarts.ts'
+
+const week = 7 * 86_400_000
+const signal = 'INFO Terminating process due to signal SIGTERM (org.apache.kafka.common.utils.LoggingSignalHandler)'
+const starting = 'INFO [BrokerServer id=1] Starting broker (kafka.server.BrokerServer)'
+const started = 'INFO [KafkaServer id=1] started (kafka.server.KafkaServer)'
+const failure = (error: string): string =>
+  `ERROR [KafkaServer id=1] Fatal error during KafkaServer startup. Prepare to shutdown (kafka.server.KafkaServer)\n${error}`
+const wrongSetting = failure('org.apache.kafka.common.config.ConfigException: No security protocol defined')
+const locked = failure('org.apache.kafka.common.KafkaException: Failed to acquire lock on file .lock')
+const attempting = { ...stopped, silent: { 1: 'hung' } } as const
+
+/** Appends to the log of a host, or to a local one. */
+function logs(
+  cluster: Restarts,
+  lines: readonly string[],
+  { agoMs = 0, host }: { agoMs?: number; host?: string | undefined } = {},
+): Restarts {
+  const time = new Date(cluster.now.wall - agoMs).toISOString().slice(0, -1).replace('T', ' ').replace('.', ',')
+  const { events } = parseText(lines.map((line) => `[${time}] ${line}\n`).join(''), { file: `${host}:server.log` })
+  const newest: LogEvent[] = [
+    ...(cluster.state.history.logs?.newest ?? []),
+    ...events.map((each) => ({ ...each, host })),
+  ]
+  const origins = ['kafka1', 'zk1'].map((name) => ({ name, host: name, isListed: false, up: true }))
+  return cluster.receives('logs', logsOf({ newest, origins }))
+}
+
+const rowOf = (cluster: Restarts) =>
+  statusIn(cluster)
+    .nodes.flatMap(({ servers }) => servers)
+    .find(({ name }) => name === 'broker 1')?.text
+const actionsOf = (cluster: Restarts) => statusIn(cluster).nextSteps.map(({ action }) => action)
+const mayStopText = (cluster: Restarts) => cluster.requests().mayStop(new URLSearchParams('broker=2'))?.text
+
+function failsStarts(cluster: Restarts, line: string): Restarts {
+  for (let i = 0; i < 4; i++) logs(cluster.poll(5_000, attempting), [starting, line]).poll(500, stopped)
+  return cluster
+}
+
+describe.each(['zookeeper', 'kraft'] as const)('a failed start with %s', (mode) => {
+  const failing = (line = wrongSetting) => failsStarts(running(mode).turn([1]).poll(500, stopped), line)
+
+  it('holds through the next attempt, in every output', () => {
+    const cluster = logs(failing().poll(1_000, attempting), [starting])
+    expect(rowOf(cluster)).toBe('cannot start: No security protocol defined. Another start has begun')
+    expect(actionsOf(cluster)).toEqual(['repair', 'start'])
+    expect(cluster.maintenance).toEqual([])
+    expect(mayStopText(cluster)).toMatch(/^Not .*Broker 1 cannot start: No security protocol defined\./)
+  })
+
+  it('holds if its lines are gone, as when its pod is replaced', () => {
+    expect(rowOf(failing().receives('logs', logsOf()))).toMatch(/^cannot start: No security/)
+  })
+
+  it.each([
+    ['a wrong setting is disproved', wrongSetting, []],
+    ['too little memory is not disproved', failure('java.lang.OutOfMemoryError: Java heap space'), [{ failures: 4 }]],
+  ])('%s by a start that succeeds', (_, line, runs) => {
+    expect(failing(line).poll(5_000).poll().state.failovers.runs).toMatchObject(runs)
+  })
+
+  it('does not explain a kill just after the next start', () => {
+    expect(exitOfServer(failing().poll(3_000).poll(500, killed).state, 'broker', 1)).toBeUndefined()
+  })
+})
+
+describe.each([undefined, 'kafka1'])('an old line from %s', (host) => {
+  const after = (lines: readonly string[], cluster = running()) =>
+    logs(cluster, [started, ...lines], { agoMs: week, host })
+
+  it('does not make a kill in a turn maintenance', () => {
+    expect(after([signal]).turn([1]).poll(500, killed).poll(20_000, stopped).maintenance).toEqual([])
+  })
+
+  it.each([starting, locked])('does not hide a shutdown from may-stop (%#)', (line) => {
+    const cluster = after([line]).poll(30_000)
+    expect(outcome(cluster, 'broker=2')).toMatch(/^yes/)
+    expect(outcome(logs(cluster, [signal], { host }).poll(100), 'broker=2')).toBe('unknown open-fault')
+  })
+
+  it('gives no cause to a broker that was never seen to respond, unlike a recent one', () => {
+    const cluster = after([locked], new Restarts()).poll(500, stopped).poll(500, stopped)
+    expect(actionsOf(cluster)).toEqual(['start'])
+    expect(actionsOf(logs(cluster, [locked], { agoMs: 300_000, host }))).toEqual(['repair', 'start'])
+  })
+})
+
+it.each([
+  ['kafka1', 'cannot_start'],
+  ['zk1', 'down'],
+])('a failure of a broker 1 on the host %s leaves our broker 1 %s', (host, state) => {
+  const cluster = logs(running().poll(500, stopped), [wrongSetting], { host })
+  expect(lifeOf(cluster.state, 'broker', 1)?.state).toBe(state)
+})
+
+describe('a report of Kubernetes in a turn', () => {
+  function isOomKilled(cluster: Restarts, id: string): Restarts {
+    const { wall } = cluster.now
+    const termination: PodReport = { cause: 'oom_killed', at: wall, startedAt: wall - 2_000, detail: 'OOMKilled' }
+    const pod = {
+      namespace: 'shop',
+      name: 'p-0',
+      servers: [id],
+      restarts: 0,
+      isRunning: false,
+      isBackingOff: false,
+      unreadySince: wall,
+      termination,
+      obstacle: undefined,
+    }
+    return cluster.receives('logs', logsOf({ origins: [{ name: 'p', host: 'p', isListed: false, up: true, pod }] }))
+  }
+
+  it("ends a broker's maintenance, and holds through the next attempt", () => {
+    const cluster = isOomKilled(running().turn([1]).poll(500, stopped).poll(30_000, stopped), '1')
+    expect(cluster.maintenance).toEqual([])
+    expect(rowOf(cluster.poll(5_000, attempting))).toBe('cannot start: OOMKilled (pod p-0)')
+  })
+
+  it("ends a ZooKeeper server's maintenance", () => {
+    const cluster = running().receives('zookeeper', ensemble(follows(), leads(2), follows()))
+    cluster.turn([{ kind: 'zookeeper', id: 'zk1:2181' }]).receives('zookeeper', ensemble(dead(), leads(1), follows()))
+    expect(cluster.maintenance).toEqual(['zk1:2181'])
+    expect(isOomKilled(cluster, 'zk1:2181').maintenance).toEqual([])
+  })
+})
+
+describe('six minutes after a clean stop in a turn of 30 minutes', () => {
+  async function stopsWith(query: string): Promise<Restarts> {
+    const cluster = running().poll(30_000)
+    expect(await cluster.requests().take(`broker=1&turn=30m${query}`)).toMatchObject({ answer: 'yes' })
+    return cluster.poll(500, stopped)
+  }
+
+  it('the broker is in maintenance, and the status says where to look', async () => {
+    const cluster = (await stopsWith('')).poll(360_000, stopped)
+    expect(cluster.maintenance).toEqual([1])
+    expect(statusIn(cluster).advice).toMatch(/Broker 1 has been down for 6 min.*service's output/)
+  })
+
+  it.each<[string, (cluster: Restarts) => Restarts, number[]]>([
+    ['shows no start', (cluster) => cluster.poll(360_000, stopped), []],
+    ['has opened its port', (cluster) => cluster.poll(360_000, attempting), [1]],
+    ['has logged its start', (cluster) => logs(cluster, [starting]).poll(360_000, stopped), [1]],
+    ['catches up', (cluster) => cluster.poll(9_000, { outOfSync: [1] }).poll(360_000, { outOfSync: [1] }), [1]],
+  ])('with start-within=5m, a broker that %s', async (_, happens, maintenance) => {
+    expect(happens(await stopsWith('&start-within=5m')).maintenance).toEqual(maintenance)
+  })
+
+  it('start-within is saved with the turn, and must be a time', async () => {
+    const { state, now } = await stopsWith('&start-within=5m')
+    const saved = state.turns.map((turn) => restoreTurn(savedTurn.parse(saveTurn(turn, state)), now.wall, now))
+    expect(saved).toMatchObject([{ startWithinMs: 300_000 }])
+    expect(await running().requests().take('broker=1&start-within=soon')).toBeUndefined()
+  })
+})
