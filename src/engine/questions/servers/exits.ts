@@ -30,5 +30,7 @@ export const cannotStart = (known: Known, id: number): boolean => lifeOf(known, 
 
 /** Newer brokers open no port while they load their logs, so only their log shows the attempt. */
 export function hasStartBegun(known: Known, kind: Life['kind'], id: string | number): boolean {
-  return lifeOf(known, kind, id)?.state === 'starting' || outageOf(known, kind, id)?.phase === 'starting'
+  const { phase, port, cause } = outageOf(known, kind, id) ?? {}
+  if (phase === 'starting' || (phase === 'started' && cause === undefined)) return true
+  return lifeOf(known, kind, id)?.state === 'starting' || (port === 'reopened' && cause?.cause !== 'port_taken')
 }

@@ -9,6 +9,8 @@ import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { controllerIdAt, isCombinedController } from './controllers.ts'
 import { quorumServers } from './quorum-servers.ts'
 import type { ServerLog } from '../../subjects/lives/server-logs.ts'
+import { lifeKey } from '../../subjects/lives/life.ts'
+import type { LogOrigin } from '../../../model/facts/logs.ts'
 
 export interface Process extends Pick<Server, 'kind' | 'id' | 'state' | 'reason'> {
   /** The node id, or ZooKeeper's myid. */
@@ -40,7 +42,7 @@ export function lossesOf({ failovers }: Situation): readonly LostMember[] {
 /** Empty if the host is not one by which the exporter knows a server. */
 export function processesOn(situation: Judged, host: string | undefined): readonly Process[] {
   if (host === undefined) return []
-  const { otherHosts = [], pod } = situation.history.logs?.origins?.find((origin) => origin.host === host) ?? {}
+  const { otherHosts = [], pod } = originsByHost(situation.history.logs?.origins ?? []).get(host)?.[0] ?? {}
   if (pod !== undefined) return allProcesses(situation).filter(({ id }) => pod.servers.includes(id))
   return [...new Set([host, ...otherHosts])].flatMap((name) => processesByHost(situation).get(name) ?? [])
 }
@@ -76,12 +78,22 @@ export function candidatesFor(
  * run another cluster's broker with the same id.
  */
 export function mayLogOn(situation: Judged, server: Named, host: string | undefined): boolean {
-  const runsOn = (name: string): boolean =>
-    processesOn(situation, name).some(({ kind, id }) => kind === server.kind && id === server.id)
+  if (host === undefined) return true
   return (
-    host === undefined || runsOn(host) || !(situation.history.logs?.origins ?? []).some((each) => runsOn(each.host))
+    originsByServer(situation)
+      .get(lifeKey(server))
+      ?.some((origin) => origin.host === host) ?? true
   )
 }
+
+const originsByServer = memoize((situation: Judged) => {
+  const origins = situation.history.logs?.origins ?? []
+  const placed = origins.flatMap(({ host }) => processesOn(situation, host).map((server) => ({ server, host })))
+  return groupBy(placed, ({ server }) => lifeKey(server))
+})
+
+const originsByHost = memoize((origins: readonly LogOrigin[]) => groupBy(origins, ({ host }) => host))
+const logsById = memoize((logs: readonly ServerLog[]) => groupBy(logs, ({ id }) => id))
 
 export function isNamedBy({ id, isZookeeper, host }: ServerLog, server: Named, situation: Situation): boolean {
   const hasSameId = id !== undefined && id === server.nodeId && isZookeeper === (server.kind === 'zookeeper')
@@ -92,6 +104,7 @@ const lastLineAt = ({ lines }: ServerLog): number => lines.at(-1)?.writtenAt ?? 
 
 /** A server that has moved has a log on each host. */
 export function ownLogOf(server: Named, situation: Situation): ServerLog | undefined {
-  const own = situation.history.serverLogs.filter((log) => isNamedBy(log, server, situation))
+  const withId = logsById(situation.history.serverLogs).get(server.nodeId) ?? []
+  const own = withId.filter((log) => isNamedBy(log, server, situation))
   return own.sort((a, b) => lastLineAt(b) - lastLineAt(a))[0]
 }

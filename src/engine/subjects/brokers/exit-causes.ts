@@ -59,6 +59,9 @@ export interface ExitEvidence {
   readonly phase?: 'starting' | 'started' | 'failed' | 'stopping' | undefined
   /** The log's times of the signal to a broker that was not starting, and of the completed shutdown, if nothing has failed since. */
   readonly shutdown?: { readonly from: number; readonly until?: number } | undefined
+  /** The log's time of the broker's last start, and of the last one that followed a start without an outcome. */
+  readonly begunAt?: number | undefined
+  readonly retriedAt?: number | undefined
   /** The errors that took log directories offline. The `detail` of each is a directory or a file. */
   readonly dirErrors: readonly BrokerExit[]
 }
@@ -117,8 +120,7 @@ function addEvidence(before: ExitEvidence, event: LogEvent, at: number): ExitEvi
   if (event.event === 'kafka_controlled_shutdown_fail') return { ...before, shutdown: undefined }
   if (event.event === 'kafka_stopped')
     return { ...before, shutdown: before.shutdown && { until: at, ...before.shutdown } }
-  if (startEvents.has(event.event))
-    return before.phase === 'starting' ? before : { ...before, clue: undefined, shutdown: undefined, phase: 'starting' }
+  if (startEvents.has(event.event)) return addStart(before, event, at)
   if (mayBeFatalEvent(event)) return { ...addFatalLine(before, event, at), shutdown: undefined }
   const logged = causeIn(event, at)
   // A refused cluster id is fatal only while the broker is starting. A running broker logs the same error without
@@ -136,6 +138,14 @@ function addEvidence(before: ExitEvidence, event: LogEvent, at: number): ExitEvi
     clue: before.clue?.cause === logged.cause && at - before.clue.at <= maxCauseAgeMs ? before.clue : logged,
     dirErrors: isNew ? [...before.dirErrors.slice(1 - maxPaths), logged] : before.dirErrors,
   }
+}
+
+/** One start logs several of these lines, but the broker's own only once. */
+function addStart(before: ExitEvidence, { event }: LogEvent, at: number): ExitEvidence {
+  const next: ExitEvidence =
+    before.phase === 'starting' ? before : { ...before, clue: undefined, shutdown: undefined, phase: 'starting' }
+  if (event !== 'kafka_starting') return next
+  return { ...next, begunAt: at, retriedAt: at > (before.begunAt ?? at) ? at : before.retriedAt }
 }
 
 /** Kafka logs these lines as fatal also when a signal ends a start. */

@@ -15,7 +15,7 @@
  * | is silent   |                                                  | down         |                                  |
  *
  * A start that came too early, without a quorum or before the old session expired, needs no repair. The next attempt
- * after it is therefore `starting`.
+ * after it is therefore `starting`. A pod that cannot be run is `cannot_start` for as long as Kubernetes reports that.
  */
 import type { PodReport } from '../../../model/facts/pod-state.ts'
 import type { Instant } from '../../../model/time/instant.ts'
@@ -28,7 +28,7 @@ export interface Life extends Pick<Server, 'kind' | 'id'> {
   readonly state: 'running' | 'stopping' | 'down' | 'starting' | 'cannot_start' | 'unknown'
   /** The server has responded since the exporter started. */
   readonly hasResponded: boolean
-  /** `mono` ms at which the server first responded after its last outage. */
+  /** `mono` ms at which the server first responded after its last exit. */
   readonly returnedAt?: number | undefined
   /** The errors that have taken log directories offline since then. */
   readonly dirErrors: readonly BrokerExit[]
@@ -40,6 +40,8 @@ export interface Outage {
   /** `mono` ms. The outage is older than this unless `isDated`. */
   readonly since: number
   readonly isDated: boolean
+  /** The port was closed. A process that only hung still has its earlier lines when it responds again. */
+  readonly hasExited?: boolean
   /** How the process went down. The first verdict stays. */
   readonly stop?: 'clean' | 'unclean' | undefined
   /** Something has failed, so this is no maintenance, however cleanly the server stopped. */
@@ -52,6 +54,7 @@ export interface Outage {
   /** What the log last showed. */
   readonly phase?: ExitEvidence['phase']
   readonly shutdown?: ExitEvidence['shutdown']
+  readonly retriedAt?: number | undefined
   /** `reopened` after `closed` is a new process. */
   readonly port?: 'closed' | 'reopened' | undefined
   /** Kafka has listed the broker's new process. */
@@ -84,6 +87,9 @@ export interface Silence {
   readonly ownCause: OwnCause | undefined
   readonly podReport: (PodReport & Pick<BrokerExit, 'failedStartAt'>) | undefined
   readonly stop: Outage['stop']
+  readonly isPortClosed: boolean
+  /** Kafka shows that the broker runs. */
+  readonly isAlive?: boolean
   readonly process?: 'old' | 'new' | undefined
   /** A port that a start opens long before the server responds. */
   readonly port?: 'open' | 'closed' | undefined
@@ -103,9 +109,11 @@ export function nextLife(before: Life | undefined, evidence: LifeEvidence, now: 
     const outage = nextOutage(evidence, now)
     return { state: silentState(outage, evidence), outage, ...same }
   }
-  if (before?.outage !== undefined) return { ...same, state: 'running', dirErrors: [], returnedAt: now.mono }
   const { shutdown } = evidence.log
-  return { state: shutdown !== undefined && shutdown.until === undefined ? 'stopping' : 'running', ...same }
+  const state = shutdown !== undefined && shutdown.until === undefined ? 'stopping' : 'running'
+  return before?.outage?.hasExited === true
+    ? { ...same, state, dirErrors: [], returnedAt: now.mono }
+    : { state, ...same }
 }
 
 function silentState({ failedStart, cause }: Outage, { process }: Silence): Life['state'] {
@@ -118,29 +126,38 @@ function silentState({ failedStart, cause }: Outage, { process }: Silence): Life
 
 function nextOutage(silence: Silence, now: Instant): Outage {
   const { log, podReport } = silence
-  // The exporter may be unable to reach a server that has started.
-  const hasJustStarted = log.phase === 'started' && silence.outage.phase !== 'started'
-  const before = hasJustStarted ? { ...silence.outage, ownCause: undefined, failedStart: undefined } : silence.outage
-  const ownCause = silence.ownCause ?? (before.ownCause?.isUncertain === true ? undefined : before.ownCause)
+  const before = withoutDisproved(silence)
+  const ownCause = silence.ownCause ?? before.ownCause
   const cause = betterCause(podReport, ownCause?.isUncertain === true ? undefined : ownCause?.exit)
   const failedStart = newFailedStart(before, cause, silence, now) ?? before.failedStart
   const wasRelisted = before.wasRelisted === true || silence.isRelisted === true
   // A pod that waits for a node does not turn a drain into a failure.
-  const hasExited = ownCause !== undefined || (cause !== undefined && cause.cause !== 'pod_waiting')
+  const hasCause = ownCause !== undefined || (cause !== undefined && cause.cause !== 'pod_waiting')
   const isLostAgain = wasRelisted && silence.isMissed === true
   return {
     since: before.since,
     isDated: before.isDated,
+    hasExited: before.hasExited === true || silence.isPortClosed,
     stop: before.stop ?? silence.stop,
-    hasFailed: before.hasFailed === true || hasExited || failedStart !== undefined || isLostAgain,
+    hasFailed: before.hasFailed === true || hasCause || failedStart !== undefined || isLostAgain,
     cause,
     ownCause,
     failedStart,
     phase: log.phase,
     shutdown: log.shutdown,
+    retriedAt: log.retriedAt,
     port: nextPort(before.port, silence.port),
     wasRelisted,
   }
+}
+
+/** A cause outlasts its lines, which go with a replaced pod, unless there is evidence against it. */
+function withoutDisproved({ outage, log, isAlive }: Silence): Outage {
+  // The exporter may be unable to reach a server that has started.
+  const hasStarted = isAlive === true || (log.phase === 'started' && outage.phase !== 'started')
+  if (hasStarted) return { ...outage, ownCause: undefined, failedStart: undefined }
+  const wasAskedToStop = log.phase === 'stopping' && outage.failedStart === undefined
+  return wasAskedToStop || outage.ownCause?.isUncertain === true ? { ...outage, ownCause: undefined } : outage
 }
 
 function nextPort(before: Outage['port'], seen: Silence['port']): Outage['port'] {
@@ -148,13 +165,15 @@ function nextPort(before: Outage['port'], seen: Silence['port']): Outage['port']
   return before === undefined ? undefined : 'reopened'
 }
 
-/** A log line outranks the probes, which see only that a new process has closed its port again. */
+/** Without a fatal line, a start has failed if its port closes again, or if the next start follows it. */
 function newFailedStart(before: Outage, cause: BrokerExit | undefined, silence: Silence, now: Instant) {
   const { isQuorumLost, mayHaveOldSession = false } = silence
   const id = cause?.failedStartAt
   if (id === undefined) {
     const hasClosedAgain = before.port === 'reopened' && silence.port === 'closed'
-    return hasClosedAgain ? { id: now.wall, isEarly: isQuorumLost || mayHaveOldSession } : undefined
+    const { retriedAt = before.retriedAt } = silence.log
+    const isRetried = retriedAt !== before.retriedAt && before.failedStart?.isEarly !== false
+    return hasClosedAgain || isRetried ? { id: now.wall, isEarly: isQuorumLost || mayHaveOldSession } : undefined
   }
   const wasEarly = before.failedStart?.id === id && before.failedStart.isEarly
   const isEarly = cause?.cause === 'quorum_timeout' ? isQuorumLost : cause?.cause === 'id_in_use' && mayHaveOldSession

@@ -43,7 +43,7 @@ export function nextFailureRuns(
       })
   }
   const { judgement, at } = situation
-  for (const { kind, id, failedStartAt, backAt, reason = 'start_failed' } of members) {
+  for (const { kind, id, failedStartAt, backAt, reason, startError } of members) {
     const broker = Number(id)
     const {
       failures = 0,
@@ -54,10 +54,12 @@ export function nextFailureRuns(
     } = runs.get(broker) ?? {}
     if (kind !== 'broker' || failedStartAt === undefined || failedStartAt === counted || backAt !== undefined) continue
     const isNew = at.wall - lastAt > sameStartMs
+    // A start that died without a line may have lacked memory.
+    const isDisprovable = startError !== undefined && startupCauses.some((cause) => cause === reason)
     runs.set(broker, {
       broker,
       failures: failures + Number(isNew),
-      disprovable: startupCauses.includes(reason) ? disprovable + Number(isNew) : 0,
+      disprovable: isDisprovable ? disprovable + Number(isNew) : 0,
       firstAt,
       lastAt: isNew ? at.wall : lastAt,
       failedStartAt,

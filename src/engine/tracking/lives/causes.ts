@@ -31,8 +31,10 @@ export function ownCauseOf(server: Process, log: ExitEvidence, { judgement }: Si
  */
 export function inferredCauses(servers: readonly Followed[], situation: Situation): ReadonlyMap<Followed, OwnCause> {
   const down = servers.filter(({ outage }) => outage !== undefined)
-  const found = (down.length === 0 ? [] : situation.history.serverLogs).flatMap((log) => {
-    if (servers.some((server) => isNamedBy(log, server, situation))) return []
+  if (down.length === 0) return new Map()
+  const byId = groupBy(servers, ({ nodeId }) => nodeId)
+  const found = situation.history.serverLogs.flatMap((log) => {
+    if (byId.get(log.id)?.some((server) => isNamedBy(log, server, situation)) === true) return []
     const exitOf = ({ returnedAt, respondedAt, reason }: Followed) =>
       loggedExit(evidenceSince(log, returnedAt, respondedAt), reason)
     const writers = down.filter((server) => mayHaveWritten(server, log, situation) && exitOf(server) !== undefined)

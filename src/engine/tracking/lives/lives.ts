@@ -6,7 +6,7 @@ import { podReportsOf } from '../../questions/servers/pod-causes.ts'
 import { ownLogOf, allProcesses, lossesOf, type Process } from '../../questions/servers/processes.ts'
 import { lostQuorum } from '../../questions/quorum/proof.ts'
 import type { Situation } from '../../situation.ts'
-import { runsUnseen } from '../../subjects/brokers/brokers.ts'
+import { isPortClosed, runsUnseen } from '../../subjects/brokers/brokers.ts'
 import { noEvidence } from '../../subjects/brokers/exit-causes.ts'
 import { lastResponseAt } from '../../subjects/brokers/responses.ts'
 import { mayBeNextProcess } from '../../subjects/brokers/unseen.ts'
@@ -96,7 +96,9 @@ function newOutage({ kind, id }: Process, before: Life | undefined, situation: S
 function evidenceOf(server: Followed, inferred: Outage['ownCause'], situation: Situation): LifeEvidence {
   const { kind, id, nodeId, outage, returnedAt, respondedAt } = server
   const own = ownLogOf(server, situation)
-  const log = own === undefined ? noEvidence : evidenceSince(own, returnedAt, respondedAt)
+  // A proxy can close the port of a broker that is still shutting down, so a return does not end its signal.
+  const from = outage === undefined ? -Infinity : returnedAt
+  const log = own === undefined ? noEvidence : evidenceSince(own, from, respondedAt)
   const dirErrors = own === undefined ? [] : dirErrorsSince(own, returnedAt)
   if (outage === undefined)
     return { kind, id, nodeId, dirErrors, log, probe: isRunning(server, situation) ? 'responds' : 'unknown' }
@@ -110,6 +112,7 @@ function evidenceOf(server: Followed, inferred: Outage['ownCause'], situation: S
     outage,
     ownCause: ownCauseOf(server, log, situation) ?? inferred,
     podReport: podReportOf(server, outage, situation),
+    isPortClosed: isPortClosed(server.reason),
     isQuorumLost: lostQuorum(situation) !== undefined,
     ...(kind === 'broker'
       ? brokerSigns(Number(id), outage, log, situation)

@@ -16,11 +16,12 @@ import { lifeOf } from '../../questions/servers/exits.ts'
 
 type Moment = Pick<Situation, 'at' | 'view' | 'history' | 'judgement'>
 
-export function brokerSigns(id: number, outage: Outage, log: ExitEvidence, moment: Moment) {
-  const { hasNewProcess, isStopping } = moment.judgement.brokers.get(id)?.session ?? {}
+export function brokerSigns(id: number, outage: Outage, log: ExitEvidence, moment: Situation) {
+  const { hasNewProcess, isStopping, sessionAlive } = moment.judgement.brokers.get(id)?.session ?? {}
   return {
     stop: brokerStop(id, log, moment),
     process: hasNewProcess === true ? 'new' : isStopping && 'old',
+    isAlive: sessionAlive === true,
     port: earlyPort(id, moment),
     isRelisted: relistedAtOf(id, moment) !== undefined,
     isMissed: hasFailedAgain(id, moment),
@@ -55,7 +56,7 @@ function sessionTimeoutMs(id: number, { view, history, judgement }: Moment): num
 }
 
 /** undefined: there is no evidence yet. */
-function brokerStop(id: number, log: ExitEvidence, moment: Moment): Outage['stop'] {
+function brokerStop(id: number, log: ExitEvidence, moment: Situation): Outage['stop'] {
   const { judgement } = moment
   if (log.phase === 'stopping') return 'clean'
   // A single broker hands over no leadership, and no other broker can report that it has left.
@@ -71,21 +72,28 @@ const minSessionShare = 0.6
  * happens, but only once the broker's session has expired. So a broker that left before its session could expire has
  * stopped cleanly.
  */
-function stopByTiming(id: number, moment: Moment): Outage['stop'] {
+function stopByTiming(id: number, moment: Situation): Outage['stop'] {
   const { sessions, handovers } = moment.history
   const answeredAt = lastResponseAt(sessions.responseTimes, id)
   if (answeredAt === undefined) return 'unclean'
-  // A broker that is still catching up left its ISRs in the stop before this one.
-  const leftAt = handovers.leftAt.get(id) ?? -Infinity
-  const returnedAt = lifeOf(moment, 'broker', id)?.returnedAt ?? -Infinity
-  const hasHandedOver = leftAt > returnedAt && hasJustHandedOver(handovers, id, answeredAt)
   if (moment.at.mono - answeredAt <= minSessionShare * sessionTimeoutMs(id, moment))
-    return isDeregistered(id, moment) || hasHandedOver ? 'clean' : undefined
+    return isDeregistered(id, moment) || hasHandedOver(id, answeredAt, moment) ? 'clean' : undefined
   // A broker with nothing to hand over stays registered until it has closed its logs.
   const sessionEnd = sessions.ends.newest.findLast((end) => end.broker === id && end.at.mono >= answeredAt)
   if (sessionEnd?.kind === 'closed') return 'clean'
-  const wasInSync = handovers.sharing.has(id) || leftAt >= answeredAt
+  const wasInSync = handovers.sharing.has(id) || (handovers.leftAt.get(id) ?? -Infinity) >= answeredAt
   return wasInSync || sessionEnd !== undefined ? 'unclean' : undefined
+}
+
+/** A broker that fell behind is in no ISR either. It must have left them just now, or after its stop was announced. */
+function hasHandedOver(id: number, answeredAt: number, situation: Situation): boolean {
+  const { history, turns, podRestarts = [] } = situation
+  const leftAt = history.handovers.leftAt.get(id) ?? -Infinity
+  // A broker that is still catching up left its ISRs in the stop before this one.
+  if (leftAt <= (lifeOf(situation, 'broker', id)?.returnedAt ?? -Infinity)) return false
+  const announced = [...turns, ...podRestarts].flatMap(({ servers }) => servers)
+  const wasInSync = announced.some((server) => server.id === String(id) && server.seen?.wasInSync === true)
+  return wasInSync || hasJustHandedOver(history.handovers, id, answeredAt)
 }
 
 /** Checks the probes' responses as well as the topology, because on a large cluster the probes are far more frequent. */

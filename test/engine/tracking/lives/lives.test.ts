@@ -126,7 +126,7 @@ describe('a report of Kubernetes in a turn', () => {
   it("ends a broker's maintenance, and holds through the next attempt", () => {
     const cluster = isOomKilled(running().turn([1]).poll(500, stopped).poll(30_000, stopped), '1')
     expect(cluster.maintenance).toEqual([])
-    expect(rowOf(cluster.poll(5_000, attempting))).toBe('cannot start: OOMKilled (pod p-0)')
+    expect(rowOf(cluster.poll(5_000, attempting))).toBe('cannot start: OOMKilled (pod p-0). Another start has begun')
   })
 
   it("ends a ZooKeeper server's maintenance", () => {
@@ -154,6 +154,8 @@ describe('six minutes after a clean stop in a turn of 30 minutes', () => {
     ['shows no start', (cluster) => cluster.poll(360_000, stopped), []],
     ['has opened its port', (cluster) => cluster.poll(360_000, attempting), [1]],
     ['has logged its start', (cluster) => logs(cluster, [starting]).poll(360_000, stopped), [1]],
+    ['has just started', (cluster) => logs(logs(cluster, [starting]).poll(360_000, stopped), [started]), [1]],
+    ['dies in its starts', (cluster) => logs(logs(cluster, [starting]).poll(360_000, stopped), [starting]), []],
     ['catches up', (cluster) => cluster.poll(9_000, { outOfSync: [1] }).poll(360_000, { outOfSync: [1] }), [1]],
   ])('with start-within=5m, a broker that %s', async (_, happens, maintenance) => {
     expect(happens(await stopsWith('&start-within=5m')).maintenance).toEqual(maintenance)
@@ -165,4 +167,21 @@ describe('six minutes after a clean stop in a turn of 30 minutes', () => {
     expect(saved).toMatchObject([{ startWithinMs: 300_000 }])
     expect(await running().requests().take('broker=1&start-within=soon')).toBeUndefined()
   })
+})
+
+it.each(['hung', 'refused'] as const)('a signal still blocks other stops after a probe that was %s', (reason) => {
+  const cluster = logs(running().poll(30_000), [started, signal]).poll(2_000, { silent: { 1: reason } })
+  expect(outcome(cluster.poll(4_000).poll().poll(), 'broker=2')).toBe('unknown open-fault')
+})
+
+it('a start that succeeds does not disprove starts that died without a line', () => {
+  const cluster = running().poll(500, stopped)
+  for (let i = 0; i < 3; i++) cluster.poll(5_000, attempting).poll(500, stopped)
+  expect(cluster.poll(5_000).poll().state.failovers.runs).toMatchObject([{ failures: 3 }])
+})
+
+it('a broker that responds for long after its handover has stopped cleanly', () => {
+  const handedOver = { outOfSync: [1] }
+  const cluster = running().turn([1]).poll().poll(500, handedOver).poll(14_000, handedOver)
+  expect(cluster.poll(500, { ...killed, ...handedOver }).poll(14_000, stopped).maintenance).toEqual([1])
 })
