@@ -13,6 +13,12 @@ export function loggedErrorText(step: Step): string | undefined {
   return error === undefined ? undefined : `The log of ${targetsText(step)} says${quote}.`
 }
 
+/** Beside a quoted error, guesses would only lead away from it. */
+const withoutLoggedError = [
+  'Search the log for LogDirFailureChannel.',
+  'Likely causes: deleted files, wrong permissions, a lost mount, a full disk (see df) or a broken one (see dmesg).',
+]
+
 export const failedDirWords: Words = (step, situation) => {
   const server = targetsText(step)
   if (step.action === 'repair')
@@ -23,12 +29,11 @@ export const failedDirWords: Words = (step, situation) => {
   if (step.action !== 'check_broker') return plainAction(step)
   const { lastCopies } = surveyOf(situation)
   const holders = idsOf(step).filter((id) => lastCopies.has(id))
+  const { detail = '', error } = step
+  const directory = error?.includes(detail) === true ? '' : directoryText(detail)
   return {
-    clause: `find and fix the cause of the failed log directory of ${server}${directoryText(step.detail)}`,
-    details: [
-      ...(step.error === undefined ? ['Search the log for LogDirFailureChannel.'] : []),
-      'Likely causes: deleted files, wrong permissions, a lost mount, a full disk (see df) or a broken one (see dmesg).',
-    ],
+    clause: `find and fix the cause of the failed log directory of ${server}${directory}`,
+    details: error === undefined ? withoutLoggedError : [],
     cautions: holders.length === 0 ? [] : [keepDisks(holders)],
   }
 }
