@@ -12,6 +12,7 @@ import { findingsOf } from '../../answers/status/findings.ts'
 import { affectedText } from './affected.ts'
 import { isFixedByNextSteps, titleOf, type AlertText } from './alert-text.ts'
 import { chatSafe } from './chat-safe.ts'
+import { stepQuotesOf, withoutRepeatedQuotes } from './repeated-quotes.ts'
 
 /** By annotation. An empty one is absent. */
 export interface Brief {
@@ -79,7 +80,8 @@ export function briefOf(alert: Alert, { text, advice }: AlertText, state: State)
   const problem = truncate(text, maxProblemLength)
   const cautions = textOf(cautionsOfAlert(state, name).filter(isAboutConsumers).map(withoutReason))
   const cause = alertRules[name].severity === 'critical' ? downBrokersText(state) : ''
-  const [what, how] = [joined(afterSummary(alert, problem), cause), toDo(joined(advice, steps, cautions))]
+  const unsaid = withoutRepeatedQuotes(chatSafe(steps), chatSafe(problem), stepQuotesOf(state))
+  const [what, how] = [joined(afterSummary(alert, problem), cause), toDo(joined(advice, unsaid, cautions))]
   const whole = joined(what, affected, how)
   return {
     description: chatSafe(whole.length <= maxDescriptionLength ? whole : joined(what, how)),

@@ -4,6 +4,7 @@
  */
 import { brokers, capitalize, durationText, fullList, timeOfDay, truncate } from '../../model/text/text.ts'
 import { clusterNameIn, type OutgoingAlert, type StatusSummary } from './outgoing-alerts.ts'
+import { withoutRepeatedQuotes } from './repeated-quotes.ts'
 
 export interface Content {
   /** The alerts that fire, without those whose fault is over. */
@@ -141,9 +142,11 @@ function storyOf(content: Content, room: Room, todo: string): readonly string[] 
   const affected = affectedOf(content)
   const impact = room === tight || affected === known?.affected ? [] : line('Affected', affected)
   const asOf = page.at === undefined ? '' : ` (as of ${clockText(page.at)})`
-  const steps = line(`${kind === 'step' ? 'New next step' : 'To do'}${asOf}`, todo)
+  const problem = described.length > 0 ? problemText(content, described) : ''
+  const unsaid = withoutRepeatedQuotes(todo, problem, page.quotes)
+  const steps = line(`${kind === 'step' ? 'New next step' : 'To do'}${asOf}`, unsaid)
 
-  if (described.length > 0) return [problemText(content, described), ...wrong, ...over, ...impact, ...steps]
+  if (described.length > 0) return [problem, ...wrong, ...over, ...impact, ...steps]
   if (kind === 'step') {
     // A new fault can change the steps before its alert fires. The fault is then the news.
     const cause = unalerted === known?.unalerted || page.level === 'unknown' ? [] : now

@@ -19,6 +19,7 @@ import { alertTextOf, isFixedByNextSteps, savesLostRecords, titleOf } from './al
 import { briefOf, type Brief } from './brief.ts'
 import { chatSafe } from './chat-safe.ts'
 import { groupUrlOf } from './links.ts'
+import { stepQuotesOf, type StepQuote } from './repeated-quotes.ts'
 import { nextActionOf } from './step-changes.ts'
 import { routingIdOf, routingIn } from '../../model/settings/routing.ts'
 
@@ -90,6 +91,8 @@ export interface StatusSummary {
   readonly downBrokers: readonly number[]
   /** The next steps with their cautions. Empty if there is nothing to do. */
   readonly todo: string
+  /** The logged errors that the steps quote. */
+  readonly quotes?: readonly StepQuote[]
   /** The cautions alone, for a message without room for any step. */
   readonly cautions: readonly string[]
 }
@@ -159,6 +162,7 @@ const clusterTextsOf = memoize((state: State): Omit<StatusSummary, 'downBrokers'
     unaffected: chatSafe(unaffectedText(state, findings)),
     isUnreachable: state.judgement.reachable === false,
     todo,
+    quotes: stepQuotesOf(state),
     cautions: todo === '' ? [] : cautionsBeside(state, []).map(({ text }) => chatSafe(text)),
   }
 })

@@ -1,0 +1,33 @@
+/** An alert's problem and the cluster's steps are each complete on their own, so both may quote the same logged error. */
+import { loggedErrorText } from '../../answers/advice/exit-text.ts'
+import { nextSteps } from '../../answers/advice/next-steps.ts'
+import type { Reason } from '../../answers/advice/recovery.ts'
+import type { State } from '../../engine/store.ts'
+import { memoize } from '../../model/helpers/memoize.ts'
+import { chatSafe } from './chat-safe.ts'
+
+export interface StepQuote {
+  /** The sentence of the step. */
+  readonly sentence: string
+  /** The logged words, as a problem would have them. */
+  readonly words: string
+}
+
+/** The `detail` of these is the short form of the error. That of the others is a path or a port. */
+const quotedInDetail: readonly Reason[] = ['start_failed', 'fatal_error', 'wrong_setting', 'quorum_timeout']
+
+export const stepQuotesOf = memoize((state: State): readonly StepQuote[] =>
+  nextSteps(state).flatMap((step) => {
+    const sentence = loggedErrorText(step)
+    const words = quotedInDetail.includes(step.reason) ? step.detail : step.error
+    if (sentence === undefined || words === undefined) return []
+    return { sentence: chatSafe(sentence), words: chatSafe(words).replace(/\.$/, '') }
+  }),
+)
+
+/** For steps that follow `problem` in one text. The problem keeps the quote, because a pager may show no more. */
+export function withoutRepeatedQuotes(steps: string, problem: string, quotes: readonly StepQuote[] = []): string {
+  return quotes
+    .filter(({ words }) => problem.includes(words))
+    .reduce((text, { sentence }) => text.replace(` ${sentence}`, ''), steps)
+}
