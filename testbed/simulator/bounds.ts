@@ -8,6 +8,10 @@ export const bounds = {
   exitMs: 1_000,
   /** A broker responds again. No socket announces that, and a broker is probed once a second at calm pace. */
   returnMs: 1_500,
+  /** A logged line shows: one poll of the logs, and one of the broker that wrote it. */
+  logLineMs: 2_000,
+  /** A process may respond for this long after its own fatal line. Only a later response shows that another one wrote it. */
+  shutdownMs: 10_000,
   /** Kafka has elected a leader after a broker's loss, or has found none. The loss has started the alert pace. */
   leaderMs: 1_000,
   /** A ZooKeeper server has exited, with or without the quorum. Its closed socket triggers a poll. */

@@ -7,6 +7,7 @@ import {
   canFailOver,
   isAlive,
   isOnFailedDisk,
+  isVoter,
   stepMs,
   type Broker,
   type Cluster,
@@ -34,12 +35,19 @@ export class Chronicle {
   #closed = new Set<string>()
   readonly #unseenKills = new Set<Injection>()
 
+  readonly #silentAt = new Map<number, number>()
+  readonly #seenUpAt = new Map<number, number>()
   readonly #suspectedUntil = new Map<number, number>()
   readonly #leaders = new Map<Partition, { readonly leader: number; readonly since: number }>()
 
   /** The end of the last second in which the other brokers did not show this one working. */
   suspectedUntil(broker: number): number {
     return this.#suspectedUntil.get(broker) ?? -Infinity
+  }
+
+  /** The last second in which the broker had responded for so long that a running exporter must have seen it. */
+  seenUpAt(broker: number): number {
+    return this.#seenUpAt.get(broker) ?? -Infinity
   }
 
   /** Since when the exporter can ask this partition's current leader. Only its offsets show a stall. */
@@ -66,6 +74,7 @@ export class Chronicle {
 
   /** A new process cannot know in which order the faults that it finds began. It knows those that had shown by `knownUntil`. */
   noteRestart(knownUntil: number): void {
+    this.#seenUpAt.clear()
     this.#hasForgotten = knownUntil === -Infinity
     for (const injection of this.injections.filter(({ shownBy }) => shownBy > knownUntil)) {
       injection.shownBy = Infinity
@@ -94,6 +103,7 @@ export class Chronicle {
     const closed = cluster.brokers.filter(({ process }) => process === 'down' || process === 'starting')
     this.#closed = new Set(closed.map(({ id }) => `broker ${id}`))
     this.#turns.clear()
+    for (const broker of cluster.brokers) this.#noteResponse(cluster, broker)
     for (const { id } of this.#starting.filter(({ process }) => process === 'down'))
       for (const name of namesOf(cluster, id)) this.failedStarts.add(name)
     this.#starting = cluster.brokers.filter(({ process, servesFrom }) => process === 'starting' || now < servesFrom)
@@ -111,6 +121,13 @@ export class Chronicle {
       if (last?.until === now) last.until += stepMs
       else this.failures.push({ partition, from: now, until: now + stepMs })
     }
+  }
+
+  #noteResponse(cluster: Cluster, broker: Broker): void {
+    const { now, watchedSince } = cluster
+    if (!answersExporter(cluster, broker)) this.#silentAt.set(broker.id, now)
+    const respondsSince = Math.max(watchedSince, this.#silentAt.get(broker.id) ?? 0) + stepMs
+    if (now - respondsSince >= bounds.returnMs) this.#seenUpAt.set(broker.id, now)
   }
 
   #hasFailedOver(partition: Partition): boolean {
@@ -171,8 +188,6 @@ function* faultsOf(cluster: Cluster): Iterable<Fault> {
         ]
   if (cluster.partitions.some(({ minIsr, replicas }) => minIsr > replicas.length)) yield ['min ISR', []]
 }
-
-const isVoter = ({ setup, voters }: Cluster, id: number): boolean => setup.combined === true && id <= voters.length
 
 const namesOf = (cluster: Cluster, id: number): string[] => [
   `broker ${id}`,

@@ -2,6 +2,7 @@
 import { stopStories } from './stop-stories.ts'
 import type { Story } from './story.ts'
 import { reportStories } from './report-stories.ts'
+import { startStories } from './start-stories.ts'
 import { variedStories } from './varied-stories.ts'
 
 const orders = (replicas: string, minIsr: number) => [{ name: 'orders', replicas, minIsr }]
@@ -367,4 +368,5 @@ export const fixedStories: Readonly<Record<string, Story>> = {
   ...stopStories,
   ...variedStories,
   ...reportStories,
+  ...startStories,
 }

@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util'
 import type { Violation } from './checker.ts'
 import { searchConsumers, traceConsumers } from './consumers/search.ts'
 import { drawStory } from './draw.ts'
+import { drawStarts } from './draw-starts.ts'
 import { drawTurns } from './draw-turns.ts'
 import { fixedStories } from './fixed-stories.ts'
 import { drawLife } from './life.ts'
@@ -15,13 +16,14 @@ import { Tally } from './tally.ts'
 import { varied } from './variations.ts'
 import { YesShare } from './yes-share.ts'
 
-const usage = `npm run trial -- simulate [--operations|--turns] [--stories N] [--seed S] [--exact] [--no-shrink] [--save DIR] [--only TEXT] [--share]
-npm run trial -- simulate [--operations|--turns] --trace SEED|NAME|FILE
+const usage = `npm run trial -- simulate [--operations|--turns|--starts] [--stories N] [--seed S] [--exact] [--no-shrink] [--save DIR] [--only TEXT] [--share]
+npm run trial -- simulate [--operations|--turns|--starts] --trace SEED|NAME|FILE
 npm run trial -- simulate --consumers [--stories N] [--seed S] [--only TEXT] [--trace SEED]
 
   --consumers  a seed draws a consuming application, which a calm and a disturbed exporter watch
   --operations a seed draws the planned work of a cluster's life, from its first start
   --turns      a seed draws a short story of competing turns, turns just after a fault, and failing logins
+  --starts     a seed draws restarts that fail, second processes and missed log lines
   --varied     varies every story, and not half of them: small clusters, failed starts, restarts of the exporter
   --plain      varies no story
   --share      also counts the safe stops that get a yes, and lists why the others do not
@@ -41,6 +43,7 @@ const { values } = parseArgs({
     operations: { type: 'boolean', default: false },
     consumers: { type: 'boolean', default: false },
     turns: { type: 'boolean', default: false },
+    starts: { type: 'boolean', default: false },
     plain: { type: 'boolean', default: false },
     varied: { type: 'boolean', default: false },
     share: { type: 'boolean', default: false },
@@ -53,7 +56,7 @@ const { values } = parseArgs({
   },
 })
 
-const drawPlain = values.operations ? drawLife : values.turns ? drawTurns : drawStory
+const drawPlain = values.operations ? drawLife : values.turns ? drawTurns : values.starts ? drawStarts : drawStory
 const draw = values.plain ? drawPlain : varied(drawPlain, values.varied)
 
 async function traceStory(name: string): Promise<number> {

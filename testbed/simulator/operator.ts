@@ -6,11 +6,11 @@ import {
   actOnBroker,
   blockLink,
   electPreferred,
-  failStart,
   heal,
   repairNetwork,
   setMinIsr,
   setVoter,
+  start,
 } from './kafka/faults.ts'
 import { emptyDisk, isOperation, operate } from './kafka/operations.ts'
 import { acceptingFragile, questionAbout, questionsFor, type Question } from './questions.ts'
@@ -54,7 +54,9 @@ export class Operator {
       for (const id of this.#truth.turns.held.brokers) this.#restart(id, act.downSeconds * 1_000)
     else if (act.do === 'delay-metadata') cluster.metadataDelayedUntil = cluster.now + (act.seconds + 1) * stepMs
     else if (act.do === 'block-link') blockLink(cluster, act.broker, act.leader)
-    else if (act.do === 'fail-start') failStart(cluster, act.broker, act.error)
+    else if (act.do === 'fail-start') start(cluster, brokerOf(cluster, act.broker), act.error, act.isRetried)
+    else if (act.do === 'miss-lines')
+      brokerOf(cluster, act.broker).linesMissedUntil = cluster.now + act.seconds * stepMs
     else if ('broker' in act) actOnBroker(cluster, act.do, act.broker)
     else if ('voter' in act) setVoter(cluster, act.voter, act.do === 'start-voter')
     else if (act.do === 'set-min-isr') setMinIsr(cluster, act.topic, act.minIsr)

@@ -48,6 +48,8 @@ export type BrokerAction =
   | 'kill'
   | 'pause'
   | 'start'
+  /** The start script of a running broker is run again. The second process logs its failure to the same file. */
+  | 'start-twice'
   /** Takes the second of the broker's two log directories offline. It holds the partitions with odd numbers. */
   | 'fail-disk'
   | 'hang-disk'
@@ -76,7 +78,9 @@ export type Operation =
   | { readonly do: 'set-replication-factor'; readonly topic: string; readonly factor: number }
 
 /** The exporter has a rule for the first of these fatal errors. The second stands for all others. */
-export type StartError = 'out-of-memory' | 'stray-directory'
+export type LoggedStartError = 'out-of-memory' | 'stray-directory'
+/** `unlogged`: the JVM exits before Kafka runs, as with a wrong option. It logs nothing and starts no controller. */
+export type StartError = LoggedStartError | 'unlogged'
 
 /** Later acts go on while the exporter is down. `keepsState`: it has a state file. */
 export interface ExporterRestart {
@@ -88,8 +92,13 @@ export interface ExporterRestart {
 export type Act =
   | Operation
   | ExporterRestart
-  /** The broker exits while it loads its logs. On a combined node, the controller runs until then. */
-  | { readonly do: 'fail-start'; readonly broker: number; readonly error: StartError }
+  /**
+   * The broker exits while it loads its logs. On a combined node, the controller runs until then. `isRetried`: a
+   * supervisor repeats the attempt at once, until `start` or `heal` repairs the cause.
+   */
+  | { readonly do: 'fail-start'; readonly broker: number; readonly error: StartError; readonly isRetried?: boolean }
+  /** What the broker logs in these seconds never reaches the exporter, as while a sidecar is down. */
+  | { readonly do: 'miss-lines'; readonly broker: number; readonly seconds: number }
   | { readonly do: BrokerAction; readonly broker: number }
   | { readonly do: 'block-link'; readonly broker: number; readonly leader: number }
   /** `voter` is 1, 2 or 3. On a combined node, this is the broker with the same number. */

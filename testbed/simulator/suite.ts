@@ -1,4 +1,5 @@
 /** The random stories of `npm run suite -- long`. In batches, so that none comes near the timeout on a busy machine. */
+import { drawStarts } from './draw-starts.ts'
 import { drawTurns } from './draw-turns.ts'
 import { drawStory } from './draw.ts'
 import { drawLife } from './life.ts'
@@ -15,6 +16,8 @@ export const batches = [
   { kind: 'faults', draw: drawStory, seed: 36, stories: 15 },
   { kind: 'operations', draw: drawLife, seed: 1, stories: 5 },
   { kind: 'operations', draw: drawLife, seed: 6, stories: 5 },
+  { kind: 'starts', draw: drawStarts, seed: 1, stories: 10 },
+  { kind: 'starts', draw: drawStarts, seed: 11, stories: 10 },
   { kind: 'varied faults', draw: varied(drawStory, true), seed: 101, stories: 20 },
   { kind: 'varied turns', draw: varied(drawTurns, true), seed: 101, stories: 10 },
 ] as const

@@ -54,7 +54,11 @@ function noticeOf(action: Act['do'], { mode, withoutQuorumAddresses }: Setup): R
 /** The end of a failed start takes a combined node's controller away, as a kill does. */
 function isVoterAboutToFail({ setup, voters, now }: Cluster, { id, process, since, startError }: Broker): boolean {
   const isLastSecond = process === 'starting' && startError !== undefined && now + stepMs - since >= startMs
-  return isLastSecond && setup.combined === true && id <= voters.length
+  return isLastSecond && startError !== 'unlogged' && setup.combined === true && id <= voters.length
+}
+
+function isSignalRead({ lifeEvents }: Cluster, id: number): boolean {
+  return lifeEvents.findLast(({ broker, what }) => broker === id && what === 'signal')?.isMissed === false
 }
 
 export class Truth {
@@ -302,9 +306,11 @@ export class Truth {
     for (const broker of copy.brokers) {
       const { id } = broker
       // Nothing shows that a start is going to fail.
+      if (broker.startError === 'unlogged') broker.process = 'down'
       broker.startError = undefined
+      broker.isRetried = false
       // Until a controller responds to a shutdown, the broker serves as before, and only its log shows the signal.
-      if (broker.process === 'stopping' && !broker.hasHandedOver && cluster.setup.followsLogs !== true)
+      if (broker.process === 'stopping' && !broker.hasHandedOver && !isSignalRead(cluster, id))
         broker.process = 'running'
       const showsDisk = this.#exposed.has(`${id}`) && (follows(id) || failsCanary(id))
       if (broker.disk === 'hung' && !showsDisk) broker.disk = 'ok'

@@ -22,6 +22,7 @@ import {
 } from './one-verdict.ts'
 import { reloadEqualsFreshStart } from './reload.ts'
 import { yesIsSafe } from './safe-yes.ts'
+import { failedStartHolds, killIsNoMaintenance, responseEndsCause, startEndsCrashLoop } from './server-state.ts'
 import { stepsCanBeCarriedOut, stepsDoNotContradict, stepsStopNoNeededBroker } from './steps.ts'
 import { incidentsTellTheCost, messagesLinkToTheirIncident } from './story.ts'
 
@@ -56,4 +57,8 @@ export const invariants: readonly Invariant[] = [
   { number: 10, check: journalTellsTheTruth, isCheap: true },
   { number: 10, check: incidentsTellTheTruth },
   { number: 10, check: failoversTellTheTruth },
+  { number: 12, check: failedStartHolds, isCheap: true },
+  { number: 12, check: responseEndsCause, isCheap: true },
+  { number: 12, check: killIsNoMaintenance, isCheap: true, graceMs: bounds.exitMs },
+  { number: 12, check: startEndsCrashLoop, graceMs: bounds.recoveryMs },
 ]

@@ -5,7 +5,15 @@
  * and hung disks, blocked links and the canary. It changes once a second.
  */
 import { assignReplicas } from '../../../src/model/facts/canary-topic.ts'
-import { canaryTopic, hasCanaryTopic, type Setup, type StartError, type Story, type TopicSetup } from '../story.ts'
+import {
+  canaryTopic,
+  hasCanaryTopic,
+  type LoggedStartError,
+  type Setup,
+  type StartError,
+  type Story,
+  type TopicSetup,
+} from '../story.ts'
 import { writeTo, type Leadership, type Write } from './partition.ts'
 
 export const stepMs = 1_000
@@ -45,6 +53,9 @@ export interface Broker {
   wasKilled: boolean
   /** The error with which the latest start has failed, or is going to. */
   startError: StartError | undefined
+  /** A supervisor repeats the failed start. */
+  isRetried: boolean
+  linesMissedUntil: number
   /** `failed`: the controller does not know yet that the second log directory is `offline`. */
   disk: 'ok' | 'hung' | 'failed' | 'offline'
   /** The leaders from which the broker cannot fetch. */
@@ -82,7 +93,9 @@ export interface Voter {
 /** What a broker logs about its process. */
 export interface LifeEvent {
   readonly broker: number
-  readonly what: 'starting' | 'started' | 'signal' | 'stopped' | StartError
+  readonly what: 'starting' | 'started' | 'signal' | 'stopped' | 'second-process' | LoggedStartError
+  readonly at: number
+  readonly isMissed: boolean
 }
 
 export interface Cluster {
@@ -179,6 +192,8 @@ function newBroker(id: number, { racks, firstBrokers }: Setup, { sessionMs }: Ti
     hasHandedOver: false,
     wasKilled: false,
     startError: undefined,
+    isRetried: false,
+    linesMissedUntil: -Infinity,
     disk: 'ok',
     blockedFrom: [],
     hiddenSince: undefined,
@@ -223,8 +238,15 @@ export function noteChange(cluster: Cluster): void {
   cluster.isSettled = false
 }
 
-export function log(cluster: Cluster, { id }: Broker, what: LifeEvent['what']): void {
-  if (cluster.setup.followsLogs === true) cluster.lifeEvents = [...cluster.lifeEvents, { broker: id, what }]
+export function log(cluster: Cluster, { id, linesMissedUntil }: Broker, what: LifeEvent['what']): void {
+  if (cluster.setup.followsLogs !== true) return
+  const at = cluster.now
+  cluster.lifeEvents = [...cluster.lifeEvents, { broker: id, what, at, isMissed: at < linesMissedUntil }]
+}
+
+/** Whether the broker's process also runs a controller. */
+export function isVoter({ setup, voters }: Cluster, id: number): boolean {
+  return setup.combined === true && id <= voters.length
 }
 
 export function brokerOf({ brokers }: Cluster, id: number): Broker {

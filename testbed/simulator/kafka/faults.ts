@@ -1,6 +1,6 @@
 /** What an operator or a fault does to the simulated cluster. An act that is impossible in the current state does nothing. */
 import type { BrokerAction, StartError } from '../story.ts'
-import { brokerOf, canFailOver, isAlive, noteChange, type Cluster } from './cluster.ts'
+import { brokerOf, canFailOver, isAlive, log, noteChange, type Broker, type Cluster } from './cluster.ts'
 import { beginEpoch, isActive, setProcess } from './step.ts'
 
 export function actOnBroker(cluster: Cluster, action: BrokerAction, id: number): void {
@@ -13,6 +13,7 @@ export function actOnBroker(cluster: Cluster, action: BrokerAction, id: number):
       else if (process !== 'stopping') actOnBroker(cluster, 'kill', id)
       return
     case 'kill':
+      broker.isRetried = false
       if (process === 'down') return
       broker.wasKilled = true
       setProcess(cluster, broker, 'down')
@@ -22,11 +23,11 @@ export function actOnBroker(cluster: Cluster, action: BrokerAction, id: number):
       return
     case 'start':
       if (process === 'paused') setProcess(cluster, broker, 'running')
-      if (process !== 'down' || broker.membership !== 'member') return
-      broker.disk = 'ok'
-      broker.startError = undefined
-      setProcess(cluster, broker, 'starting')
+      else start(cluster, broker)
       return
+    case 'start-twice':
+      if (process === 'running') log(cluster, broker, 'second-process')
+      break
     case 'fail-disk':
     case 'hang-disk':
       if (isAlive(broker) && broker.disk === 'ok') broker.disk = action === 'fail-disk' ? 'failed' : 'hung'
@@ -46,11 +47,13 @@ export function actOnBroker(cluster: Cluster, action: BrokerAction, id: number):
   noteChange(cluster)
 }
 
-export function failStart(cluster: Cluster, id: number, error: StartError): void {
-  const broker = brokerOf(cluster, id)
-  if (broker.process !== 'down' || broker.membership !== 'member') return
-  actOnBroker(cluster, 'start', id)
+/** Replaces the attempt that a supervisor is making. */
+export function start(cluster: Cluster, broker: Broker, error?: StartError, isRetried = false): void {
+  if ((broker.process !== 'down' && !broker.isRetried) || broker.membership !== 'member') return
+  broker.disk = 'ok'
   broker.startError = error
+  broker.isRetried = isRetried
+  setProcess(cluster, broker, 'starting')
 }
 
 export function blockLink(cluster: Cluster, follower: number, leader: number): void {

@@ -22,7 +22,8 @@ export function isOperation(act: Act): act is Operation {
 export function isPlanned(act: Act): boolean {
   return (
     isOperation(act) ||
-    act.do === 'restart-exporter' ||
+    // These do nothing to the cluster, so they excuse no alert.
+    ['restart-exporter', 'start-twice', 'miss-lines'].includes(act.do) ||
     ['roll', 'take-turn', 'use-turns', 'try-turns', 'set-min-isr', 'elect-preferred', 'reload', 'wait'].includes(act.do)
   )
 }

@@ -30,7 +30,10 @@ const retainedRecords = 600
 export function step(cluster: Cluster): void {
   cluster.now += stepMs
   cluster.isSettled = true
-  for (const broker of cluster.brokers) runProcess(cluster, broker)
+  for (const broker of cluster.brokers) {
+    if (broker.process === 'down' && broker.isRetried) setProcess(cluster, broker, 'starting')
+    runProcess(cluster, broker)
+  }
   runQuorum(cluster)
   if (cluster.quorumLeader !== undefined) keepSessions(cluster)
   const hasController = canFailOver(cluster)
@@ -39,8 +42,8 @@ export function step(cluster: Cluster): void {
 }
 
 export function setProcess(cluster: Cluster, broker: Broker, process: Broker['process']): void {
-  if (process === 'starting' || process === 'stopping')
-    log(cluster, broker, process === 'starting' ? process : 'signal')
+  if (process === 'starting' && broker.startError !== 'unlogged') log(cluster, broker, process)
+  if (process === 'stopping') log(cluster, broker, 'signal')
   broker.process = process
   broker.since = cluster.now
   noteChange(cluster)
@@ -69,7 +72,7 @@ function runProcess(cluster: Cluster, broker: Broker): void {
 }
 
 function exitWith(cluster: Cluster, broker: Broker, error: StartError): void {
-  log(cluster, broker, error)
+  if (error !== 'unlogged') log(cluster, broker, error)
   setProcess(cluster, broker, 'down')
 }
 
@@ -86,7 +89,8 @@ function finishStart(cluster: Cluster, broker: Broker): void {
 /** The controller of a combined node starts before its broker, and cannot vote on a hung disk. */
 function followBroker(cluster: Cluster, broker: Broker): void {
   const voter = cluster.voters[broker.id - 1]
-  const isUp = (isAlive(broker) || broker.process === 'starting') && broker.disk !== 'hung'
+  const isStarting = broker.process === 'starting' && broker.startError !== 'unlogged'
+  const isUp = (isAlive(broker) || isStarting) && broker.disk !== 'hung'
   if (voter === undefined || voter.isUp === isUp) return
   voter.isUp = isUp
   voter.since = cluster.now

@@ -2,15 +2,24 @@
 import type { LogEvent } from '../../../src/model/facts/log-event.ts'
 import type { Logs } from '../../../src/model/facts/logs.ts'
 import { createParser } from '../exporter.ts'
-import type { Cluster, LifeEvent } from '../kafka/cluster.ts'
-import type { StartError } from '../story.ts'
+import { isVoter, type Cluster, type LifeEvent } from '../kafka/cluster.ts'
+import type { LoggedStartError } from '../story.ts'
 import { instantAt } from './world.ts'
 
-const exceptions: Readonly<Record<StartError, string>> = {
+const exceptions: Readonly<Record<LoggedStartError, string>> = {
   'out-of-memory': 'java.lang.OutOfMemoryError: Java heap space',
   'stray-directory':
     "org.apache.kafka.common.KafkaException: Found directory /a/lost+found, 'lost+found' is not in the form of topic-partition",
 }
+
+const lockIsHeld =
+  'org.apache.kafka.common.KafkaException: Failed to acquire lock on file .lock in /a. A Kafka instance in another process or thread is using this directory.'
+const portIsHeld = [
+  `ERROR Unable to start acceptor for CONTROLLER (kafka.network.DataPlaneAcceptor)
+org.apache.kafka.common.KafkaException: Socket server failed to bind to 0.0.0.0:9093: Address already in use.`,
+  `ERROR Encountered fatal fault: caught exception (org.apache.kafka.server.fault.ProcessTerminatingFaultHandler)
+java.lang.RuntimeException: Received a fatal error while waiting for all of the SocketServer Acceptors to be started`,
+]
 
 const pathOf = (id: number): string => `/logs/kafka${id}/server.log`
 
@@ -31,13 +40,13 @@ export class LogFacts {
   }
 
   poll(): Logs {
-    const { lifeEvents, setup, now } = this.#cluster
+    const { lifeEvents, now } = this.#cluster
     const newest = [...this.#fact.newest]
     const sink = { line: () => undefined, event: (event: LogEvent) => void newest.push(event) }
     const time = new Date(instantAt(now).wall).toISOString().replace('T', ' ').replace('.', ',').replace('Z', '')
-    for (const event of lifeEvents.slice(this.#read)) {
+    for (const event of lifeEvents.slice(this.#read).filter(({ isMissed }) => !isMissed)) {
       const parser = this.#parsers[event.broker - 1]
-      for (const line of linesOf(event, setup.mode !== 'zookeeper')) parser?.take(`[${time}] ${line}\n`, sink)
+      for (const line of linesOf(event, this.#cluster)) parser?.take(`[${time}] ${line}\n`, sink)
       parser?.flush(sink)
     }
     this.#read = lifeEvents.length
@@ -46,13 +55,21 @@ export class LogFacts {
   }
 }
 
-function linesOf({ broker, what }: LifeEvent, isKraft: boolean): readonly string[] {
+function linesOf({ broker, what }: LifeEvent, cluster: Cluster): readonly string[] {
+  const isKraft = cluster.setup.mode !== 'zookeeper'
   const server = isKraft ? 'BrokerServer' : 'KafkaServer'
   const line = (text: string, level = 'INFO'): string =>
     `${level} [${server} id=${broker}] ${text} (kafka.server.${server})`
+  const controllerStart = `INFO [ControllerServer id=${broker}] Starting controller (kafka.server.ControllerServer)`
+  const brokerStart = isKraft ? line('Starting broker') : 'INFO starting (kafka.server.KafkaServer)'
+  const fatal = line(`Fatal error during ${isKraft ? 'broker' : server} startup. Prepare to shutdown`, 'ERROR')
+  // A failed start runs the ordinary shutdown, and logs it like a clean one.
+  const failure = (exception: string) => [`${fatal}\n${exception}`, line('shutting down'), line('shut down completed')]
   switch (what) {
     case 'starting':
-      return [isKraft ? line('Starting broker') : 'INFO starting (kafka.server.KafkaServer)']
+      return isVoter(cluster, broker) ? [controllerStart, brokerStart] : [brokerStart]
+    case 'second-process':
+      return isVoter(cluster, broker) ? [controllerStart, ...portIsHeld] : [brokerStart, ...failure(lockIsHeld)]
     case 'started':
       return [
         isKraft
@@ -67,10 +84,7 @@ function linesOf({ broker, what }: LifeEvent, isKraft: boolean): readonly string
     case 'stopped':
       return [line('shut down completed')]
     case 'out-of-memory':
-    case 'stray-directory': {
-      const fatal = line(`Fatal error during ${isKraft ? 'broker' : server} startup. Prepare to shutdown`, 'ERROR')
-      // A failed start runs the ordinary shutdown, and logs it like a clean one.
-      return [`${fatal}\n${exceptions[what]}`, line('shutting down'), line('shut down completed')]
-    }
+    case 'stray-directory':
+      return failure(exceptions[what])
   }
 }
