@@ -33,13 +33,13 @@ export function causesOf(
       ...failover,
       losses: failover.losses.filter((loss) => !isFencedByHungController(loss, failover, lines)),
     }))
-  const faults = [...failovers.filter(({ how }) => how !== 'stop'), ...parts.directoryFailures]
+  const faults = [...failovers.filter(isFault), ...parts.directoryFailures]
   const isExplained =
     faults.some(({ from }) => from <= symptom.at + detectionMs) ||
     failovers.some(({ from }) => from <= symptom.at + simultaneousWithinMs)
   const harmful = new Set(failovers.filter((failover) => failover.how === 'stop' && hasAddedHarm(failover, parts)))
   const isCause = (failover: Failover): boolean =>
-    failover.how !== 'stop' || (isExplained && (faults.length + harmful.size === 0 || harmful.has(failover)))
+    isFault(failover) || (isExplained && (faults.length + harmful.size === 0 || harmful.has(failover)))
   const causes = joined([
     ...parts.directoryFailures.map(directoryCause),
     ...togetherIn(failovers.filter(isCause)).flatMap((together) => lossCauses(together, brokers)),
@@ -56,6 +56,9 @@ export function causesOf(
   if (isExplained) return { causes, symptom: symptom.text, plannedTitle: plannedTitleOf(parts, brokers) }
   return { causes: [], symptom: causes[0] === undefined ? symptom.text : `${symptom.text} before ${causes[0].text}` }
 }
+
+const isFault = ({ how, losses }: Failover): boolean =>
+  how !== 'stop' || losses.some(({ hasFailedStart }) => hasFailedStart)
 
 function firstSymptomOf({
   quorumGaps: [quorum],

@@ -18,7 +18,7 @@ import { causesOf, systemOf } from './first-cause.ts'
 import { isMaintenance, partsOfIncidents, type IncidentParts } from './grouping.ts'
 import { longestOf, topicImpactsOf } from './impact.ts'
 import { lanesOf } from './lanes.ts'
-import { clusterEventsOf, episodesOf, directoryEpisodeOf, failoverNotesOf } from './servers.ts'
+import { clusterEventsOf, episodesOf, directoryEpisodeOf, failoverNotesOf, serverLossesOf } from './servers.ts'
 import { allStretchesOf, peakMsOf, worstRunOf } from './worst-run.ts'
 
 /** An incident, with what the terminal shows besides the shared form. */
@@ -104,7 +104,7 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
   const lossLines = lines.filter(isAboutDataLoss)
   const dataLoss = dataLossOf(lossLines, { hasAllBrokerLogs: isCovered, isOver: until !== undefined })
   const isHarmful = impact !== undefined || dataLoss.state === 'lost'
-  const kind = isHarmful ? 'outage' : isMaintenance(parts) ? 'maintenance' : 'reduced_redundancy'
+  const kind = isHarmful ? 'outage' : kindWithoutImpact(parts, context)
   const rejections = rejectionsIn(lines, context)
   const minIsrLimit = minIsrLimitOf(parts, context)
   const otherLimits = limitsOf(parts, isCovered, context)
@@ -141,6 +141,7 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
     from,
     ...facts,
     ...story,
+    ...(kind === 'unconfirmed' && { summary: { ...story.summary, cause: loneStartText } }),
     isProvisional: until === undefined,
     impact,
     worst: worstOf(ofClients, isLowerBound, context),
@@ -164,6 +165,17 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
     ],
   }
   return { incident, rejections: rejections?.text, limits }
+}
+
+const loneStartText = 'These logs show a failed start, and no other server.'
+
+/** A server that fails to start may be the only one, or may never have been part of a cluster. */
+function kindWithoutImpact(parts: IncidentParts, { timeline: { files, brokers } }: Context): Incident['kind'] {
+  if (isMaintenance(parts)) return 'maintenance'
+  const losses = parts.failovers.flatMap(serverLossesOf)
+  const ids = [...brokers, ...files.flatMap(({ node, myid, peers }) => [node ?? myid ?? -1, ...peers])]
+  const isAlone = new Set(ids.filter((id) => id >= 0)).size <= 1
+  return isAlone && losses.some(({ hasFailedStart }) => hasFailedStart) ? 'unconfirmed' : 'reduced_redundancy'
 }
 
 function lostQuorumOf({ quorumGaps }: IncidentParts): Consequence[] {

@@ -65,7 +65,7 @@ function serverLanes({ timeline: { files, failovers, brokers, directoryFailures 
           from: loss.from,
           until: loss.backAt,
           state: isCleanStop(loss) ? 'maintenance' : 'critical',
-          label: traitsOf(loss).label,
+          label: loss.hasFailedStart ? 'failed to start' : traitsOf(loss).label,
         }
       })
       for (const { broker, from, until } of directoryFailures)

@@ -211,6 +211,8 @@ const startEvents: ReadonlySet<string> = new Set([
   'kraft_controller_starting',
   'zk_started',
 ])
+/** A start that fails early logs no event of the quorum. */
+const kraftServer = /^\[(?:BrokerServer|ControllerServer|KafkaRaftServer) /
 const maxPeers = 1000
 const isAboutPeer = ({ event, severity }: LogEvent): boolean => severity !== 'noise' && /^(kafka|kraft|zk)_/.test(event)
 
@@ -264,7 +266,7 @@ class LogPart {
   }
 
   event(event: LogEvent): void {
-    if (event.event.startsWith('kraft_')) this.#isKraft = true
+    if (event.event.startsWith('kraft_') || kraftServer.test(event.text)) this.#isKraft = true
     const { version, cluster_id: cluster } = event.facts ?? {}
     if (version !== undefined) this.owner.version = version
     if (cluster !== undefined) this.owner.clusters.add(cluster)

@@ -178,9 +178,9 @@ const lossEvents: ReadonlySet<string> = new Set([
  * names no server or other lines contradict it. Even so, the report must not deny a loss above such a line.
  */
 function signOfLoss({ reading, options: { from = -Infinity, to = Infinity } }: Findings): TimedEvent | undefined {
-  const { files, events } = reading.record
+  const { files } = reading.record
   const clients = new Set(files.filter(({ roles }) => roles.includes('client')).map(({ file }) => file))
-  return between(withoutSecondProcesses(events).events, from, to).find(
+  return between(withoutSecondProcesses(reading.record).events, from, to).find(
     (event) => (lossEvents.has(event.event) || isFatalEvent(event)) && !clients.has(event.file),
   )
 }

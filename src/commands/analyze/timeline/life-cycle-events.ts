@@ -1,4 +1,6 @@
 /** The events that mark the start and the shutdown of a Kafka or ZooKeeper process. */
+import { firstLineOfFailedStart, isFatalEvent, lastLineOfFailedStart } from '../../../model/facts/exit-lines.ts'
+import type { LogEvent } from '../../../model/facts/log-event.ts'
 
 export const shutdownEvents: ReadonlySet<string> = new Set([
   'kafka_signal',
@@ -24,3 +26,7 @@ export const readyEvents: ReadonlySet<string> = new Set([
   'zk_leading',
   'zk_observing',
 ])
+
+/** Whether the line's own words show that a start failed, even if no line announced that start. */
+export const isFailedStartLine = (event: LogEvent): boolean =>
+  isFatalEvent(event) && (firstLineOfFailedStart.test(event.text) || event.text.startsWith(lastLineOfFailedStart))

@@ -2,7 +2,7 @@
 import { groupBy } from '../../../model/helpers/group-by.ts'
 import type { TimedEvent, LogFileFacts, ParsedLogs, LogSilence } from '../parsed-logs.ts'
 import type { Actors } from './actors.ts'
-import { firstLineEvents, readyEvents, shutdownEvents, startEvents } from './life-cycle-events.ts'
+import { firstLineEvents, isFailedStartLine, readyEvents, shutdownEvents, startEvents } from './life-cycle-events.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { minPauseMs, pausesIn, type Pause, type Pauses } from './pauses.ts'
 import type { Actor, Proof } from './types.ts'
@@ -176,7 +176,6 @@ class LifeCycleTracker {
   #open: MutableDowntime | undefined
   /** The time at which the restarting process first took part in an election. */
   #electingSince: number | undefined
-  #hasStartFailed = false
 
   constructor(files: readonly LogFileFacts[], initialStart: TimedEvent | undefined, isStarting: boolean) {
     this.#files = files
@@ -186,17 +185,16 @@ class LifeCycleTracker {
 
   add(event: TimedEvent, pause: Pause | undefined, previous: TimedEvent | undefined): void {
     const name = event.event
-    this.#closeIfStartIsMissing(event)
+    this.#inferMissingStart(event)
     if (this.#open !== undefined && this.#isRestarting && isFatalEvent(event)) {
       this.#open.failedStart = event
       // The controller of a combined node joins the quorum before the broker fails. The node was never back.
       this.#electingSince = undefined
-      this.#hasStartFailed = true
-    } else if (startEvents.has(name)) this.#hasStartFailed = false
+    }
     if (pause !== undefined || shutdownEvents.has(name) || isFatalEvent(event) || firstLineEvents.has(name))
       this.#closeIfElecting()
     if (!this.#isRestarting || firstLineEvents.has(name)) this.#electingSince = undefined
-    else if (electionEvents.has(name) && !this.#hasStartFailed) this.#electingSince ??= event.at
+    else if (electionEvents.has(name) && this.#open?.failedStart === undefined) this.#electingSince ??= event.at
 
     if (pause !== undefined) this.#onResume(event, pause)
     else if (readyEvents.has(name)) this.#onReady(event)
@@ -210,12 +208,15 @@ class LifeCycleTracker {
 
   /**
    * Ends the downtime if the process logs a line long after its shutdown, because it must have been restarted. The line
-   * about its start is then in a missing file, or in a file shared with another process.
+   * about its start is then in a missing file, or in a file shared with another process. A line about a failed start
+   * shows no return.
    */
-  #closeIfStartIsMissing({ at, event }: TimedEvent): void {
-    if (this.#isRestarting || startEvents.has(event)) return
-    const stopped = this.#open?.exitLines.findLast((line) => line.event === 'kafka_stopped')
-    if (stopped !== undefined && at - stopped.at > startupMs) this.#close(at)
+  #inferMissingStart(event: TimedEvent): void {
+    if (this.#open === undefined || this.#isRestarting || startEvents.has(event.event)) return
+    const stopped = this.#open.exitLines.findLast((line) => line.event === 'kafka_stopped')
+    if (stopped === undefined || event.at - stopped.at <= startupMs) return
+    if (isFailedStartLine(event)) this.#open.start = event
+    else this.#close(event.at)
   }
 
   /**

@@ -1,76 +1,152 @@
 /**
- * A start script that is run for a running broker starts a second process, which writes to the same log and exits. Its
+ * A start script that is run for a running server starts a second process, which writes to the same log and exits. Its
  * lines would read as a crash and a restart of the first process.
  */
 import { messageOf } from '../../../engine/subjects/brokers/exit-quotes.ts'
 import { isFatalEvent } from '../../../model/facts/exit-lines.ts'
 import { groupBy } from '../../../model/helpers/group-by.ts'
-import type { TimedEvent } from '../parsed-logs.ts'
-import { firstLineEvents, shutdownEvents, startEvents } from './life-cycle-events.ts'
+import type { ParsedLogs, TimedEvent } from '../parsed-logs.ts'
+import { actorsOf } from './actors.ts'
+import { between } from './by-time.ts'
+import { firstLineEvents, readyEvents, shutdownEvents, startEvents } from './life-cycle-events.ts'
 import type { ResourceError } from './types.ts'
 
 /** Only a living process holds the lock of a log directory. */
-const lockIsHeld = 'Failed to acquire lock on file .lock'
+const lockIsHeld = /Failed to acquire lock on file \.lock/
 /** A controller and ZooKeeper fail on their port instead. Any program may hold it, so this proves no exit either way. */
-const portIsHeld = 'Address already in use'
+const portIsHeld = /Address already in use/
+/** Only a server that has started logs these. */
+const workEvent = /^(?:kafka_(?:isr_|group_|fetcher_added|controlled_shutdown_ok)|zk_session_created)/
+/** A second process connects, looks for the quorum's leader, replays old metadata, and shuts down. */
+const attemptEvent =
+  /^(?:zkc_|kafka_(?:stopped|bind_failed)|kraft_(?:raft_(?!follower|leader)|broker_seen_|registration_|\w+_shutting_down))/
+const removalEvents: ReadonlySet<string> = new Set(['kraft_broker_fenced', 'kafka_broker_failed'])
+
 const maxStartMs = 120_000
 /** After its first fatal line, a process logs its shutdown for up to this long. */
 const shutdownMs = 5_000
+/** The parser reports one fatal line in this time, so a quick retry has none. */
+const fatalOnceMs = 5_000
+/** Kafka removes a dead broker within this time. */
+const removalMs = 20_000
 const maxListed = 20
 
-/** The second process never gets as far as partitions, so those lines are the running broker's. */
-const isOfProcess = (event: TimedEvent): boolean =>
-  startEvents.has(event.event) ||
-  shutdownEvents.has(event.event) ||
-  /^(?:zkc_|kafka_stopped)/.test(event.event) ||
-  isFatalEvent(event)
-
-export function withoutSecondProcesses(all: readonly TimedEvent[]): {
+/** The events from the first line of one process to that of the next. */
+interface Attempt {
   readonly events: readonly TimedEvent[]
-  readonly failedStarts: readonly ResourceError[]
-} {
-  const dropped = new Set<TimedEvent>()
-  const failedStarts: ResourceError[] = []
-  for (const { lines, fatal, what } of [...groupBy(all, ({ file }) => file).values()].flatMap(secondProcessesIn)) {
-    for (const line of lines) {
-      const isNear = line.at >= fatal.at - maxStartMs && line.at <= fatal.at + shutdownMs
-      if (isNear && line.event !== 'kafka_signal') dropped.add(line)
-    }
-    const text = `${what} (${fatal.file}: ${messageOf(fatal)})`
-    failedStarts.push({ at: fatal.at, text, proof: [fatal] })
-  }
-  return { events: all.filter((event) => !dropped.has(event)), failedStarts: failedStarts.slice(0, maxListed) }
+  /** Set if the start failed. For a quick retry, `error` is that of the attempt before it. */
+  readonly failure: { readonly at: number; readonly error: TimedEvent } | undefined
 }
 
 interface SecondProcess {
   readonly lines: readonly TimedEvent[]
-  readonly fatal: TimedEvent
-  readonly what: string
+  readonly error: TimedEvent
+  readonly isCertain: boolean
 }
 
-function secondProcessesIn(ofFile: readonly TimedEvent[]): readonly SecondProcess[] {
+export function withoutSecondProcesses(record: ParsedLogs): {
+  readonly events: readonly TimedEvent[]
+  readonly failedStarts: readonly ResourceError[]
+} {
+  const { events } = record
+  if (!events.some(isFatalEvent)) return { events, failedStarts: [] }
+  const actors = actorsOf(record)
+  const removals = events.filter(({ event }) => removalEvents.has(event))
+  const wasRemoved = (error: TimedEvent): boolean =>
+    error.component !== 'zookeeper' &&
+    between(removals, error.at - maxStartMs, error.at + removalMs).some(
+      ({ fields }) => fields.peer === actors.writerOf(error),
+    )
+  // A new process may rotate the log, so the first one's lines can be in another file.
+  const byServer = groupBy(events, (e) => `${e.component === 'zookeeper'} ${actors.writerOf(e) ?? e.file}`)
+  const found = [...byServer.values()].flatMap((own) => secondProcessesIn(attemptsIn(own), wasRemoved))
+  const dropped = new Set(found.flatMap(({ lines }) => lines))
+  const failedStarts = found.filter(({ lines, error }) => lines.includes(error))
+  return {
+    events: events.filter((event) => !dropped.has(event)),
+    failedStarts: failedStarts.slice(0, maxListed).map(findingOf),
+  }
+}
+
+function findingOf({ error, isCertain }: SecondProcess): ResourceError {
+  const what = isCertain
+    ? 'a second process failed to start'
+    : 'a start failed, and the server may have been running already'
+  return { at: error.at, text: `${what} (${error.file}: ${messageOf(error)})`, proof: [error] }
+}
+
+function secondProcessesIn(attempts: readonly Attempt[], wasRemoved: (error: TimedEvent) => boolean): SecondProcess[] {
   const found: SecondProcess[] = []
+  const outlived = outlivedAmong(attempts)
   let mayBeRunning = false
-  for (const attempt of attemptsIn(ofFile)) {
-    const lines = attempt.filter(isOfProcess)
-    const fatal = lines.find(isFatalEvent)
-    const failsOn = (words: string): boolean => fatal?.fields.reason?.includes(words) === true
-    if (fatal !== undefined && failsOn(lockIsHeld))
-      found.push({ lines, fatal, what: 'a second process failed to start' })
-    else if (fatal !== undefined && failsOn(portIsHeld) && mayBeRunning)
-      found.push({ lines, fatal, what: 'a start failed, and the server may have been running already' })
-    else
-      mayBeRunning = attempt.length > 0 && fatal === undefined && !lines.some(({ event }) => shutdownEvents.has(event))
+  for (const attempt of attempts) {
+    const { events, failure } = attempt
+    let dropped = new Set<TimedEvent>()
+    if (failure !== undefined) {
+      const { at, error } = failure
+      const isCertain = says(error, lockIsHeld) || (mayBeRunning && outlived.has(attempt))
+      if (isCertain || (mayBeRunning && says(error, portIsHeld) && !wasRemoved(error))) {
+        dropped = new Set(linesOfSecondProcess(events, at))
+        found.push({ lines: [...dropped], error, isCertain })
+      }
+    }
+    const hasFailed = failure !== undefined && dropped.size === 0
+    mayBeRunning = !hasFailed && !events.some((event) => isExit(event) && !dropped.has(event))
   }
   return found
 }
 
-/** Splits one file's events at the first line of each process. */
-function attemptsIn(events: readonly TimedEvent[]): readonly (readonly TimedEvent[])[] {
-  const attempts: TimedEvent[][] = [[]]
-  for (const event of events) {
-    if (firstLineEvents.has(event.event)) attempts.push([])
-    attempts.at(-1)?.push(event)
+const says = ({ fields }: TimedEvent, words: RegExp): boolean => words.test(fields.reason ?? '')
+const isReady = ({ event }: TimedEvent): boolean => readyEvents.has(event)
+const isExit = (event: TimedEvent): boolean => isFatalEvent(event) || shutdownEvents.has(event.event)
+
+/** The failed starts after which the server worked on, although no start had succeeded. */
+function outlivedAmong(attempts: readonly Attempt[]): ReadonlySet<Attempt> {
+  const outlived = new Set<Attempt>()
+  let worksOn = false
+  for (const attempt of attempts.toReversed()) {
+    const { events, failure } = attempt
+    if (failure === undefined || events.some(isReady)) worksOn = false
+    else worksOn ||= events.some(({ event, at }) => at > failure.at + shutdownMs && workEvent.test(event))
+    if (worksOn) outlived.add(attempt)
   }
+  return outlived
+}
+
+/** A signal that follows the failure, and the shutdown after it, are the first process's. */
+function linesOfSecondProcess(events: readonly TimedEvent[], failedAt: number): readonly TimedEvent[] {
+  const near = between(events, failedAt - maxStartMs, failedAt + shutdownMs)
+  const signal = near.findIndex(({ event }) => event === 'kafka_signal')
+  return near.filter(
+    (line, index) =>
+      startEvents.has(line.event) ||
+      isFatalEvent(line) ||
+      ((signal < 0 || index < signal) && (shutdownEvents.has(line.event) || attemptEvent.test(line.event))),
+  )
+}
+
+function attemptsIn(events: readonly TimedEvent[]): readonly Attempt[] {
+  const lists: TimedEvent[][] = []
+  for (const event of events) {
+    if (lists.length === 0 || firstLineEvents.has(event.event)) lists.push([])
+    lists.at(-1)?.push(event)
+  }
+  const attempts: Attempt[] = []
+  for (const list of lists) attempts.push({ events: list, failure: failureIn(list, attempts.at(-1)?.failure?.error) })
   return attempts
+}
+
+function failureIn(events: readonly TimedEvent[], lastError: TimedEvent | undefined): Attempt['failure'] {
+  const locked = events.find((event) => isFatalEvent(event) && says(event, lockIsHeld))
+  if (locked !== undefined) return { at: locked.at, error: locked }
+  const from = events[0]?.at ?? 0
+  const end = between(events, from, from + maxStartMs).find((e) => isFatalEvent(e) || isReady(e))
+  if (end === undefined) {
+    if (lastError === undefined || from - lastError.at > fatalOnceMs || events.some(isReady)) return undefined
+    return { at: lastError.at + fatalOnceMs, error: lastError }
+  }
+  if (!isFatalEvent(end)) return undefined
+  // KRaft names the port in a line before the fatal one.
+  const onPort = between(events, from, end.at).find(({ event }) => event === 'kafka_bind_failed')
+  return { at: end.at, error: onPort ?? end }
 }

@@ -23,6 +23,7 @@ import { fetchStallsIn, isExplainedBy } from './fetch-stalls.ts'
 import { quorumLossesOf, zookeeperLossesOf } from './gaps.ts'
 import { groupsOf, type Group } from './groups.ts'
 import { leadershipIn } from './leadership.ts'
+import { isFailedStartLine } from './life-cycle-events.ts'
 import { electionMs, memberStatesOf, type MemberStates } from './member-states.ts'
 import { connectionEvents } from './observations.ts'
 import { otherChangesIn } from './other-changes.ts'
@@ -43,7 +44,7 @@ const afterMs = 180_000
 
 /** A pure function that reports only what the log lines prove. */
 export function timelineOf(parsed: ParsedLogs): Timeline {
-  const { events, failedStarts } = withoutSecondProcesses(parsed.events)
+  const { events, failedStarts } = withoutSecondProcesses(parsed)
   const record = { ...parsed, events }
   const actors = actorsOf(record)
   const ownLogs = ownLogsOf(record, actors)
@@ -258,7 +259,7 @@ function withoutMajority({ absences }: Group, states: MemberStates): number[] {
  * as a hint.
  */
 function lossOf(
-  { actor, cause, from, backAt }: ExplainedAbsence,
+  { actor, cause, from, backAt, downtime, observations }: ExplainedAbsence,
   group: Group,
   texts: Pick<Loss, 'causeText' | 'detail'>,
 ): Loss {
@@ -270,5 +271,16 @@ function lossOf(
   const end = broker && ends[broker.cause.how]
   const text = `the broker on the same node ${end ?? ''} at the same time, so this server probably ${end === 'crashed' ? 'did' : 'was'} too`
   const because = end === undefined ? cause.because : [...cause.because, { text, proof: [] }]
-  return { actor, how: cause.how, ...texts, isUnfinished: cause.isUnfinished === true, from, backAt, because }
+  const hasFailedStart =
+    downtime?.failedStart !== undefined || observations.some(({ event }) => isFailedStartLine(event))
+  return {
+    actor,
+    how: cause.how,
+    ...texts,
+    isUnfinished: cause.isUnfinished === true,
+    hasFailedStart,
+    from,
+    backAt,
+    because,
+  }
 }

@@ -55,6 +55,8 @@ export interface Loss {
   readonly detail: string | undefined
   /** A shutdown was requested, but no line shows its end. */
   readonly isUnfinished: boolean
+  /** A start failed before the process was back. */
+  readonly hasFailedStart: boolean
   /** The time of the first line about the failure. For a network failure, the real start was earlier. */
   readonly from: number
   /** The time at which the process was back. Undefined if no line shows that. */
