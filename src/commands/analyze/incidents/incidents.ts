@@ -167,15 +167,19 @@ function incidentOf(parts: IncidentParts, id: string, lines: readonly TimedEvent
   return { incident, rejections: rejections?.text, limits }
 }
 
+/** These show that there are other servers, but name none. */
+const ensembleEvents: ReadonlySet<string> = new Set(['zk_following', 'zk_quorum_formed', 'kraft_raft_follower'])
 const loneStartText = 'These logs show a failed start, and no other server.'
 
 /** A server that fails to start may be the only one, or may never have been part of a cluster. */
-function kindWithoutImpact(parts: IncidentParts, { timeline: { files, brokers } }: Context): Incident['kind'] {
+function kindWithoutImpact(parts: IncidentParts, { timeline: { files, brokers }, events }: Context): Incident['kind'] {
   if (isMaintenance(parts)) return 'maintenance'
   const losses = parts.failovers.flatMap(serverLossesOf)
+  if (!losses.some(({ hasFailedStart }) => hasFailedStart)) return 'reduced_redundancy'
   const ids = [...brokers, ...files.flatMap(({ node, myid, peers }) => [node ?? myid ?? -1, ...peers])]
-  const isAlone = new Set(ids.filter((id) => id >= 0)).size <= 1
-  return isAlone && losses.some(({ hasFailedStart }) => hasFailedStart) ? 'unconfirmed' : 'reduced_redundancy'
+  const isAlone =
+    new Set(ids.filter((id) => id >= 0)).size <= 1 && !events.some(({ event }) => ensembleEvents.has(event))
+  return isAlone ? 'unconfirmed' : 'reduced_redundancy'
 }
 
 function lostQuorumOf({ quorumGaps }: IncidentParts): Consequence[] {

@@ -17,9 +17,11 @@ const lockIsHeld = /Failed to acquire lock on file \.lock/
 const portIsHeld = /Address already in use/
 /** Only a server that has started logs these. */
 const workEvent = /^(?:kafka_(?:isr_|group_|fetcher_added|controlled_shutdown_ok)|zk_session_created)/
-/** A second process connects, looks for the quorum's leader, replays old metadata, and shuts down. */
-const attemptEvent =
-  /^(?:zkc_|kafka_(?:stopped|bind_failed)|kraft_(?:raft_(?!follower|leader)|broker_seen_|registration_|\w+_shutting_down))/
+/**
+ * A second process connects, replays old metadata, and shuts down. Its lines about elections stay, because it acts in the
+ * node's name: if the first process leads the quorum, the second one resigns for it.
+ */
+const attemptEvent = /^(?:zkc_|kafka_(?:stopped|bind_failed)|kraft_(?:broker_seen_|registration_|\w+_shutting_down))/
 const removalEvents: ReadonlySet<string> = new Set(['kraft_broker_fenced', 'kafka_broker_failed'])
 
 const maxStartMs = 120_000
