@@ -90,7 +90,10 @@ export function* killIsNoMaintenance({ truth: { cluster, chronicle }, outputs }:
 
 export function* startEndsCrashLoop({ truth: { cluster, chronicle }, outputs }: Moment): Iterable<Objection> {
   for (const { id } of cluster.brokers) {
-    if (chronicle.seenUpAt(id) < cluster.now || !cluster.lifeEvents.some(({ broker }) => broker === id)) continue
+    const failed = cluster.lifeEvents.filter((event) => event.broker === id && isFailedStart(event))
+    if (chronicle.seenUpAt(id) < cluster.now || failed.length === 0) continue
+    // Too little memory can also end a running broker, so no start disproves it.
+    if (failed.some(({ what }) => what === 'out-of-memory')) continue
     const faults = chronicle.injections.filter(({ servers }) => servers.includes(`broker ${id}`))
     if (faults.some(({ type }) => type !== 'stop' && type !== 'failed start')) continue
     const clause = clauseAbout(id, crashLoop, refusalsOf(cluster, outputs))
