@@ -1,6 +1,7 @@
 /** Words the errors that are quoted from the followed logs. A rule that knows an error only adds its name and a step. */
 import { isBackground, shownErrors, type QuotedError } from '../../engine/questions/servers/logged-errors.ts'
 import type { Situation } from '../../engine/situation.ts'
+import { hasMessage } from '../../engine/subjects/brokers/exit-quotes.ts'
 import { quoteText, type LoggedError } from '../../model/facts/log-errors.ts'
 import { capitalize, count, timeOfDay, truncate } from '../../model/text/text.ts'
 import { idsOf, type Step } from '../advice/recovery.ts'
@@ -31,7 +32,7 @@ export function errorFindingsOf(situation: Situation, others: readonly TypedFind
 function isQuotedBy(step: Step, { error, server }: QuotedError): boolean {
   const { message, exception = message, rootCause = exception } = error
   const isOwn = server?.kind === 'broker' ? idsOf(step).includes(server.id) : (server?.kind ?? step.kind) === step.kind
-  return isOwn && step.error?.includes(rootCause) === true
+  return isOwn && step.error !== undefined && hasMessage(step.error, rootCause)
 }
 
 /**
@@ -47,10 +48,10 @@ export function errorClause(situation: Situation): string | undefined {
 }
 
 export function errorStatusOf({ error, server, reason, otherFiles }: QuotedError): LoggedErrorStatus {
-  const { level, file, message, exception, rootCause } = error
+  const { level, file, message, exception, middleCauses, rootCause } = error
   const [firstAt, lastAt] = [new Date(error.firstAt).toISOString(), new Date(error.lastAt).toISOString()]
   const event = error.rule?.event
-  const quote = { message, exception, rootCause }
+  const quote = { message, exception, middleCauses, rootCause }
   return { reason, level, server, file, event, ...quote, count: error.count, firstAt, lastAt, otherFiles }
 }
 

@@ -1,5 +1,5 @@
 /** The one table of the log lines that end a Kafka or ZooKeeper process, and of the causes that their words show. */
-import { withoutSecrets } from '../text/log-secrets.ts'
+import { chainWithoutSecrets, withoutSecrets } from '../text/log-secrets.ts'
 import { withoutMiddle } from '../text/text.ts'
 import type { LogEvent } from './log-event.ts'
 import type { PodCause } from './pod-state.ts'
@@ -94,10 +94,22 @@ const tellingWords = [
 ]
 const maxSearchedLength = 8_192
 
-/** Redacts and shortens a raw line. The words of this table survive both, so a quote has the same cause as its line. */
+/** Redacts and shortens a raw line. */
 export function quoteOfLine(line: string, maxLength: number): string {
   const raw = line.slice(0, maxSearchedLength)
-  const safe = withoutSecrets(raw)
+  return shortened(withoutSecrets(raw), maxLength, raw)
+}
+
+/** The same for the exceptions of a logged `message`, the outermost first. */
+export function quotesOfChain(message: string, chain: readonly string[], maxLength: number): readonly string[] {
+  const raw = chain.map((line) => line.slice(0, maxSearchedLength))
+  return chainWithoutSecrets(message.slice(0, maxSearchedLength), raw).map((safe, i) =>
+    shortened(safe, maxLength, raw[i]),
+  )
+}
+
+/** The words of this table survive redacting and shortening, so a quote has the same cause as its `raw` line. */
+export function shortened(safe: string, maxLength: number, raw = safe): string {
   const quote = withoutMiddle(safe, maxLength)
   if (quote === raw) return quote
   const lost = tellingWords.flatMap((pattern) => pattern.exec(raw)?.[0] ?? []).filter((words) => !quote.includes(words))

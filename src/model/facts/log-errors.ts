@@ -6,6 +6,8 @@ export interface ErrorQuote {
   readonly message: string
   /** The first line of the stack trace: `java.io.IOException: No space left on device`. */
   readonly exception?: string | undefined
+  /** The causes between the exception and its root cause. */
+  readonly middleCauses?: readonly string[] | undefined
   /** The stack trace's last `Caused by`, without these two words. */
   readonly rootCause?: string | undefined
 }
@@ -46,15 +48,21 @@ export interface LoggedError extends ErrorQuote {
 export const maxPauseMs = ({ isRoutine }: Pick<LoggedError, 'isRoutine'>): number => (isRoutine ? 20_000 : 600_000)
 
 /** `Error while writing: java.io.IOException: Broken pipe; caused by ...` */
-export function quoteText({ message, exception, rootCause }: ErrorQuote): string {
+export function quoteText({ message, exception, middleCauses = [], rootCause = '' }: ErrorQuote): string {
   const head = exception === undefined ? message : `${message.replace(/[:.]$/, '')}: ${exception}`
   // A wrapping exception often repeats its cause.
-  return rootCause === undefined || head.includes(rootCause) ? head : `${head}; caused by ${rootCause}`
+  return [...middleCauses, rootCause].reduce(
+    (text, cause) => (text.includes(cause) ? text : `${text}; caused by ${cause}`),
+    head,
+  )
 }
 
 /** `ignored` is --logs.ignore-error. A fatal line is never ignored. */
 export function isIgnored(error: ErrorQuote & Pick<LoggedError, 'level'>, ignored: readonly string[] = []): boolean {
-  return error.level === 'error' && ignored.some((words) => quoteText(error).includes(words))
+  // The words may have been copied from a release whose quotes had no middle causes.
+  const isQuoted = (words: string): boolean =>
+    quoteText(error).includes(words) || quoteText({ ...error, middleCauses: [] }).includes(words)
+  return error.level === 'error' && ignored.some(isQuoted)
 }
 
 /** The fatal errors, and then the newest ones, in their original order. */

@@ -70,6 +70,8 @@ export interface LogEvent {
   readonly class: EventClass
   readonly severity: Severity
   readonly fields: EventFields
+  /** The `Caused by` lines of the exception in `fields.reason`, redacted. Only for the classes `fatal` and `disk`. */
+  readonly causes?: readonly string[] | undefined
   /** The structured fields of a line from the exporter's log. */
   readonly facts?: Readonly<Record<string, string>>
   /** The path of the log file, as the user gave it or a glob matched it. */

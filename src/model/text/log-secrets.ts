@@ -14,7 +14,7 @@ const knownName =
 const beforeSecret = new RegExp(
   [
     `${secretName}[\\w.-]{0,40}${noSetting}[\\\\"']{0,3}(?: ?(?:[=:]|->)|, value=)`,
-    '\\bpassword (?!was |must |for |or |not |verification )',
+    '\\bpassword (?!was |must |for |or |not |cannot |verification |is (?:not|incorrect|missing|required)\\b)',
     '\\b(?:Bearer|Basic) ',
     '-----BEGIN ',
     // The JAAS parser quotes the token that it did not expect.
@@ -32,15 +32,58 @@ const beforeSecret = new RegExp(
 
 const hidden = '[hidden]'
 
+/** The first words of Kafka's own settings. A plugin may give a secret any name. */
+const kafkaSetting =
+  /^(?:advertised|alter|authorizer|auto|background|broker|cleanup|compression|connections?|controlled|controller|create|default|delete|fetch|group|inter|leader|listeners?|log|max|message|metadata|metrics?|min|node|num|offsets?|principal|process|producer|queued|quota|remote|replica|replication|request|reserved|retention|sasl|security|segment|share|socket|ssl|transaction|transactional|unclean|zookeeper)(?:\.|$)/
+const isSecretSetting = (name: string): boolean =>
+  mentionsSecret.test(name) || /[._-](?:key|pass|pin|auth)\b/.test(name)
+/** Kafka reports a failed test of its TLS settings with an exception as the value, and a sentence as the setting. */
+const exceptionAsValue = /^(?:[a-z]\w{0,40}\.){2,12}[A-Z][\w$]{0,80}Exception: /
+
+/**
+ * `Invalid value abc for configuration log.retention.hours: Not a number`. The setting is missing if the line was cut,
+ * or if the value has several lines.
+ */
+function withoutInvalidValue(text: string): string {
+  return text.replace(/(?<=Invalid value )(?!size\b).*/s, (rest) => {
+    const named = [...rest.matchAll(/ for configuration ['`]?([\w.-]*)/g)]
+    const settings = named.map(([, name = '']) => name)
+    const isKnown = settings.length > 0 && settings.every((name) => kafkaSetting.test(name))
+    if ((isKnown || exceptionAsValue.test(rest)) && !settings.some(isSecretSetting)) return rest
+    const valueEnd = named.at(-1)?.index ?? rest.length
+    // The explanation after the setting may repeat the value.
+    return `${hidden}${rest.slice(valueEnd).replace(/:.*/s, `:${hidden}`)}`
+  })
+}
+
+/** A parser quotes the token that it did not expect. */
+function withoutQuotedValues(text: string): string {
+  return text.replace(/(?<= )(?<!in thread )(['"])((?:(?!\1).){1,500})\1/gs, (all, mark: string, quoted: string) =>
+    knownName.test(quoted) ? all : `${mark}${hidden}${mark}`,
+  )
+}
+
 export function withoutSecrets(text: string): string {
   const found = beforeSecret.exec(text)
   const start = (found === null ? text : `${text.slice(0, found.index + found[0].length)}${hidden}`)
     .replace(/(?<=:\/\/)\S{1,500}(?=@)/g, hidden)
     .replace(/\beyJ[\w.-]{16,}/g, hidden)
-  // Kafka quotes a value that it cannot parse before it names the setting.
-  return mentionsSecret.test(text)
-    ? start
-        .replace(/(?<=Invalid value ).*?(?= for configuration|$)/g, hidden)
-        .replace(/(?<= ')[^']{1,500}(?=')/g, (quoted) => (knownName.test(quoted) ? quoted : hidden))
-    : start
+  const safe = withoutInvalidValue(start)
+  return mentionsSecret.test(text) ? withoutQuotedValues(safe) : safe
+}
+
+/**
+ * Redacts the exceptions of a logged `message`, the outermost first. One of them may name a secret setting, and another
+ * have only its value: `NumberFormatException: For input string: "..."`. So the causes of an exception with a secret keep
+ * only their classes, and a secret's name anywhere hides the quoted values everywhere.
+ */
+export function chainWithoutSecrets(message: string, chain: readonly string[]): readonly string[] {
+  const isAboutSecret = [message, ...chain].some((text) => mentionsSecret.test(text))
+  const redacted = chain.map(withoutSecrets)
+  const firstWithSecret = redacted.findIndex((text, i) => text !== chain[i])
+  return redacted.map((text, i) => {
+    if (firstWithSecret >= 0 && i > firstWithSecret)
+      return /^[\w.$]{1,200}(?:Exception|Error)\b/.exec(text)?.[0] ?? hidden
+    return isAboutSecret ? withoutQuotedValues(text) : text
+  })
 }

@@ -33,6 +33,7 @@ function logged(store: TestStore, files: Readonly<Record<string, string>>, agoMs
   return store.receives('logs', logsOf({ newest }))
 }
 
+const withoutClass = (error: string): string => error.replace(/^java\.nio\.file\.|^[\w.]+: /, '')
 const adviceIn = (store: TestStore): string => statusIn(store).advice
 const nodesIn = (store: TestStore): string =>
   statusIn(store)
@@ -70,7 +71,7 @@ ERROR Error while appending records to t-0 in dir /second (kafka.server.LogDirFa
     ])('%s', (_, scene) => {
       const store = scene()
       expect(stepsIn(store)[0]).toBe(step)
-      expect(adviceIn(store)).toContain(error)
+      expect(adviceIn(store)).toContain(withoutClass(error))
       expect(/replace|format/i.test(adviceIn(store))).toBe(step.startsWith('replace_disk'))
     })
   })
@@ -107,7 +108,7 @@ describe('a failed start of a broker', () => {
     const store = logged(without3(), { 'server.log': failedStart(error) })
     expect(stepsIn(store)).toEqual([`repair 3 (${reason})`, 'start 3 (down)'])
     expect(adviceIn(store)).toContain('The last start of broker 3 failed: "')
-    expect(adviceIn(store)).toContain(error)
+    expect(adviceIn(store)).toContain(withoutClass(error))
   })
 
   const withoutId =

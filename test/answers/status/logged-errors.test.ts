@@ -114,9 +114,9 @@ describe('while all servers are up', () => {
     ["the JVM's own output", `${started(9)}Terminating due to java.lang.OutOfMemoryError: Metaspace\n`, 'Metaspace'],
     ["ZooKeeper's error", every(10, 60, 0, (ago) => zookeeper(ago, 'It broke')), 'A ZooKeeper server keeps logging'],
     [
-      'the root cause',
+      'each cause',
       line(5, 'A', 'a.BException: b\n\tat x\nCaused by: a.CException: c\n\tat y\nCaused by: a.DError: d', 'FATAL'),
-      '"A: a.BException: b; caused by a.DError: d"',
+      '"A: a.BException: b; caused by a.CException: c; caused by a.DError: d"',
     ],
   ])('%s is quoted', (_, log, text) => {
     expect(quotesOf(log)).toEqual([expect.stringContaining(text)])
@@ -225,12 +225,12 @@ describe('while a server is down', () => {
     it('only the step quotes the exception', () => {
       const { findings, logs } = statusWith(failedStart(exception), rightAfterTheKill())
       expect(findings.filter(({ text }) => text.includes(exception))).toEqual([])
-      expect(findings.map(({ advice }) => advice)).toContainEqual(expect.stringContaining(exception))
+      expect(findings.map(({ advice }) => advice)).toContainEqual(expect.stringContaining('"never seen before"'))
       expect(logs?.errors).toMatchObject([{ exception }])
     })
 
     it.each([
-      ['a root cause that the step lacks', failedStart(`${exception}\nCaused by: a.BException: deep`), 'deep'],
+      ['a root cause that the step lacks', `${failedStart(exception)}Caused by: a.BException: deep\n`, 'deep'],
       ['an earlier error', broke(5, 3) + failedStart(exception), 'It broke'],
     ])('the status still quotes %s', (_, log, text) => {
       const { findings } = statusWith(log, rightAfterTheKill())

@@ -200,7 +200,7 @@ describe('the logs source', () => {
     const { state } = running()
       .poll(5_000, { silent: { 2: 'refused' } })
       .receives('logs', logs)
-    expect(exitOfBroker(state, 2)).toMatchObject({ cause: 'out_of_memory', detail: 'Java heap' })
+    expect(exitOfBroker(state, 2)).toMatchObject({ cause: 'out_of_memory', detail: 'OutOfMemoryError: Java heap' })
     expect((await observe()).newest).toBe(logs.newest)
   })
 

@@ -1,6 +1,7 @@
-/** Joins an error line with the exception and the root cause in its stack trace, and finds the rule that knows it. */
+/** Joins an error line with the exception and the causes in its stack trace, and finds the rule that knows it. */
 import type { LogComponent, LogLevel } from '../../../model/facts/log-event.ts'
 import type { Rule } from '../rules/rule.ts'
+import { withCause } from './causes.ts'
 import { needsNextLine, writerIn, type Matcher, type Message } from './matcher.ts'
 import type { ErrorLine } from './parser.ts'
 
@@ -10,11 +11,15 @@ export interface Candidate extends Pick<ErrorLine, 'at' | 'line' | 'source' | 'c
   readonly message: Message
   /** The first line of the stack trace, if the line or its record includes it. */
   readonly trace: string | undefined
+  /** Likewise its `Caused by` lines. */
+  readonly causes?: readonly string[] | undefined
 }
 
 /** A class name with its package, or one that is named like an exception. */
 const exceptionLine = /^(?:(?:[a-z]\w*\.){2,20}[A-Z][\w$]*(?::|$)|[\w.$]{1,200}(?:Exception|Error|Throwable)\b)/
 const causedBy = 'Caused by: '
+
+export const isException = (text: string): boolean => exceptionLine.test(text)
 
 /** A line of a message's stack trace, in the form in which the rules for the JVM's output match it. */
 export function thrownWith(message: Message, component: LogComponent, text: string): Message {
@@ -25,16 +30,30 @@ export class ErrorReader {
   readonly #matcher: Matcher
   #candidate: Candidate | undefined
   #exception: string | undefined
-  #rootCause: string | undefined
+  #causes: readonly string[] = []
 
   constructor(matcher: Matcher) {
     this.#matcher = matcher
   }
 
+  /** The number of the line whose stack trace is being read. */
+  get line(): number | undefined {
+    return this.#candidate?.line
+  }
+
+  get causes(): readonly string[] {
+    return this.#causes
+  }
+
   begin(candidate: Candidate): void {
     this.#candidate = candidate
     this.#exception = candidate.trace
-    this.#rootCause = undefined
+    this.#causes = []
+    for (const cause of candidate.causes ?? []) this.#addCause(cause)
+  }
+
+  #addCause(cause: string): void {
+    this.#causes = withCause(this.#causes, cause, this.#exception)
   }
 
   /** Takes a line that is no log line. Returns whether it is the exception or a cause of the error before it. */
@@ -43,7 +62,7 @@ export class ErrorReader {
     const line = text.trim()
     if (line.startsWith(causedBy)) {
       // A tab marks the cause of a suppressed exception.
-      if (!text.startsWith('\t')) this.#rootCause = line.slice(causedBy.length)
+      if (!text.startsWith('\t')) this.#addCause(line.slice(causedBy.length))
       return true
     }
     if (this.#exception !== undefined || this.#candidate.message.isTimeless || !exceptionLine.test(line)) return false
@@ -71,13 +90,14 @@ export class ErrorReader {
       rule,
       message: message.text,
       exception: this.#exception,
-      rootCause: this.#rootCause,
+      middleCauses: this.#causes.slice(0, -1),
+      rootCause: this.#causes.at(-1),
     }
   }
 
   /** A fatal rule comes first, so an OutOfMemoryError is fatal whichever line reports it. */
   #ruleOf({ message, component }: Candidate): Rule | undefined {
-    const thrown = [this.#exception, this.#rootCause].flatMap((text) =>
+    const thrown = [this.#exception, this.#causes.at(-1)].flatMap((text) =>
       text === undefined ? [] : thrownWith(message, component, text),
     )
     const rules = [message, ...thrown].flatMap((part) => {

@@ -1,6 +1,6 @@
 /** Counts the error lines of one kind, and decides whether they keep repeating. Shared by the exporter and `analyze`. */
 import { maxPauseMs, type ErrorQuote, type LoggedError } from '../../../model/facts/log-errors.ts'
-import { owned, quotable } from './owned.ts'
+import { owned, quotable, quotableChain } from './owned.ts'
 import type { ErrorLine } from './parser.ts'
 import type { Writable } from '../rules/line-pattern.ts'
 import { isRoutine } from './routine-errors.ts'
@@ -80,7 +80,13 @@ export function kindOf(line: ErrorLine): string {
   return [line.level, line.rule?.event, isRoutine(line), words.slice(0, maxKindLength), ...classes].join(' ')
 }
 
-function quoteOf({ message, exception, rootCause }: ErrorLine): ErrorQuote {
-  const safe = (text: string): string => quotable(text.replaceAll('\t', ' ').trim())
-  return { message: safe(message), exception: exception && safe(exception), rootCause: rootCause && safe(rootCause) }
+function quoteOf({ message, exception, middleCauses = [], rootCause }: ErrorLine): ErrorQuote {
+  // The JVM's own output has the exception in its message.
+  const [first, ...causes] = quotableChain(message, [exception ?? message, ...middleCauses, rootCause ?? ''])
+  return {
+    message: quotable(message.replaceAll('\t', ' ').trim()),
+    exception: exception && first,
+    middleCauses: middleCauses.length === 0 ? undefined : causes.slice(0, -1),
+    rootCause: rootCause && causes.at(-1),
+  }
 }

@@ -5,9 +5,11 @@
 import type { LogComponent, LogLevel } from '../../../model/facts/log-event.ts'
 import { parseTimeZone } from '../../../model/time/time-zone.ts'
 import { allRules } from '../rules/all.ts'
+import { causesInText } from './causes.ts'
 import { cleanLine, needsCleaning, splitJoined, withoutMarkup } from './clean-line.ts'
 import { CoverageCounter, looksLikeKafka, type MissedMessages } from './coverage.ts'
 import { ErrorReader, thrownWith } from './error-reader.ts'
+import { EventQueue } from './event-queue.ts'
 import { Head, readHead } from './head.ts'
 import { valuesIn } from './json-values.ts'
 import { readKnownLayout } from './known-layouts.ts'
@@ -15,7 +17,7 @@ import { levelPattern } from './levels.ts'
 import { Times } from './log-time.ts'
 import { componentOf, originOf } from './logger-name.ts'
 import { Matcher, needsNextLine, type Match, type Message } from './matcher.ts'
-import { owned, printable, quotable, withEachText } from './owned.ts'
+import { owned } from './owned.ts'
 import type { Coverage, LogParser, ParserOptions, ParserSink } from './parser.ts'
 import { composePrefixLength, Prefixes, sourceOf } from './prefixes.ts'
 import { recordsOf, type LogRecord } from './records.ts'
@@ -85,6 +87,7 @@ class LineParser implements LogParser {
   readonly #prefixes = new Prefixes()
   readonly #counter = new CoverageCounter()
   readonly #errors = new ErrorReader(matcher)
+  readonly #events = new EventQueue()
   /** Reusable buffers for the heads of the current line, its prefix, and a preceding wrapped line. */
   readonly #head = new Head()
   readonly #prefixHead = new Head()
@@ -204,6 +207,7 @@ class LineParser implements LogParser {
     const other = this.#options.others?.(record)
     if (other === undefined) return false
     this.#endWrapped()
+    this.#events.release(this.#errors.causes, this.#sink)
     this.#counter.timed(true)
     const event = { ...other, file: this.#options.file, line: this.#line }
     this.#sink.line({ ...event, source: '' })
@@ -320,15 +324,16 @@ class LineParser implements LogParser {
     }
     const component = this.#componentOf(text, head, logger)
     this.#sink.line({ component, level, at, line, text: whole, source })
-    if (found !== undefined) this.#settle({ message: found.message, level, at, line, source }, found.match)
     if (isError(level) || (found !== undefined && mayBeFatal(found.match))) {
       const message = found?.message ?? messageAt(text, head.messageAt, logger, head, record)
       const trace = head.trace ?? record.trace
-      this.#errors.begin({ component, level, at, line, source, message, trace })
+      const causes = head.trace === undefined ? record.causes : causesInText(whole)
+      this.#errors.begin({ component, level, at, line, source, message, trace, causes })
       // An exception in the line or its record is an event, as it would be on a line of its own.
       if (found === undefined && trace !== undefined)
         this.#settleIfKnown({ message: thrownWith(message, component, trace), level: undefined, at, line, source })
     }
+    if (found !== undefined) this.#settle({ message: found.message, level, at, line, source }, found.match)
   }
 
   #settleIfKnown(parsed: ParsedLine): void {
@@ -337,6 +342,7 @@ class LineParser implements LogParser {
   }
 
   #endError(): void {
+    this.#events.release(this.#errors.causes, this.#sink)
     const error = this.#errors.end()
     if (error !== undefined) this.#sink.error?.(error)
   }
@@ -454,10 +460,11 @@ class LineParser implements LogParser {
     const source = this.#sourceOf(prefix, record)
     if (match === undefined) return
     const parsed = { message, level: undefined, at, line: this.#line, source }
+    if (!isOfError) {
+      this.#endError()
+      this.#errors.begin({ ...parsed, component: origin, trace: undefined })
+    }
     this.#settle({ ...parsed, inheritsTime: ownAt === undefined && !isOfError }, match)
-    if (isOfError) return
-    this.#endError()
-    this.#errors.begin({ ...parsed, component: origin, trace: undefined })
   }
 
   /** Appends the text to the pending wrapped line. Returns false if it is not a continuation of one. */
@@ -523,8 +530,6 @@ class LineParser implements LogParser {
       return
     this.#hasKafkaEvents ||= rule.component !== 'zookeeper'
     if (!this.#repeats.isNew(rule, fields, at, line)) return
-    // The status and the journal quote these lines, and a fatal one may include the setting that it rejects.
-    const safe = rule.class === 'fatal' || rule.class === 'disk' ? quotable : printable
     const event = {
       at,
       component: rule.component,
@@ -532,12 +537,12 @@ class LineParser implements LogParser {
       event: rule.event,
       class: rule.class,
       severity,
-      fields: withEachText(fields, safe),
+      fields,
       file: this.#options.file,
       line,
-      text: safe(message.text),
+      text: message.text,
     }
-    this.#sink.event(event, source, inheritsTime)
+    this.#events.add({ event, source, inheritsTime }, this.#errors.line, this.#sink)
   }
 }
 

@@ -1,5 +1,5 @@
 /** Copies strings that the parser keeps, so that they do not retain the input chunk they were sliced from. */
-import { quoteOfLine } from '../../../model/facts/exit-lines.ts'
+import { quoteOfLine, quotesOfChain } from '../../../model/facts/exit-lines.ts'
 import type { EventFields } from '../../../model/facts/log-event.ts'
 import { withoutControlCharacters } from '../../../model/text/text.ts'
 
@@ -24,6 +24,15 @@ export function printable(text: string, length = defaultMaxLength): string {
 /** Also hides credentials, and keeps the end of the line. */
 export function quotable(text: string, length = defaultMaxLength): string {
   return printable(quoteOfLine(text, length), Infinity)
+}
+
+/** An exception's line is longer than a message, because of its class names. */
+const maxExceptionLength = 400
+
+/** The same for the exceptions of a logged `message`, the outermost first. */
+export function quotableChain(message: string, chain: readonly string[]): readonly string[] {
+  const lines = chain.map((text) => text.replaceAll('\t', ' ').trim())
+  return quotesOfChain(message, lines, maxExceptionLength).map((quote) => printable(quote, Infinity))
 }
 
 export function withEachText(fields: EventFields, change: (text: string) => string): EventFields {

@@ -26,6 +26,7 @@ export interface ErrorLine
   readonly rule: Rule | undefined
   readonly message: string
   readonly exception: string | undefined
+  readonly middleCauses?: readonly string[] | undefined
   readonly rootCause: string | undefined
 }
 
@@ -95,8 +96,8 @@ export interface Coverage {
 }
 
 /**
- * Turns the lines of one file into events. It is synchronous, uses no timers, and buffers at most one line or JSON
- * record.
+ * Turns the lines of one file into events. It is synchronous, uses no timers, and buffers at most one line, JSON
+ * record or chain of exceptions.
  */
 export interface LogParser {
   /** Takes complete lines ending in `\n` or `\r\n`. */

@@ -1,5 +1,6 @@
 /** Finds the log records in a parsed JSON value or a table row, whichever tool exported them. */
 import type { LogLevel } from '../../../model/facts/log-event.ts'
+import { causesInObject, causesInText } from './causes.ts'
 import { fieldNameOf, type Role } from './field-names.ts'
 import { parsed } from './json-values.ts'
 import { levelOf } from './levels.ts'
@@ -16,6 +17,8 @@ export interface LogRecord {
   readonly thread?: string | undefined
   /** The first line of the stack trace. */
   readonly trace?: string | undefined
+  /** The `Caused by` lines of the stack trace. */
+  readonly causes?: readonly string[] | undefined
   /** The pod, container, host or file that the record comes from. */
   readonly source?: string | undefined
   /** The JSON object that contains the message. */
@@ -140,11 +143,17 @@ function recordOf(fields: Fields, times: Times): LogRecord | undefined {
     logger: textOf(fields, 'logger'),
     thread: textOf(fields, 'thread'),
     trace: trace && (reason === undefined ? trace : `${trace}: ${reason}`).trim().split(/[\r\n]/, 1)[0],
+    causes: trace === undefined ? undefined : causesOf(fields.get('trace') ?? []),
     source: writerOf(fields),
     fields: field.owner,
     stream,
     isPartial: part === undefined ? stream !== undefined && isDockerPart(message) : part === 'P',
   }
+}
+
+function causesOf(traces: readonly Field[]): readonly string[] | undefined {
+  const whole = traces.find(({ value }) => String(value).includes('Caused by: '))
+  return whole === undefined ? traces[0] && causesInObject(traces[0].owner) : causesInText(String(whole.value))
 }
 
 function isDockerPart(message: string): boolean {

@@ -4,6 +4,7 @@ import { eventClasses, logLevels, type EventFields } from '../../../model/facts/
 import { pageLimits, sidecarVersion, type SidecarPage } from '../../../model/facts/sidecar-page.ts'
 import { failed, success, type Result } from '../../../model/helpers/result.ts'
 import { hasMoreValues } from '../../../model/helpers/json-size.ts'
+import { maxCauses } from '../parse/causes.ts'
 import { printable } from '../parse/owned.ts'
 import { allRules } from '../rules/all.ts'
 
@@ -23,6 +24,8 @@ const words = text.exactOptional()
 const ids = z.array(z.number()).max(256).exactOptional()
 /** The length comes first, because each wrong item costs an error. */
 const listOf = <Item extends z.ZodType>(item: Item, max: number) => z.array(z.any()).max(max).pipe(z.array(item))
+/** A later release may send more, which must not cost the page. */
+const causes = listOf(text, maxCauses).optional().catch(undefined)
 
 const fields = z.object({
   self: number,
@@ -63,6 +66,7 @@ const event = z
     class: z.enum(eventClasses),
     severity: z.enum(['critical', 'major', 'minor', 'info']),
     fields,
+    causes,
     file: text,
     line: count,
     text,
@@ -78,6 +82,7 @@ const rule = z.object({ event: text }).transform((given) => {
 const error = z.object({
   message: text,
   exception: text.optional(),
+  middleCauses: causes,
   rootCause: text.optional(),
   kind: text,
   file: text,

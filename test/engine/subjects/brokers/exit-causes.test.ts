@@ -89,28 +89,28 @@ const recorded = [
     `${fatalOf(2)}
   java.lang.OutOfMemoryError: Java heap space`,
     'out_of_memory',
-    'Java heap space',
+    'OutOfMemoryError: Java heap space',
   ],
   [
     'it has too little memory, 4.1.1',
     `10:00:00 ERROR Encountered fatal fault: Error starting LogManager (org.apache.kafka.server.fault.ProcessTerminatingFaultHandler)
   java.lang.OutOfMemoryError: Java heap space`,
     'out_of_memory',
-    'Java heap space',
+    'OutOfMemoryError: Java heap space',
   ],
   [
     'the JVM terminates it on an OutOfMemoryError',
     `10:00:00 INFO [BrokerServer id=2] Starting broker (kafka.server.BrokerServer)
 Terminating due to java.lang.OutOfMemoryError: Java heap space`,
     'out_of_memory',
-    'Terminating due to java.lang.OutOfMemoryError: Java heap space',
+    'Terminating due to OutOfMemoryError: Java heap space',
   ],
   [
     'its open file limit is too low, 3.9.1',
     `${fatalOf(2)}
   org.apache.kafka.common.KafkaException: java.io.IOException: Too many open files`,
     'too_many_files',
-    'java.io.IOException: Too many open files',
+    'Too many open files',
   ],
   [
     'a config value is not a number',
@@ -197,9 +197,9 @@ describe('a failed start', () => {
       "Value not specified for key '[hidden]' in JAAS config",
     ],
     [
-      failure(`java.lang.RuntimeException: \`${'x'.repeat(900)}`),
+      failure(`java.lang.RuntimeException: \` ${'x'.repeat(900)}`),
       'start_failed',
-      `'${'x'.repeat(132)}…${'x'.repeat(66)}`,
+      `' ${'x'.repeat(151)}…${'x'.repeat(76)}`,
     ],
     [
       failure('org.apache.zookeeper.KeeperException$NodeExistsException: KeeperErrorCode = NodeExists'),
@@ -307,6 +307,8 @@ describe('a start that fails on a memory-mapped file', () => {
   })
 
   it('is only quoted otherwise', () => {
-    expect(exitCausesOf(eventsOf(start('01')))).toMatchObject({ 2: { cause: 'start_failed', detail: sigbus } })
+    expect(exitCausesOf(eventsOf(start('01')))).toMatchObject({
+      2: { cause: 'start_failed', detail: `InternalError: ${sigbus}` },
+    })
   })
 })
