@@ -4,11 +4,12 @@ import type { Situation } from '../../engine/situation.ts'
 import { serverText, type ServerName } from '../../model/records/turns.ts'
 import { capitalize, durationText } from '../../model/text/text.ts'
 import { exitCauseText } from '../incidents/exit-cause-text.ts'
+import { detailOf } from '../../engine/subjects/brokers/exit-causes.ts'
 
 /** `cannot start: port already in use`, or `exited: out of memory`. undefined if neither is known. */
 export function failureClause(situation: Situation, { kind, id }: ServerName): string | undefined {
   const { state, outage } = lifeOf(situation, kind, id) ?? {}
-  const why = outage?.cause && exitCauseText[outage.cause.cause](outage.cause.detail)
+  const why = outage?.cause && exitCauseText[outage.cause.cause](detailOf(outage.cause))
   if (state === 'cannot_start') return `cannot start: ${why ?? exitCauseText.start_failed()}`
   return state === 'down' && why !== undefined ? `exited: ${why}` : undefined
 }

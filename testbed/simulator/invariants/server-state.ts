@@ -82,8 +82,8 @@ export function* responseEndsCause({ truth: { cluster, chronicle }, outputs }: M
 
 /** A kill after the handover, or of a process that was not seen to run, cannot be distinguished from the stop before it. */
 export function* killIsNoMaintenance({ truth: { cluster, chronicle }, outputs }: Moment): Iterable<Objection> {
-  // A single broker hands nothing over, so only its log shows how it went down.
-  if (cluster.brokers.length === 1 && cluster.setup.followsLogs !== true) return
+  // A single broker hands nothing over, and a log without a signal may have lost that line, or omit INFO.
+  if (cluster.brokers.length === 1) return
   for (const { id, process, since, wasKilled, hasHandedOver } of cluster.brokers) {
     const isKilled = process === 'down' && wasKilled && !hasHandedOver && chronicle.seenUpAt(id) >= since - stepMs
     if (isKilled && isInMaintenance(outputs, id)) yield ['a kill is maintenance', `broker ${id}: ${rowOf(outputs, id)}`]

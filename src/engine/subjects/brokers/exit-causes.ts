@@ -44,6 +44,11 @@ export function isFailedStart(cause: ExitCause, { failedStartAt }: Pick<BrokerEx
   return failedStartAt !== undefined || startupCauses.includes(cause)
 }
 
+/** If a log directory fails a start, its path does not say what to repair. The error does. */
+export function detailOf({ cause, detail, error, failedStartAt }: BrokerExit): string {
+  return cause === 'disk_failed' && failedStartAt !== undefined ? (error ?? detail) : detail
+}
+
 /** Whether it is the cluster id that differs. A disk with another node id may hold the last copy of that node's data. */
 export function isOfOtherCluster({ cause, detail }: BrokerExit): boolean {
   return cause === 'wrong_disk' && /cluster[ ._]?id/i.test(detail)

@@ -9,7 +9,7 @@ import { listHas, listLength } from '../../../model/helpers/int-lists.ts'
 import { fixed, time, type FieldShifts } from '../../../model/time/time-shift.ts'
 import { mapRows, type Topology } from '../../../model/facts/topology.ts'
 import { runsUnseen, isPortClosed } from '../../subjects/brokers/brokers.ts'
-import { isFailedStart } from '../../subjects/brokers/exit-causes.ts'
+import { detailOf, isFailedStart } from '../../subjects/brokers/exit-causes.ts'
 import { podOfServer } from '../../questions/servers/pod-causes.ts'
 import { maintainedServers } from '../turn-phases.ts'
 import { configuredKraftTimeoutMs } from '../../subjects/brokers/session-timeout.ts'
@@ -112,7 +112,7 @@ function causeFields(member: LostMember, situation: Situation): Partial<LostMemb
   // A completed start clears the log's cause a moment before the server responds, and leaves only the exit code.
   if (exit.cause === 'container_exit' && member.reason !== undefined) return {}
   const needsDetail = exit.failedStartAt !== undefined || exit.cause === 'fatal_error' || isPodCause(exit.cause)
-  return { reason: exit.cause, startError: needsDetail ? exit.detail : undefined, ...start }
+  return { reason: exit.cause, startError: needsDetail ? detailOf(exit) : undefined, ...start }
 }
 
 /**
