@@ -118,6 +118,14 @@ export class FailoverWatch {
     }
   }
 
+  /** The phases that Kafka has reached, and that the exporter has yet to show. */
+  awaited(): readonly string[] {
+    const windows = [...this.#windows.values()].flatMap((phases) => [...phases])
+    return windows.flatMap(([phase, { isReached, shownAt }]) =>
+      isReached && shownAt === undefined ? `the failover's ${phase}` : [],
+    )
+  }
+
   /** `records` are ordered oldest first. */
   compare(records: readonly FailoverRecord[]): readonly Check[] {
     const isComplete = records.length === this.#expected.length && records.every(({ until }) => until !== undefined)

@@ -269,7 +269,7 @@ export class Session {
 
   /** What an exporter has yet to show before this act, or before the end. */
   awaited(act: string | undefined): readonly string[] {
-    return this.#watches.flatMap((watch) => watch.awaited?.(act) ?? [])
+    return [...this.#watches.flatMap((watch) => watch.awaited?.(act) ?? []), ...this.failovers.awaited()]
   }
 
   checks(): readonly Check[] {

@@ -3,7 +3,7 @@
  * exporter.
  */
 import { fill } from '../cluster.ts'
-import { elapsed, healthy, leadsNothing, serving, silent, unregistered, written } from '../conditions.ts'
+import { elapsed, elected, healthy, leadsNothing, serving, silent, unregistered, written } from '../conditions.ts'
 import type { Cost, ExpectedFailover, Hold, LossCause, Moment, Scenario, Shown, Step } from '../scenario.ts'
 import { SmallDisk } from '../small-disk.ts'
 import {
@@ -36,7 +36,7 @@ function oneAtATime(faults: readonly Fault[]): Pick<Scenario, 'steps' | 'failove
   const steps = faults.flatMap(({ verb, id, cause }): readonly Step[] => [
     { act: verb, on: [`kafka${id}`] },
     { until: unregistered(id) },
-    { until: leadsNothing(String(id)) },
+    { until: elected(leadsNothing(String(id)), 0) },
     { recorded: { cause, brokers: [id] } },
     { act: REPAIRS[verb], on: [`kafka${id}`] },
     ...RECOVERED,
