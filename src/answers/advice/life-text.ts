@@ -6,12 +6,18 @@ import { capitalize, durationText } from '../../model/text/text.ts'
 import { exitCauseText } from '../incidents/exit-cause-text.ts'
 import { detailOf } from '../../engine/subjects/brokers/exit-causes.ts'
 
-/** `cannot start: port already in use`, or `exited: out of memory`. undefined if neither is known. */
-export function failureClause(situation: Situation, { kind, id }: ServerName): string | undefined {
+export function failureCause(situation: Situation, { kind, id }: ServerName): string | undefined {
   const { state, outage } = lifeOf(situation, kind, id) ?? {}
-  const why = outage?.cause && exitCauseText[outage.cause.cause](detailOf(outage.cause))
-  if (state === 'cannot_start') return `cannot start: ${why ?? exitCauseText.start_failed()}`
-  return state === 'down' && why !== undefined ? `exited: ${why}` : undefined
+  if (outage?.cause !== undefined) return exitCauseText[outage.cause.cause](detailOf(outage.cause))
+  return state === 'cannot_start' ? exitCauseText.start_failed() : undefined
+}
+
+/** `cannot start: port already in use`, or `exited: out of memory`. undefined if neither is known. */
+export function failureClause(situation: Situation, server: ServerName): string | undefined {
+  const [state, why] = [lifeOf(situation, server.kind, server.id)?.state, failureCause(situation, server)]
+  if (why === undefined) return undefined
+  if (state === 'cannot_start') return `cannot start: ${why}`
+  return state === 'down' ? `exited: ${why}` : undefined
 }
 
 /** A restart usually shows its new process within this time. */

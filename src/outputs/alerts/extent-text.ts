@@ -12,7 +12,7 @@ import { downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
 import { cannotStart, isStarting, exitOfBroker } from '../../engine/questions/servers/exits.ts'
 import { quorumServers } from '../../engine/questions/servers/quorum-servers.ts'
 import type { Situation } from '../../engine/situation.ts'
-import { failureClause } from '../../answers/advice/life-text.ts'
+import { failureCause, failureClause } from '../../answers/advice/life-text.ts'
 
 /** undefined if it is not known. */
 type Extent = (situation: Situation, labels: Labels) => string | undefined
@@ -28,10 +28,12 @@ const symptoms: Readonly<Record<FailureReason, string>> = {
   protocol: 'protocol error',
 }
 
-function whyDown(situation: Situation, id: number): string | undefined {
+/** With `isStateSaid`, the sentence already says that the broker cannot start. */
+function whyDown(situation: Situation, id: number, isStateSaid = false): string | undefined {
   const { judgement } = situation
   if (isStarting(situation, id)) return 'starting'
-  if (cannotStart(situation, id)) return failureClause(situation, { kind: 'broker', id: String(id) })
+  if (cannotStart(situation, id))
+    return (isStateSaid ? failureCause : failureClause)(situation, { kind: 'broker', id: String(id) })
   const exit = exitOfBroker(situation, id)
   if (exit !== undefined) return exitCauseText[exit.cause](isPodCause(exit.cause) ? exit.detail : undefined)
   const reason = downReasonOf(judgement, id)
@@ -39,7 +41,7 @@ function whyDown(situation: Situation, id: number): string | undefined {
 }
 
 const extents: Readonly<Partial<Record<AlertName, Extent>>> = {
-  KafkaBrokerDown: (situation, { broker }) => whyDown(situation, Number(broker)),
+  KafkaBrokerDown: (situation, { broker }) => whyDown(situation, Number(broker), true),
   KafkaHaClusterUnreachable: (situation) => {
     const ids = downBrokerIds(situation)
     if (ids.length === 0) return undefined
@@ -72,6 +74,7 @@ const ofPartitions =
 /** A finding has these figures itself, but the status has no finding for a fault that another one explains. */
 const extentsWithoutFinding: typeof extents = {
   ...extents,
+  KafkaBrokerDown: (situation, { broker }) => whyDown(situation, Number(broker)),
   KafkaPartitionsUnderReplicated: ({ judgement }, { broker }) => {
     const dropped = judgement.outOfSync?.get(Number(broker))?.dropped ?? 0
     return dropped === 0 ? undefined : count(dropped, 'partition')
