@@ -74,7 +74,6 @@ const ofPartitions =
 /** A finding has these figures itself, but the status has no finding for a fault that another one explains. */
 const extentsWithoutFinding: typeof extents = {
   ...extents,
-  KafkaBrokerDown: (situation, { broker }) => whyDown(situation, Number(broker)),
   KafkaPartitionsUnderReplicated: ({ judgement }, { broker }) => {
     const dropped = judgement.outOfSync?.get(Number(broker))?.dropped ?? 0
     return dropped === 0 ? undefined : count(dropped, 'partition')

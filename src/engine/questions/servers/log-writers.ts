@@ -18,10 +18,11 @@ export interface LogWriter {
 interface Origin {
   readonly file: string
   readonly component: LogComponent
+  readonly host?: string | undefined
   readonly self?: number | undefined
 }
 
-const originOf = ({ file, component, fields }: LogEvent): Origin => ({ file, component, self: fields.self })
+const originOf = ({ file, component, host, fields }: LogEvent): Origin => ({ file, component, host, self: fields.self })
 const programOf = ({ component }: Origin): string => (component === 'zookeeper' ? 'zookeeper' : 'kafka')
 /** Kafka and ZooKeeper may share a file, and their ids are unrelated. */
 const logOf = (origin: Origin): string => `${programOf(origin)} file ${origin.file}`
@@ -32,7 +33,7 @@ export const logWritersOf = memoize(({ newest: events, errors = [] }: Logs): rea
   const idOf = (origin: Origin): number | undefined => origin.self ?? owners.get(logOf(origin))
   const keyOf = (origin: Origin): string => {
     const id = idOf(origin)
-    return id === undefined ? logOf(origin) : `${programOf(origin)} ${id}`
+    return id === undefined ? logOf(origin) : `${programOf(origin)} ${id} ${origin.host}`
   }
   const eventsByWriter = groupBy(events, (event) => keyOf(originOf(event)))
   return [...groupBy(errors, keyOf)].flatMap(([key, own]) => {

@@ -10,7 +10,7 @@ import type { Situation } from '../../situation.ts'
 import type { Server } from '../../subjects/quorum/metadata-mode.ts'
 import { kraftVoters } from './controllers.ts'
 import { logWritersOf, type LogWriter } from './log-writers.ts'
-import { candidatesFor, lossesOf, processesOn, type Process } from './processes.ts'
+import { allProcesses, mayLogOn, candidatesFor, lossesOf, processesOn, type Process } from './processes.ts'
 
 export interface QuotedError {
   readonly error: LoggedError
@@ -85,9 +85,19 @@ function oncePerKind(errors: readonly QuotedError[]): readonly QuotedError[] {
   })
 }
 
+/** The server with this id runs elsewhere, and this host has none of the cluster's servers of that program. */
+function isOfOtherCluster(situation: Situation, { id, isZookeeper }: LogWriter, host: string | undefined): boolean {
+  const isOfProgram = ({ kind }: Process): boolean => (kind === 'zookeeper') === isZookeeper
+  if (id === undefined || processesOn(situation, host).some(isOfProgram)) return false
+  return allProcesses(situation).some(
+    (each) => isOfProgram(each) && each.nodeId === id && !mayLogOn(situation, each, host),
+  )
+}
+
 function errorsOf(situation: Situation, writer: LogWriter): readonly QuotedError[] {
   const { isZookeeper } = writer
   const host = writer.errors[0]?.host
+  if (isOfOtherCluster(situation, writer, host)) return []
   const peers = candidatesFor(situation, isZookeeper, host)
   const id = writer.id ?? (peers.length === 1 && processesOn(situation, host).length > 0 ? peers[0]?.nodeId : undefined)
   const own = peers.find(({ nodeId }) => id !== undefined && nodeId === id)

@@ -10,6 +10,8 @@ import { outcome } from '../../../../testbed/scenes/stops.ts'
 import { parseText } from '../../../collect/logs/lines.ts'
 import { statusIn } from '../../../support/outages.ts'
 import { killed, Restarts, running, stopped } from '../../../support/restarts.ts'
+import type { LoggedError } from '../../../../src/model/facts/log-errors.ts'
+import { shownErrors } from '../../../../src/engine/questions/servers/logged-errors.ts'
 
 const week = 7 * 86_400_000
 const signal = 'INFO Terminating process due to signal SIGTERM (org.apache.kafka.common.utils.LoggingSignalHandler)'
@@ -103,6 +105,19 @@ it.each([
 ])('a failure of a broker 1 on the host %s leaves our broker 1 %s', (host, state) => {
   const cluster = logs(running().poll(500, stopped), [wrongSetting], { host })
   expect(lifeOf(cluster.state, 'broker', 1)?.state).toBe(state)
+  const { wall } = cluster.now
+  const error = {
+    file: 'server.log',
+    host,
+    component: 'kafka',
+    self: 1,
+    level: 'fatal',
+    message: 'Halting',
+    firstAt: wall,
+    lastAt: wall,
+  } as LoggedError
+  cluster.receives('logs', logsOf({ ...cluster.state.history.logs, errors: [error] }))
+  expect(shownErrors(cluster.state).shown).toHaveLength(Number(host === 'kafka1'))
 })
 
 describe('a report of Kubernetes in a turn', () => {
