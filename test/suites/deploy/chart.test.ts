@@ -116,11 +116,11 @@ function render(values: object, command = template('1.37.0'), from = chart): rea
 }
 
 /** `helm template` renders no notes, so this evaluates a pipeline in a further template of an unpacked copy. */
-function evaluate(pipeline: string, values: object): string {
+function evaluate(pipeline: string, values: object, version = '1.37.0'): string {
   const copy = mkdtempSync(join(directory, 'unpacked-'))
   execFileSync('tar', ['-xzf', chart, '-C', copy, '--strip-components=1'])
   writeFileSync(join(copy, 'templates/probe.yaml'), `kind: Probe\ntext: {{ ${pipeline} | toJson }}\n`)
-  const args = [...template('1.37.0'), copy, '--show-only', 'templates/probe.yaml', '--values', '-']
+  const args = [...template(version), copy, '--show-only', 'templates/probe.yaml', '--values', '-']
   const { output, status } = run('helm', args, stringify(values))
   if (status !== 0) throw new Error(output)
   return (parse(output) as { readonly text: string }).text
@@ -197,6 +197,13 @@ describe('the notes', () => {
   it('have the container of the sidecar if the exporter reads one', () => {
     expect(notesOf({ config: { kafka, logs: { sidecar: ['http://{host}:10310'] } } })).toContain('args: [sidecar,')
     expect(notesOf(valueSets['a sidecar'])).not.toContain('args: [sidecar,')
+  })
+
+  it.each([
+    ['1.28.0', { containers: [expect.not.objectContaining({ restartPolicy: 'Always' })] }],
+    ['1.29.0-eks-1', { initContainers: [expect.objectContaining({ restartPolicy: 'Always' })] }],
+  ])('have a native sidecar where Kubernetes supports it: %s', (version, spec) => {
+    expect(parse(evaluate('include "exporter.logSidecar" .', { config: { kafka } }, version))).toEqual(spec)
   })
 
   it("say how to keep kube-prometheus-stack from muting a team's alert", () => {

@@ -1,10 +1,14 @@
 {{/*
 The fragment to add to a Kafka pod's spec for config.logs.sidecar. It has no probes, because an unready sidecar would remove a
-healthy broker from its Service.
+healthy broker from its Service. A native sidecar stops after Kafka, so it also serves the lines of the shutdown.
 */}}
 {{- define "exporter.logSidecar" -}}
-containers:
+{{- $isNative := semverCompare ">=1.29-0" .Capabilities.KubeVersion.Version -}}
+{{ ternary "initContainers" "containers" $isNative }}:
   - name: kafka-ha-sidecar
+    {{- if $isNative }}
+    restartPolicy: Always # Kafka starts after this container, so every node must be able to pull its image.
+    {{- end }}
     image: {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | quote }}
     args: [sidecar, '--logs.kafka=/var/log/kafka/{server,controller,state-change,log-cleaner}.log', --logs.from-start]
     ports: [{ name: kafka-ha-logs, containerPort: 10310 }]
