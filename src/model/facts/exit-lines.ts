@@ -46,9 +46,14 @@ export const transientCauses: readonly (readonly [ExitCause, RegExp])[] = [
   ['quorum_timeout', /ZooKeeperClientTimeoutException|waiting for the controller to acknowledge|CancellationException/],
 ]
 
+/** The JVM's own output if it, or a tool in the start script, fails before the server runs. */
+export const failedLaunch =
+  /^(?:Exception in thread "main" |Invalid \w+ heap size|Unrecognized VM option|Error opening zip file|Error: Could not create the Java)/
+
 /** A server checks its configuration and storage before it logs that it is starting, and WARN hides that line anyway. */
-export const firstLineOfFailedStart =
+const failedStartOfServer =
   /Fatal error during \w+ startup|^Exiting Kafka due to fatal exception(?! during)|fatal fault: Error starting|none of the specified log dirs|^Could not reserve|, exiting abnormally|^Unable to load database/
+export const firstLineOfFailedStart = new RegExp(`${failedStartOfServer.source}|${failedLaunch.source}`)
 /** Follows another fatal line, unless that one was not read. */
 export const lastLineOfFailedStart = 'Exiting Kafka'
 
@@ -71,6 +76,7 @@ const zookeeperFatalLine = /, exiting|^Unable to load database/
 
 /** Whether the process exits after logging this event. */
 export function isFatalEvent({ event, text }: LogEvent): boolean {
+  if (failedLaunch.test(text)) return true
   return event === 'zk_fatal' ? zookeeperFatalLine.test(text) : fatalEvents.has(event) || jvmFatalLine.test(text)
 }
 
