@@ -1,5 +1,6 @@
 /** Rules for the log lines of Kafka brokers. line-pattern.ts explains the pattern syntax. */
 import type { EventFields } from '../../../model/facts/log-event.ts'
+import { failedLaunchLines } from './jvm.ts'
 import { rulesOf, type RuleTable } from './rule.ts'
 import { countOf, type MatchedLine } from './line-pattern.ts'
 
@@ -294,6 +295,7 @@ const processes: RuleTable = {
       'Exiting Kafka.\n…',
       'Halting Kafka.',
       'Encountered fatal fault: <state:.{1,200}>\n…',
+      ...failedLaunchLines,
     ],
     { by: [], withinMs: 5_000 },
   ),

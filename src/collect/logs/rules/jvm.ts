@@ -1,9 +1,31 @@
 /** Rules for JVM errors and exhausted resources, for both Kafka and ZooKeeper. */
 import type { LogComponent } from '../../../model/facts/log-event.ts'
-import { rulesOf, type RuleTable } from './rule.ts'
+import { rulesOf, type Rule, type RuleTable } from './rule.ts'
 import type { Line } from './line-pattern.ts'
 
 const timeless = (line: string): Line => ({ line, isTimeless: true })
+
+/**
+ * A start that ends before the server can log. Strimzi and the image apache/kafka run `kafka-storage.sh` first, so a
+ * wrong setting or cluster id is an uncaught exception of that tool. Each line must match `failedLaunch`.
+ */
+export const failedLaunchLines: readonly Line[] = [
+  'Exception in thread "main" <reason:.{1,2000}>',
+  'Invalid maximum heap size',
+  'Invalid initial heap size',
+  'Unrecognized VM option',
+  'Error opening zip file or JAR manifest missing',
+  'Error: Could not create the Java Virtual Machine',
+].map(timeless)
+
+/** A server's storage, or a setting that no client has. */
+const wordsOfServer =
+  /meta\.properties|(?:ConfigException|requirement failed).{0,300}[ "'](?:listeners|(?:log|controller|broker|node|process|advertised|listener|replica|offsets|inter\.broker)\.[a-z])/
+
+/** Pasted text may include the output of a client or a command, whose JVM fails with the same lines as a server's. */
+export function mayBeOfOtherProgram({ event }: Rule, jvmOutput: string): boolean {
+  return !(event in jvmRules) && !wordsOfServer.test(jvmOutput)
+}
 
 /** Matches the words anywhere in the first line of an exception. */
 const exceptionWith = (words: string): Line[] =>

@@ -1,6 +1,7 @@
 /** Rules for the log lines of ZooKeeper servers. */
 import type { EventFields } from '../../../model/facts/log-event.ts'
 import { exporterSessionTimeoutMs } from '../../../model/facts/sessions.ts'
+import { failedLaunchLines } from './jvm.ts'
 import { rulesOf, type RuleTable } from './rule.ts'
 import type { MatchedLine } from './line-pattern.ts'
 
@@ -211,6 +212,7 @@ const processes: RuleTable = {
       "As I'm leaving the listener thread",
       'Leaving listener thread for address <address>',
       'Thread <name> exits, error code <count>',
+      ...failedLaunchLines,
     ],
     { by: ['state'], withinMs: 5_000 },
   ),
