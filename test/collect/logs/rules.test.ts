@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { Rule } from '../../../src/collect/logs/rules/rule.ts'
 import { allRules, countedEvents } from '../../../src/collect/logs/rules/all.ts'
 import type { Wording } from '../../../src/collect/logs/rules/line-pattern.ts'
+import { firstLineOfFailedStart, isFatalEvent } from '../../../src/model/facts/exit-lines.ts'
 import { knownLines, linesOf, type KnownLine } from './known-lines.ts'
 import { parseText } from './lines.ts'
 
@@ -52,6 +53,34 @@ describe('every example of every rule', () => {
       if (parseText(`${line}\n`).events.some(({ event }) => event === rule.event)) mistaken.push(line)
     }
     expect(mistaken).toEqual([])
+  })
+})
+
+describe('a start that fails before the server logs', () => {
+  const before = '[2026-01-01 00:00:00,000] INFO Goodbye\n'
+  const noJvm =
+    'Error: Could not create the Java Virtual Machine.\nError: A fatal exception has occurred. Program will exit.\n'
+
+  it.each([
+    'Exception in thread "main" java.lang.NoClassDefFoundError: a/B\n\tat a.B(B.java:1)\n\tat a.B(B.java:2)\n',
+    `Invalid initial heap size: -Xms1GB\n${noJvm}`,
+    `Unrecognized VM option 'UseParNewGC'\n${noJvm}`,
+    `Unrecognized option: -d64\n${noJvm}`,
+  ])('is one event for each attempt: %s', (output) => {
+    for (const component of ['kafka', 'zookeeper'] as const) {
+      const { events } = parseText(before + output + output, { component, pasted: false })
+      expect(events).toMatchObject([{ component }, { component }])
+      expect(events.every((each) => isFatalEvent(each) && firstLineOfFailedStart.test(each.text))).toBe(true)
+    }
+  })
+
+  it.each([
+    ['org.apache.kafka.common.errors.TimeoutException: Timed out waiting for a node assignment.', 0],
+    ['org.apache.kafka.common.config.ConfigException: No resolvable bootstrap urls given in bootstrap.servers', 0],
+    ['org.apache.kafka.common.config.ConfigException: Invalid value x for configuration log.retention.hours', 1],
+    ['java.lang.RuntimeException: Invalid cluster.id in: /data/meta.properties', 1],
+  ])("is distinguished from a command's error in pasted text: %s", (exception, count) => {
+    expect(parseText(`${before}Exception in thread "main" ${exception}\n`, { pasted: true }).events).toHaveLength(count)
   })
 })
 

@@ -2,8 +2,10 @@
  * Turns the lines of one log file into events: unwraps JSON and table records, parses each line's head, and matches the
  * message against the rules.
  */
+import { failedLaunch } from '../../../model/facts/exit-lines.ts'
 import type { LogComponent, LogLevel } from '../../../model/facts/log-event.ts'
 import { parseTimeZone } from '../../../model/time/time-zone.ts'
+import { mayBeOfOtherProgram } from '../rules/jvm.ts'
 import { allRules } from '../rules/all.ts'
 import { causesInText } from './causes.ts'
 import { cleanLine, needsCleaning, splitJoined, withoutMarkup } from './clean-line.ts'
@@ -458,7 +460,8 @@ class LineParser implements LogParser {
     const message = { text, logger: undefined, thread: undefined, myid: undefined, origin, isTimeless: true } as const
     const match = matcher.match(message, undefined)
     const source = this.#sourceOf(prefix, record)
-    if (match === undefined) return
+    if (match === undefined || match === needsNextLine) return
+    if (this.#isPasted && mayBeOfOtherProgram(match.rule, text)) return
     const parsed = { message, level: undefined, at, line: this.#line, source }
     if (!isOfError) {
       this.#endError()
@@ -529,7 +532,9 @@ class LineParser implements LogParser {
     if ((severity === 'noise' || isClientConnectionError(rule.event, message.text)) && this.#options.noise !== true)
       return
     this.#hasKafkaEvents ||= rule.component !== 'zookeeper'
-    if (!this.#repeats.isNew(rule, fields, at, line)) return
+    // Attempts that log no time all inherit the same one.
+    const isUndated = inheritsTime === true && failedLaunch.test(message.text)
+    if (!this.#repeats.isNew(rule, fields, isUndated ? undefined : at, line)) return
     const event = {
       at,
       component: rule.component,
