@@ -1,9 +1,11 @@
 /** Parses a container's lines into updates. They are dated by the kubelet, so the JVM's time zone does not matter. */
+import type { PodReport } from '../../model/facts/pod-state.ts'
 import { createParser } from '../logs/parse/line-parser.ts'
 import type { LogParser, ParserSink } from '../logs/parse/parser.ts'
 import { RecentErrors } from '../logs/parse/recent-errors.ts'
 import { Tallies } from '../logs/parse/tallies.ts'
 import type { LogsUpdate } from '../logs/remote/origin.ts'
+import { LastException } from './last-exception.ts'
 import type { Home } from './owners.ts'
 import { StampedLines } from './stamped-lines.ts'
 
@@ -12,10 +14,22 @@ const keptTimes = 2_048
 /** An image's start script prints its configuration before the server logs anything. */
 const maxBannerLines = 1_000
 
+const beforeTraceLine = / (?=Exception in thread "main" |Caused by: |at [\w.$/<>]{1,300}\(|\.{3} \d+ more)/
+const maxTraceLines = 200
+
+/** The start script of the image apache/kafka prints all output of the storage tool on one line. */
+function unfolded(text: string): readonly string[] {
+  if (!text.includes('Exception in thread "main" ')) return [text]
+  return text.split(beforeTraceLine, maxTraceLines).map((line) => line.replace(/^(?=at |\.{3} )/, '\t'))
+}
+
 export class ContainerLog {
   readonly lines = new StampedLines((text, at) => this.#parse(text, at))
   readonly #path: string
-  readonly #parser: LogParser
+  readonly #createParser: () => LogParser
+  #parser: LogParser
+  #exception = new LastException()
+  #previousException = new LastException()
   readonly #errors = new RecentErrors()
   /** By line number. */
   readonly #times = new Float64Array(keptTimes)
@@ -27,13 +41,27 @@ export class ContainerLog {
 
   constructor({ container, program }: Home) {
     this.#path = container
-    this.#parser = createParser({ file: container, component: program, timeZone: 'UTC' })
+    this.#createParser = () => createParser({ file: container, component: program, timeZone: 'UTC' })
+    this.#parser = this.#createParser()
     const timeOf = (line: number): number => this.#times[line % keptTimes] ?? 0
     this.#sink = {
       line: ({ component, level }) => level && this.#tallies.line(component, level),
       event: (event) => this.#tallies.event({ ...event, at: timeOf(event.line) }, timeOf(event.line)),
       error: (error) => this.#errors.add(container, error, timeOf(error.line)),
     }
+  }
+
+  /** Call before the first line of each instance. Its fatal line is no repeat, and its banner no unreadable log. */
+  restart(): void {
+    this.flush()
+    this.#parser = this.#createParser()
+    this.#count = 0
+    this.#previousException = this.#exception
+    this.#exception = new LastException()
+  }
+
+  exceptionBefore(exit: PodReport): string | undefined {
+    return this.#exception.quoteFor(exit) ?? this.#previousException.quoteFor(exit)
   }
 
   flush(): void {
@@ -53,8 +81,11 @@ export class ContainerLog {
   }
 
   #parse(text: string, at: number): void {
-    this.#times[++this.#count % keptTimes] = at
     this.#bytes += Buffer.byteLength(text) + 1
-    this.#parser.take(`${text}\n`, this.#sink)
+    for (const line of unfolded(text)) {
+      this.#times[++this.#count % keptTimes] = at
+      this.#exception.take(line, at)
+      this.#parser.take(`${line}\n`, this.#sink)
+    }
   }
 }

@@ -45,13 +45,14 @@ const statuses = z
   .default([])
 const container = z.object({
   name: z.string(),
+  restartPolicy: text,
   ports: z.array(z.object({ containerPort: z.int(), hostPort: z.int().optional() })).default([]),
   resources: z.object({ limits: z.object({ memory: text }).optional() }).optional(),
 })
 const schema = z.object({
   // The name becomes part of a command.
   metadata: z.object({ name: z.string().regex(/^[a-z\d][a-z\d.-]{0,252}$/), creationTimestamp: time }),
-  spec: z.object({ subdomain: text, containers: z.array(container) }),
+  spec: z.object({ subdomain: text, containers: z.array(container), initContainers: z.array(container).default([]) }),
   status: explained.extend({
     conditions: z
       .array(explained.extend({ type: z.string(), status: z.string(), lastTransitionTime: time }))
@@ -65,6 +66,7 @@ type Details = z.infer<typeof schema>
 const ordinaryWaits = ['ContainerCreating', 'PodInitializing', undefined]
 /** 143 is the JVM's exit code after SIGTERM. */
 const cleanCodes = [0, 143]
+const killedCode = 137
 
 /** Backticks mark the exporter's own commands. */
 const quote = ({ reason, message }: z.infer<typeof explained>): string =>
@@ -78,11 +80,8 @@ export function detailedPodOf(object: unknown): DetailedPod | undefined {
   return { ...pod, subdomain, containers: containers.map((each) => containerOf(each, pod, details)) }
 }
 
-function containerOf(
-  { name, ports, resources }: z.infer<typeof container>,
-  pod: Pod,
-  { metadata, status }: Details,
-): Container {
+function containerOf({ name, ports, resources }: z.infer<typeof container>, pod: Pod, details: Details): Container {
+  const { metadata, status } = details
   const {
     containerID,
     restartCount = 0,
@@ -92,7 +91,7 @@ function containerOf(
   const last = state.terminated ?? lastState.terminated
   const ready = status.conditions.find(({ type }) => type === 'Ready')
   const unreadySince = pod.isReady ? undefined : (ready?.lastTransitionTime ?? metadata.creationTimestamp)
-  const obstacle = obstacleOf(status, state.waiting)
+  const obstacle = obstacleOf(details, state.waiting)
   return {
     name,
     ports: ports.flatMap(({ containerPort, hostPort = containerPort }) => [containerPort, hostPort]),
@@ -113,14 +112,30 @@ function containerOf(
   }
 }
 
-function obstacleOf(status: Details['status'], waiting: z.infer<typeof explained> = {}): string | undefined {
+function obstacleOf({ spec, status }: Details, waiting: z.infer<typeof explained> = {}): string | undefined {
   const unscheduled = status.conditions.find((each) => each.type === 'PodScheduled' && each.status === 'False')
   if (unscheduled !== undefined) return quote(unscheduled)
   if (waiting.reason === 'PodInitializing') {
-    const failing = status.initContainerStatuses.find(({ state }) => !ordinaryWaits.includes(state.waiting?.reason))
-    return failing && `init container ${failing.name}: ${quote(failing.state.waiting ?? {})}`
+    for (const each of status.initContainerStatuses) {
+      const failure = initFailureOf(each, spec)
+      if (failure !== undefined) return `init container ${each.name}: ${failure}`
+    }
   }
   return [...ordinaryWaits, 'CrashLoopBackOff'].includes(waiting.reason) ? undefined : quote(waiting)
+}
+
+/** An init container that keeps failing runs, exits and backs off in turn. Its last exit holds until it succeeds. */
+function initFailureOf(
+  { name, state, lastState }: z.infer<typeof statuses>[number],
+  spec: Details['spec'],
+): string | undefined {
+  const { restartPolicy, resources } = spec.initContainers.find((each) => each.name === name) ?? {}
+  // A native sidecar is meant to keep running.
+  if (restartPolicy === 'Always' && state.running !== undefined) return undefined
+  const { waiting = {} } = state
+  const exit = exitOf(state.terminated ?? lastState.terminated, resources?.limits?.memory)?.detail
+  if (ordinaryWaits.includes(waiting.reason)) return exit
+  return waiting.reason === 'CrashLoopBackOff' ? (exit ?? quote(waiting)) : quote(waiting)
 }
 
 /** A drain and a node's shutdown are disruptions too, but planned ones. */
@@ -148,5 +163,11 @@ function exitOf(last: z.infer<typeof terminated> | undefined, limit: string | un
   const named = reason === undefined || reason === 'Error' ? '' : `${quote(last)}, `
   return cleanCodes.includes(exitCode)
     ? undefined
-    : { cause: 'container_exit', at, startedAt, detail: `${named}exit code ${exitCode}` }
+    : {
+        cause: 'container_exit',
+        at,
+        startedAt,
+        isKilled: exitCode === killedCode,
+        detail: `${named}exit code ${exitCode}`,
+      }
 }

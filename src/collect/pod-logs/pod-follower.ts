@@ -1,6 +1,6 @@
 /** Follows the log of one server's container across restarts and replaced pods, with one request at a time. */
 import { once } from 'node:events'
-import { terminationSlackMs } from '../../model/facts/pod-state.ts'
+import { terminationSlackMs, type PodReport } from '../../model/facts/pod-state.ts'
 import { apiFailure, type ApiFailure, type KubernetesClient } from '../kubernetes/client.ts'
 import { quotable } from '../logs/parse/owned.ts'
 import type { OriginSink } from '../logs/remote/origin.ts'
@@ -23,10 +23,26 @@ const updateEveryMs = 200
 /** A stream with more than this within the time is closed for the same time, and resumes near the log's end. */
 const flood = { length: 4 * 2 ** 20, ms: 4_000, shownMs: 20_000 }
 
-export function failureText({ status, detail }: ApiFailure, needs: string): string {
-  return status === 403
-    ? `the API server refuses the request. Grant ${needs}, as the chart's podLogs.namespaces does`
+/** The watch can report an exit before the stream has delivered the last lines, and a deleted pod's log is gone. */
+const drainMs = 3_000
+
+interface LogFailure extends ApiFailure {
+  /** The API server has only passed on the kubelet's error. */
+  readonly isOfKubelet?: true
+}
+
+export function failureText({ status = 0, detail, isOfKubelet }: LogFailure, needs: string): string {
+  if (isOfKubelet) return kubeletText(detail)
+  if (status === 403)
+    return `the API server refuses the request. Grant ${needs}, as the chart's podLogs.namespaces does`
+  return status >= 500 && /\/containerLogs\/|error dialing backend/.test(detail)
+    ? `the API server cannot reach the kubelet of the pod's node (${detail})`
     : `a request to the API server failed (${detail})`
+}
+
+function kubeletText(error: string): string {
+  const lacksInotify = error.includes('fsnotify watcher: too many open files')
+  return `the kubelet reports "${error}"${lacksInotify ? ". Check fs.inotify.max_user_instances on the pod's node" : ''}`
 }
 
 export class PodFollower {
@@ -37,12 +53,15 @@ export class PodFollower {
   #container: Container | undefined
   /** Aborted when the container starts or exits. */
   #changed = new AbortController()
-  #isStopped = false
+  readonly #stopped = new AbortController()
   /** True until the log has been read once. */
   #isPast = true
   /** The last instance that was read to its exit or is too old for that, and the last that was read at all. */
   #finished: string | undefined
   #begun: string | undefined
+  /** For `#begun`: when a response last reached the end of its log, and when the watch showed that it had exited. */
+  #readToEndAt = -Infinity
+  #exitSeenAt: number | undefined
   #floodedAt = -Infinity
   #timer: NodeJS.Timeout | undefined
   #hasNewText = false
@@ -58,19 +77,25 @@ export class PodFollower {
   update(container: Container | undefined): void {
     const before = this.#container
     this.#container = container
+    this.#noteExit()
     if (container?.instance !== before?.instance || container?.state.isRunning !== before?.state.isRunning)
       this.#changed.abort()
   }
 
+  withException(termination: PodReport): PodReport {
+    const error = this.#log.exceptionBefore(termination)
+    return error === undefined ? termination : { ...termination, error }
+  }
+
   stop(): void {
-    this.#isStopped = true
+    this.#stopped.abort()
     this.#changed.abort()
   }
 
   /** Resolves after `stop`. */
   async run(): Promise<void> {
     let retryMs = minRetryMs
-    while (!this.#isStopped) {
+    while (!this.#stopped.signal.aborted) {
       const { signal } = (this.#changed = new AbortController())
       const container = this.#container
       if (container?.instance === undefined || container.instance === this.#finished) {
@@ -88,7 +113,7 @@ export class PodFollower {
     }
   }
 
-  async #read({ instance, previous, state }: Container, signal: AbortSignal): Promise<ApiFailure | undefined> {
+  async #read({ instance, previous, state }: Container, signal: AbortSignal): Promise<LogFailure | undefined> {
     const { termination, unreadySince = Infinity, isRunning } = state
     const isOld = this.#isPast && (termination?.at ?? 0) < unreadySince - terminationSlackMs
     if (isOld) this.#finished = previous
@@ -102,16 +127,40 @@ export class PodFollower {
       if (failure !== undefined) return failure
       this.#isPast = false
     }
-    if (isRunning) return this.#request(instance, 'follow', signal)
+    if (isRunning) return this.#request(instance, 'follow', this.#afterDrain(signal))
     this.#finished = instance
     return undefined
+  }
+
+  #afterDrain(changed: AbortSignal): AbortSignal {
+    if (changed.aborted) return changed
+    const drained = new AbortController()
+    changed.addEventListener('abort', () => void pause(drainMs, this.#stopped.signal).then(() => drained.abort()))
+    return drained.signal
+  }
+
+  #noteExit(): void {
+    const current = this.#container
+    if (current === undefined || (current.instance === this.#begun && current.state.isRunning)) return
+    this.#exitSeenAt ??= performance.now()
+  }
+
+  /** A stream ends with its container, shortly before the watch shows that. After any other end, lines may have followed. */
+  #begin(instance: string | undefined): void {
+    const isWhole = this.#readToEndAt >= (this.#exitSeenAt ?? performance.now()) - terminationSlackMs
+    if (this.#begun !== undefined && !isWhole && !this.#isPast) this.#sink.gap()
+    this.#begun = instance
+    this.#readToEndAt = -Infinity
+    this.#exitSeenAt = undefined
+    this.#noteExit()
+    this.#log.restart()
   }
 
   async #request(
     instance: string | undefined,
     mode: 'previous' | 'follow' | undefined,
     signal: AbortSignal,
-  ): Promise<ApiFailure | undefined> {
+  ): Promise<LogFailure | undefined> {
     const { namespace, name, container } = this.#home
     const { lines } = this.#log
     const query = new URLSearchParams({
@@ -130,10 +179,10 @@ export class PodFollower {
       if (!response.isOpen) return false
       const now = performance.now()
       if (now - response.since > flood.ms) [response.since, response.length] = [now, 0]
+      if (instance !== this.#begun) this.#begin(instance)
       const hadGap = lines.hasGap
       lines.take(text)
       if (response.isResumed && lines.hasGap && !hadGap) this.#sink.gap()
-      this.#begun = instance
       this.#hasNewText = true
       this.#updateSoon()
       response.length += text.length
@@ -147,14 +196,22 @@ export class PodFollower {
       onText,
     )
     response.isOpen = false
+    const wasFollowed = mode === 'follow' && response.isAccepted
+    if (instance === this.#begun) {
+      if (result.ok && lines.error === undefined && response.length <= flood.length)
+        this.#readToEndAt = performance.now()
+      else if (wasFollowed) this.#readToEndAt = -Infinity
+    }
     const error = mode === 'previous' ? undefined : lines.error
     if (error !== undefined) {
-      this.#sendUpdate(true, `the kubelet reports "${quotable(error)}"`)
-      return apiFailure(quotable(error))
+      this.#sendUpdate(true, kubeletText(quotable(error)))
+      return { ...apiFailure(quotable(error)), isOfKubelet: true }
     }
-    if (mode !== 'follow' && result.ok) this.#sendUpdate(true)
     // The next request shows whether a stream has broken for good.
-    if (result.ok || (mode === 'follow' && response.isAccepted)) return undefined
+    if (result.ok || wasFollowed) {
+      this.#sendUpdate(true)
+      return undefined
+    }
     this.#cancelUpdate()
     return result
   }
@@ -171,7 +228,7 @@ export class PodFollower {
   /** Until the log is idle, the last line may still get a stack trace. */
   #sendUpdate(isIdle: boolean, error?: string): void {
     this.#cancelUpdate()
-    if (this.#isStopped) return
+    if (this.#stopped.signal.aborted) return
     if (isIdle) this.#log.flush()
     const isFlooded = performance.now() - this.#floodedAt < flood.shownMs
     const problem = isFlooded ? 'it logs more than 1 MiB a second, so lines are skipped' : error

@@ -149,9 +149,15 @@ export class PodLogs {
     const logs = merged.add({ name: podText(home), host: podText(home), isListed: false, up: undefined, gaps: 0 })
     const fail = (reason: string): void => merged.fail(logs, reason, clock().mono)
     const gap = (): void => merged.describe(logs, { gaps: (logs.origin?.gaps ?? 0) + 1 })
-    const follower = new PodFollower(client, home, { take: (update) => take(logs, update), fail, gap })
+    const takeUpdate = (update: LogsUpdate): void => {
+      take(logs, update)
+      // A container's last lines can arrive after the report of its exit, or after the watch has failed.
+      this.#reportState(followed)
+    }
+    const follower = new PodFollower(client, home, { take: takeUpdate, fail, gap })
+    const followed: Followed = { home, logs, follower, servers: [] }
     follower.run().catch((error: unknown) => fail(`an internal error occurred (${String(error)})`))
-    return { home, logs, follower, servers: [] }
+    return followed
   }
 
   #reportState({ home, logs, follower, servers }: Followed): void {
@@ -170,7 +176,7 @@ export class PodLogs {
     // An obstacle that was new when the watch failed may be gone.
     const obstacle = failedAt - (state.obstacle?.at ?? 0) < obstacleGraceMs ? undefined : state.obstacle
     this.#options.merged.describe(logs, {
-      pod: { ...state, servers, termination, obstacle },
+      pod: { ...state, servers, termination: termination && follower.withException(termination), obstacle },
       ...(failure !== undefined && { up: false }),
     })
   }

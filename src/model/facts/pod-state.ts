@@ -11,6 +11,10 @@ export interface PodReport {
   readonly detail: string
   /** When the container that exited had started. */
   readonly startedAt?: number | undefined
+  /** SIGKILL ended the container, so its output does not explain the exit. */
+  readonly isKilled?: boolean
+  /** The last exception that the container printed just before its exit. */
+  readonly error?: string | undefined
 }
 
 export interface PodState extends PodName {

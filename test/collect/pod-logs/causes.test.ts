@@ -1,5 +1,6 @@
 /** From a Pod object to the status. */
 import { expect, it } from 'vitest'
+import { ContainerLog } from '../../../src/collect/pod-logs/container-log.ts'
 import { homesOf } from '../../../src/collect/pod-logs/owners.ts'
 import { detailedPodOf } from '../../../src/collect/pod-logs/pod-details.ts'
 import { PodTable } from '../../../src/collect/kubernetes/pod-table.ts'
@@ -91,6 +92,78 @@ it("takes an earlier container's failed start for no cause", () => {
   const textIf = (started: number) => statusWith(exited('Error', 1, 0, {}, { startedAt: ago(started) }), failed).text
   expect(textIf(9)).toContain(`cannot start: ${text}`)
   expect(textIf(2)).toContain('exited: exit code 1')
+})
+
+function logOf(...instances: readonly (readonly [secondsAgo: number, output: string])[]): ContainerLog {
+  const log = new ContainerLog({ namespace: 'shop', name: 'kafka-3', container: 'kafka', program: 'kafka' })
+  for (const [seconds, output] of instances) {
+    log.restart()
+    log.lines.take(`${output.replace(/^/gm, `${ago(seconds)} `)}\n`)
+  }
+  log.flush()
+  return log
+}
+const inMain = 'Exception in thread "main" '
+const frame = '\n\tat kafka.tools.StorageTool$.main(StorageTool.scala:46)'
+const wrongSetting = (name: string) =>
+  `${inMain}org.apache.kafka.common.config.ConfigException: Invalid value seven for configuration ${name}: Not a number${frame}`
+
+it.each([
+  [/log\.retention\.hours/, wrongSetting('log.retention.hours')],
+  [/log\.retention\.hours/, `Formatting ${wrongSetting('log.retention.hours')}`.replace(/\s+/g, ' ')],
+  [/cluster.id/, `${inMain}java.lang.RuntimeException: Invalid cluster.id in: /data/meta.properties${frame}`],
+  [/disk full/, `${inMain}java.io.IOException: No space left on device${frame}`],
+  [/-Xmx1GB/, 'Invalid maximum heap size: -Xmx1GB\nError: Could not create the Java Virtual Machine.'],
+  [/agent\.jar/, 'Error opening zip file or JAR manifest missing : /opt/agent.jar'],
+])('shows each start that fails before the server logs: %s', (cause, output) => {
+  const { newest } = logOf([3, output], [0, output]).takeUpdate(undefined)
+  expect(newest).toHaveLength(2)
+  const status = statusWith(
+    exited('Error', 1, 0, {}, { startedAt: ago(1) }),
+    newest.map((each) => ({ ...each, host })),
+  )
+  expect(status.text).toMatch(/^cannot start: /)
+  expect(status.text).toMatch(cause)
+  expect(JSON.stringify(status)).not.toContain('StorageTool')
+})
+
+it('hides a secret that the storage tool rejects', () => {
+  const log = logOf([0, wrongSetting('ssl.key.password')])
+  const exception = log.exceptionBefore({ cause: 'container_exit', at: startedAt.wall, detail: '' })
+  expect(exception).toContain('ssl.key.password')
+  expect(JSON.stringify([exception, log.takeUpdate(undefined).newest])).not.toContain('seven')
+})
+
+it.each([
+  ['just before the exit', 21, exited('Error', 1, 20), true],
+  ['long before it', 40, exited('Error', 1, 20), false],
+  ['before a kill', 21, exited('Error', 137, 20), false],
+  ['of an earlier container', 25, exited('Error', 1, 20, {}, { startedAt: ago(22) }), false],
+  ['of a later container', 18, exited('Error', 1, 20), false],
+])('quotes an unknown exception only if it may explain the exit: %s', (_, seconds, object, isQuoted) => {
+  const output = `a.OldException: old\na.AgentException: no agent${frame}\nCaused by: a.KeyError: no licence`
+  const exit = detailedPodOf(object)?.containers[1]?.state.termination ?? expect.fail()
+  const quote = logOf([seconds, output], [0, 'Starting']).exceptionBefore(exit)
+  expect(quote).toEqual(isQuoted ? expect.stringMatching(/^(?!.*old).*no agent.*no licence/) : undefined)
+})
+
+const ended = (exitCode: number) => ({ terminated: { exitCode, finishedAt: ago(1) } })
+it.each([
+  ['has just failed again', ended(1), undefined, 'exit code 1'],
+  ['backs off', { waiting: { reason: 'CrashLoopBackOff' } }, undefined, 'exit code 1'],
+  ['runs again', { running: {} }, undefined, 'exit code 1'],
+  ['has lost its image', { waiting: { reason: 'ErrImagePull' } }, undefined, 'ErrImagePull'],
+  ['has succeeded', ended(0), undefined, undefined],
+  ['runs as a native sidecar', { running: {} }, 'Always', undefined],
+])('follows a failed init container that %s', (_, state, restartPolicy, expected) => {
+  const initContainerStatuses = [{ name: 'init', restartCount: 3, state, lastState: ended(1) }]
+  const pod = detailedPodOf({
+    ...podObject('kafka-3', { state: { waiting: { reason: 'PodInitializing' } } }, { initContainerStatuses }),
+    spec: { containers: [{ name: 'kafka' }], initContainers: [{ name: 'init', restartPolicy }] },
+  })
+  expect(pod?.containers.map((each) => each.state.obstacle?.detail)).toEqual([
+    expected && `init container init: ${expected}`,
+  ])
 })
 
 it('shows the back-off of a container that keeps exiting cleanly', () => {

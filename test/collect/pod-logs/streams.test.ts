@@ -2,8 +2,9 @@ import fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { KubernetesClient } from '../../../src/collect/kubernetes/client.ts'
 import type { LogsUpdate } from '../../../src/collect/logs/remote/origin.ts'
+import { deadline } from '../../../src/collect/net/deadline.ts'
 import { detailedPodOf } from '../../../src/collect/pod-logs/pod-details.ts'
-import { PodFollower } from '../../../src/collect/pod-logs/pod-follower.ts'
+import { failureText, PodFollower } from '../../../src/collect/pod-logs/pod-follower.ts'
 import { StampedLines } from '../../../src/collect/pod-logs/stamped-lines.ts'
 import { runs } from '../../support/property-runs.ts'
 import { ago, podObject } from './pods.ts'
@@ -106,5 +107,48 @@ it('pauses in a flood, and reports the gap', async () => {
 
 it("takes the kubelet's own message for a failure", async () => {
   const { failure } = await follow({}, () => 'failed to create fsnotify watcher: too many open files', 2_000)
-  expect(failure).toContain('too many open files')
+  expect(failure).toMatch(/^the kubelet reports .*too many open files.*max_user_instances/)
+  const detail = 'HTTP 500: Get "https://node:10250/containerLogs/shop/kafka-0/kafka": dial tcp: i/o timeout'
+  expect(failureText({ ok: false, status: 500, detail }, '')).toContain('cannot reach the kubelet')
+})
+
+it.each([
+  { lateMs: -500, events: ['kafka_signal'], gaps: 0 },
+  { lateMs: 1_000, events: ['kafka_signal'], gaps: 0 },
+  { lateMs: 60_000, events: [], gaps: 1 },
+])("reads a deleted pod's last lines, or counts a gap: %j", async ({ lateMs, ...expected }) => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const seen = { events: [] as string[], gaps: 0 }
+  const deletedAtMs = 20_000
+  let firstLine = `${ago(9)} Starting\n`
+  const text: KubernetesClient['text'] = async (path, { onAccepted, signal, timeoutMs }, onText) => {
+    onAccepted?.()
+    onText(firstLine)
+    if (path.includes('follow')) {
+      const end = new Promise((resolve) => void setTimeout(resolve, deletedAtMs + lateMs, true))
+      if ((await deadline(end, timeoutMs, signal)) === undefined) return { ok: false, detail: '' }
+      onText(`${ago(5)} [2026-01-01 00:00:00,000] INFO Terminating process due to signal SIGTERM\n`)
+    }
+    return { ok: true, value: undefined }
+  }
+  const follower = new PodFollower(
+    { text } as KubernetesClient,
+    { namespace: 'shop', name: 'kafka-0', container: 'kafka', program: 'kafka' },
+    {
+      take: ({ newest }) => seen.events.push(...newest.map(({ event }) => event)),
+      fail: (reason) => expect.fail(reason),
+      gap: () => seen.gaps++,
+    },
+  )
+  const start = (containerID: string) =>
+    follower.update(detailedPodOf(podObject('kafka-0', { containerID }))?.containers[1])
+  start('a')
+  void follower.run()
+  await vi.advanceTimersByTimeAsync(deletedAtMs)
+  firstLine = `${ago(0)} Starting\n`
+  start('b')
+  await vi.advanceTimersByTimeAsync(5_000)
+  follower.stop()
+  expect(seen).toEqual(expected)
 })
