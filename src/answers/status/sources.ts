@@ -4,9 +4,10 @@ import type { LeaseStatus } from '../../model/records/lease.ts'
 import type { SourceStatus } from '../../model/source-status.ts'
 import { factNames, sources, type FactName } from '../../model/sources.ts'
 import type { StateFileProblem } from '../../model/records/state-file.ts'
-import { capitalize, count, truncate } from '../../model/text/text.ts'
+import { capitalize, count, list, truncate } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import { hasFreshData } from '../../engine/questions/freshness.ts'
+import { followedLogs } from '../../engine/questions/log-files.ts'
 
 /** What the exporter writes to, besides its metrics. */
 export interface Outputs {
@@ -24,6 +25,8 @@ interface Health {
   readonly label: string
   /** Can be empty. */
   readonly text: string
+  /** The polls succeed, but a part of the data is missing. */
+  readonly isIncomplete?: true
 }
 
 export interface SourceDescription extends Health {
@@ -48,6 +51,7 @@ export function sourceReportOf(state: State): SourceReport {
     const status = state.sources.get(name)
     if (status === undefined) return []
     const ageMs = status.lastSuccess && state.at.mono - status.lastSuccess.mono
+    const health = healthOf(status, hasFreshData(state, name))
     return [
       {
         name,
@@ -55,7 +59,7 @@ export function sourceReportOf(state: State): SourceReport {
         ageSeconds: ageMs === undefined ? undefined : Math.round(ageMs / 1_000),
         durationMs: status.durationMs,
         errors: errorsText(status),
-        ...healthOf(status, hasFreshData(state, name)),
+        ...(name === 'logs' && health.level === 'ok' ? (unreadLogsOf(state) ?? health) : health),
       },
     ]
   })
@@ -79,6 +83,14 @@ function healthOf({ up, failures, failure, refusal, overLimit, lastSuccess }: So
   if (lastSuccess === undefined) return { level: 'warning', label: 'no success yet', text }
   if (!isFresh) return { level: 'warning', label: 'stale', text: `Its data is no longer used. ${text}`.trim() }
   return up ? { level: 'ok', label: 'current', text } : { level: 'warning', label: 'failing', text }
+}
+
+/** A poll of the logs only collects what has arrived, so it succeeds even if no sidecar responds. */
+function unreadLogsOf(state: State): Health | undefined {
+  const unread = followedLogs(state)?.unread ?? []
+  if (unread.length === 0) return undefined
+  const text = `Cannot read ${list(unread.map(({ path }) => truncate(path)))}.`
+  return { level: 'warning', label: 'incomplete', text, isIncomplete: true }
 }
 
 const maxErrors = 3

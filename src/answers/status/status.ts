@@ -5,7 +5,7 @@
 import type { Decisions } from '../../engine/tracking/alert-lifecycle/decisions.ts'
 import type { StateFileProblem } from '../../model/records/state-file.ts'
 import type { State } from '../../engine/store.ts'
-import { followedLogs, type FollowedLogs } from '../../engine/questions/log-files.ts'
+import { followedLogs, serversOfOrigin, type FollowedLogs } from '../../engine/questions/log-files.ts'
 import { shownErrors, type ShownErrors } from '../../engine/questions/servers/logged-errors.ts'
 import { partitionCounts } from '../../engine/questions/partitions/counts.ts'
 import { highRisk } from '../../engine/questions/risks/risks.ts'
@@ -19,6 +19,7 @@ import { highRiskSentence } from '../risks/risk-text.ts'
 import { nodesOf } from './servers.ts'
 import { serviceStatusOf } from './service-text.ts'
 import type { ConsumerLagStatus, LogsStatus, Status } from './status-json.ts'
+import { serversNote } from './unread-logs.ts'
 import { stepsOf } from './steps.ts'
 import { restartingPodsOf } from './restarting-pods.ts'
 import { turnsOf } from './turns.ts'
@@ -118,7 +119,7 @@ export function statusOf(state: State, about: About, findings = statusFindings(s
       decides: decidesFailover(state, kind),
     })),
     migration: migrationStatusOf(state, optionNamesIn(about.entry), level === 'ok'),
-    logs: logs && logsStatus(logs, shownErrors(state)),
+    logs: logs && logsStatus(state, logs, shownErrors(state)),
     sources: [...sources.values()].map(({ name: source, up, refusal, lastSuccess }) => ({
       name: source,
       up,
@@ -173,15 +174,15 @@ function troubleStatus(state: State): Status['groupsInTrouble'] {
 
 const maxFiles = 10
 
-function logsStatus({ files, unread, behind }: FollowedLogs, { shown }: ShownErrors): LogsStatus {
+function logsStatus(state: State, { files, unread, behind }: FollowedLogs, { shown }: ShownErrors): LogsStatus {
   return {
     files,
     unread: unread.length,
     troubled: [...unread, ...behind]
       .slice(0, maxFiles)
-      .map(({ path, up, failure = 'it cannot be read', lagBytes }) => ({
+      .map(({ path, origin = path, up, failure = 'it cannot be read', lagBytes }) => ({
         path,
-        text: up ? `${lagBytes} bytes behind` : failure,
+        text: up ? `${lagBytes} bytes behind` : failure + serversNote(serversOfOrigin(state, origin)),
       })),
     errors: shown.length === 0 ? undefined : shown.map(errorStatusOf),
   }

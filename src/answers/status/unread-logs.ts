@@ -1,17 +1,26 @@
 /** Words the remote logs that cannot be read. */
-import { podsOrigin, type LogOrigin } from '../../model/facts/logs.ts'
+import type { UnreadOrigin } from '../../engine/tracking/faults/unread-logs.ts'
+import { podsOrigin } from '../../model/facts/logs.ts'
+import { serverListText, type ServerName } from '../../model/records/turns.ts'
 import { capitalize, count } from '../../model/text/text.ts'
 import type { Wording } from './finding.ts'
 
+/** ` (broker 2)`, because an address often does not show which server runs there. */
+export const serversNote = (servers: readonly ServerName[]): string =>
+  servers.length === 0 ? '' : ` (${serverListText(servers)})`
+
 /** One text for all origins, because they usually fail for the same reason. */
-export function unreadLogsTexts([first, ...others]: readonly LogOrigin[]): readonly Wording[] {
+export function unreadLogsTexts([first, ...others]: readonly UnreadOrigin[]): readonly Wording[] {
   if (first === undefined) return []
   const isPod = first.pod !== undefined || first.name === podsOrigin
   // Backticks mark the exporter's own commands.
   const reason = first.failure?.text.replaceAll('`', "'") ?? ''
+  const otherServers = serversNote(others.flatMap(({ servers }) => servers))
   const more =
-    others.length === 0 ? '' : ` Those of ${count(others.length, isPod ? 'other pod' : 'other host')} are missing too.`
-  const clause = `${first.up === true ? 'some' : 'the'} logs of ${first.name} are missing: ${reason}.${more}`
+    others.length === 0
+      ? ''
+      : ` Those of ${count(others.length, isPod ? 'other pod' : 'other host')}${otherServers} are missing too.`
+  const clause = `${first.up === true ? 'some' : 'the'} logs of ${first.name}${serversNote(first.servers)} are missing: ${reason}.${more}`
   const advice = `${isPod ? '' : 'Check that sidecar and its paths. '}Without the logs, the cause of a crash may stay unknown.`
   return [{ text: capitalize(clause), whileServing: `Serving, but ${clause}`, advice }]
 }

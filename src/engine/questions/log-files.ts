@@ -1,6 +1,8 @@
 /** Decides which of the followed log files the exporter cannot read, or does not keep up with. */
 import type { LogFile, Logs } from '../../model/facts/logs.ts'
+import type { ServerName } from '../../model/records/turns.ts'
 import type { Situation } from '../situation.ts'
+import { processesOn } from './servers/processes.ts'
 
 /** A smaller lag is normal, because servers keep writing to their logs while the exporter reads them. */
 const minLagBytes = 64 * 1024
@@ -24,6 +26,15 @@ export function followedLogs({ view }: Situation): FollowedLogs | undefined {
     behind: files.filter(({ up, lagBytes }) => up && lagBytes > minLagBytes),
     events: newest,
   }
+}
+
+/** The servers whose logs come from the origin of this name. Empty if none is known by its host. */
+export function serversOfOrigin(situation: Situation, name: string): readonly ServerName[] {
+  const host = situation.view.logs?.value.origins?.find((origin) => origin.name === name)?.host
+  return processesOn(situation, host).map(({ kind, id, nodeId = id }) => ({
+    kind,
+    id: kind === 'controller' ? String(nodeId) : id,
+  }))
 }
 
 /** An origin without any file stands in for its files, so that it is reported like one that cannot be read. */

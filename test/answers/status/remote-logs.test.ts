@@ -42,8 +42,9 @@ it.each([
 ])('warns of missing logs only while their server runs: %j', ({ ids, forMs, warns }) => {
   const store = only(...ids)
   const failure = { text: 'no route', since: store.state.at.mono - forMs }
-  const { findings } = statusIn(store.receives('logs', logsOf({ origins: [{ ...origin, up: false, failure }] })))
-  expect(findings.some(({ text }) => text.includes('are missing: no route'))).toBe(warns)
+  const { findings, logs } = statusIn(store.receives('logs', logsOf({ origins: [{ ...origin, up: false, failure }] })))
+  expect(findings.some(({ text }) => text.includes('(broker 3) are missing: no route'))).toBe(warns)
+  expect(logs?.troubled).toEqual([{ path: origin.name, text: 'no route (broker 3)' }])
 })
 
 it('hides a secret that is attached to a path', () => {

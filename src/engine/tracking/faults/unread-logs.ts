@@ -1,5 +1,7 @@
 /** The fault of remote logs that cannot be read although their server runs. */
 import type { LogOrigin } from '../../../model/facts/logs.ts'
+import type { ServerName } from '../../../model/records/turns.ts'
+import { serversOfOrigin } from '../../questions/log-files.ts'
 import { allProcesses, lossesOf, processesOn } from '../../questions/servers/processes.ts'
 import type { Situation } from '../../situation.ts'
 import type { Detection, Subject } from './fault.ts'
@@ -7,10 +9,15 @@ import type { Detection, Subject } from './fault.ts'
 /** A sidecar may stop before its server, and start after it. */
 const graceMs = 60_000
 
-export function logsUnread(situation: Situation): readonly Detection<LogOrigin>[] {
+export interface UnreadOrigin extends LogOrigin {
+  readonly servers: readonly ServerName[]
+}
+
+export function logsUnread(situation: Situation): readonly Detection<UnreadOrigin>[] {
   return (situation.view.logs?.value.origins ?? [])
     .filter(({ failure }) => failure !== undefined && situation.at.mono - failure.since >= graceMs)
     .filter((origin) => hasRunningServer(situation, origin))
+    .map((origin) => ({ ...origin, servers: serversOfOrigin(situation, origin.name) }))
     .map((detail) => ({ subject: { address: detail.name }, holds: true, isShown: true, detail }))
 }
 

@@ -42,8 +42,12 @@ ${deps.access && factCard('Access', accessFacts(deps.access()))}${factCard('Setu
 }
 
 function summaryOf({ sources }: SourceReport, links: Links): HtmlValue {
-  const impaired = sources.filter(({ level }) => level !== 'ok')
-  if (impaired.length === 0) return [symbolOf('ok'), ' Every source has current data.']
+  const impaired = sources.filter(({ level, isIncomplete }) => level !== 'ok' && !isIncomplete)
+  if (impaired.length === 0) {
+    const incomplete = sources.find(({ isIncomplete }) => isIncomplete)
+    if (incomplete === undefined) return [symbolOf('ok'), ' Every source has current data.']
+    return [symbolOf('warning'), ` The source ${incomplete.name} is incomplete. ${incomplete.text}`]
+  }
   const level = impaired.some((source) => source.level === 'warning') ? 'warning' : 'unknown'
   const text = ` The latest poll brought no data for ${impaired.length} of ${count(sources.length, 'source')}. Whatever depends on stale data is shown as unknown.`
   return [symbolOf(level), text, runbookLink('KafkaHaSourceStale', links)]

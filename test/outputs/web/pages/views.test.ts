@@ -9,6 +9,7 @@ import { risksView } from '../../../../src/outputs/web/pages/risks-view.ts'
 import { described, kraftQuorum, replica } from '../../../../testbed/scenes/coordinators.ts'
 import { withGroups } from '../../../../testbed/scenes/consumer-groups.ts'
 import { liveness, topology, up } from '../../../../testbed/scenes/facts.ts'
+import { logsOf } from '../../../../testbed/scenes/logs.ts'
 import { rf3, settingsOf, statusIn } from '../../../support/outages.ts'
 import { healthy, scenes, totalOutage } from '../../../../testbed/scenes/scenes.ts'
 import { SimulatedCluster } from '../../../../testbed/scenes/simulated-cluster.ts'
@@ -135,6 +136,13 @@ describe('the exporter', () => {
     expect(exporter(healthy())).toContain('Every source has current data')
     expect(exporter(healthy().tick(20_000))).toContain('>stale<')
     expect(exporter(healthy().fails('offsets'))).toContain('No result within 3000 ms')
+  })
+
+  it('does not call the logs of a dead sidecar current', () => {
+    const origin = { name: 'a:10310', host: 'a', isListed: true, up: false, failure: { text: 'refused', since: 0 } }
+    const html = exporter(healthy().receives('logs', logsOf({ origins: [origin] })))
+    expect(html).toContain('The source logs is incomplete. Cannot read a:10310.')
+    expect(html).not.toContain('Every source')
   })
 
   it('shows the cluster id, unread logs and failing receivers', () => {
