@@ -5,9 +5,7 @@ import { waitForBrokers } from '../clients/client.ts'
 import { brokerSettings, propertiesOf, type Settings } from '../servers/config-files.ts'
 import { defaultVersion, getDistribution, loggingOf, type Distribution } from '../servers/distribution.ts'
 import { javaCommand } from '../helpers/java.ts'
-import { formatAndCopyStorage } from '../servers/kraft.ts'
 import { brokerResponds, zookeeperServes } from '../servers/probes.ts'
-import { Tools } from '../clients/tools.ts'
 import type { Fields } from './objects.ts'
 import type { PodProcess } from './pod-worker.ts'
 import { startChild } from './processes.ts'
@@ -26,6 +24,12 @@ const JVM = [
   '-Dsun.net.inetaddr.ttl=1',
   '-Dsun.net.inetaddr.negative.ttl=0',
 ]
+const CLUSTER_ID = 'dGVzdGJlZC1pbi1wb2RzLg'
+/** Like Strimzi's start script, it prints the configuration and runs the storage tool before each start. "$@" is the JVM. */
+const KRAFT_SCRIPT = `
+cat "$CONFIG"
+setpriv --pdeathsig=KILL "$@" kafka.tools.StorageTool format -t="$CLUSTER_ID" -c="$CONFIG" --ignore-formatted
+exec "$@" kafka.Kafka "$CONFIG"`
 
 export class RealKafka {
   /** A Service in front of the ready brokers, as operators create it. */
@@ -34,6 +38,8 @@ export class RealKafka {
   fewestVoters = ORDINALS.length
   /** By pod, further settings for its next starts. */
   readonly settings = new Map<string, Settings>()
+  /** By pod, another cluster id for its next starts. */
+  readonly clusterIds = new Map<string, string>()
   readonly #world: World
   readonly #voters: Voters
   readonly #distribution: Distribution
@@ -50,10 +56,6 @@ export class RealKafka {
     const distribution = await getDistribution(defaultVersion(voters === 'zookeeper' ? 'zookeeper' : 'kraft'))
     const kafka = new RealKafka(world, voters, distribution)
     const sets = [...new Set<Voters>([voters, 'kafka'])]
-    if (voters !== 'zookeeper') {
-      const files = sets.flatMap((set) => ORDINALS.map((ordinal) => kafka.#configure(set, ordinal, '127.0.0.1')))
-      await formatAndCopyStorage(new Tools(distribution, world.plane.directory), files, {})
-    }
     await world.plane.api.create(`/api/v1/namespaces/${world.namespace}/services`, {
       metadata: { name: 'kafka-bootstrap' },
       spec: { selector: { app: 'kafka' }, ports: [{ port: PORTS.kafka }] },
@@ -77,20 +79,23 @@ export class RealKafka {
     const directory = this.directoryOf(set, ordinal)
     const isZookeeper = set === 'zookeeper'
     const main = isZookeeper ? 'org.apache.zookeeper.server.quorum.QuorumPeerMain' : 'kafka.Kafka'
-    const command = [
+    const config = this.#configure(set, ordinal, ip)
+    const java = [
       javaCommand(),
       ...JVM,
       ...loggingOf(this.#distribution, 'pod'),
       '-cp',
       join(this.#distribution.libs, '*'),
-      main,
-      this.#configure(set, ordinal, ip),
     ]
     const child = startChild(
-      command,
+      this.#voters === 'zookeeper' ? [...java, main, config] : ['sh', '-ec', KRAFT_SCRIPT, 'sh', ...java],
       join(directory, 'output.txt'),
       directory,
-      { PATH: process.env['PATH'] ?? '' },
+      {
+        PATH: process.env['PATH'] ?? '',
+        CONFIG: config,
+        CLUSTER_ID: this.clusterIds.get(`${set}-${ordinal}`) ?? CLUSTER_ID,
+      },
       (text) => output.write(text),
     )
     let hasResponded = false

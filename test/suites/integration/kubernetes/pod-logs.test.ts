@@ -64,6 +64,13 @@ async function start(context: TestContext, voters: Voters) {
 
 it("with Strimzi's layout: a quiet rolling restart, and failed starts", scenarioOptions, async (context) => {
   const { world, kafka, alerts, expectCause } = await start(context, 'kafka')
+  const allLogsAreRead = () =>
+    until(
+      'all logs are read',
+      async () => (await read(exporterOf(world), '/metrics')).match(/^kafka_ha_log_origin_up.* 1$/gm)?.length === 4,
+    )
+  // may-stop does not wait for the logs, and what a pod has logged before its first reading is not counted.
+  await allLogsAreRead()
   for (const ordinal of [0, 1, 2]) {
     const { name, uid } = podOf(world, `kafka-${ordinal}`).metadata
     await world.deletePod(name)
@@ -71,13 +78,11 @@ it("with Strimzi's layout: a quiet rolling restart, and failed starts", scenario
     await mayStopBroker(world, 1 + ((ordinal + 1) % 3))
   }
   await world.plane.restartApiServer(() => sleep(10_000).then(() => mayStopBroker(world, 1)))
-  await until(
-    'all logs are read again',
-    async () => (await read(exporterOf(world), '/metrics')).match(/^kafka_ha_log_origin_up.* 1$/gm)?.length === 4,
-  )
+  await allLogsAreRead()
   expect(alerts).toEqual([])
   expect(await read(exporterOf(world), STATUS)).not.toMatch(/exited|exit code/)
   expect(await read(exporterOf(world), '/metrics')).toMatch(/_events_total\{.*"kafka_signal"\} 3$/m)
+  expect(await read(exporterOf(world), '/metrics')).not.toMatch(/^kafka_ha_log_gaps_total.* [1-9]/m)
 
   kafka.settings.set('kafka-1', { 'log.retention.hours': 'many' })
   await world.deletePod('kafka-1')
@@ -90,6 +95,10 @@ it("with Strimzi's layout: a quiet rolling restart, and failed starts", scenario
   await world.deletePod(name, namespace)
   await until('a new exporter', () => exporterOf(world).metadata.name !== name)
   await shown(world, cause)
+
+  kafka.settings.clear()
+  kafka.clusterIds.set('kafka-1', 'YW5vdGhlci1jbHVzdGVyLg')
+  await context.annotate(await shown(world, /^"cannot start: .*cluster.id/))
 })
 
 it("with Bitnami's layout and ZooKeeper: a pending pod, a crash and OOMKilled", scenarioOptions, async (context) => {
