@@ -1,6 +1,7 @@
 /** Keeps the last exception in a container's output, for an exit that no known line explains. */
 import type { PodReport } from '../../model/facts/pod-state.ts'
-import { owned, quotable } from '../logs/parse/owned.ts'
+import { distinctMessages } from '../../model/text/exception-text.ts'
+import { owned, quotable, quotableChain } from '../logs/parse/owned.ts'
 
 const exceptionLine =
   /^(?:(Caused by: )|Exception in thread "[^"]{0,200}" |Error: Exception thrown by the agent ?: )?((?:[a-z]\w{0,50}\.){1,20}[\w$]{0,100}(?:Exception|Error)(?:: .{0,2000}|$))/
@@ -24,7 +25,8 @@ export class LastException {
   quoteFor({ cause, isKilled, at, startedAt = 0 }: PodReport): string | undefined {
     if (cause !== 'container_exit' || isKilled === true) return undefined
     if (this.#at < Math.max(startedAt, at - maxAgeMs) || this.#at >= at + 1_000) return undefined
+    const messages = distinctMessages(quotableChain('', this.#chain))
     // Backticks mark the exporter's own commands.
-    return quotable(this.#chain.join(': ')).replaceAll('`', "'")
+    return quotable(messages.join(': ')).replaceAll('`', "'")
   }
 }

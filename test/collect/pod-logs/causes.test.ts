@@ -113,6 +113,10 @@ it.each([
   [/log\.retention\.hours/, `Formatting ${wrongSetting('log.retention.hours')}`.replace(/\s+/g, ' ')],
   [/cluster.id/, `${inMain}java.lang.RuntimeException: Invalid cluster.id in: /data/meta.properties${frame}`],
   [/disk full/, `${inMain}java.io.IOException: No space left on device${frame}`],
+  [
+    /in use|taken/,
+    `${inMain}java.lang.reflect.InvocationTargetException${frame}\nCaused by: java.net.BindException: Address already in use`,
+  ],
   [/-Xmx1GB/, 'Invalid maximum heap size: -Xmx1GB\nError: Could not create the Java Virtual Machine.'],
   [/agent\.jar/, 'Error opening zip file or JAR manifest missing : /opt/agent.jar'],
 ])('shows each start that fails before the server logs: %s', (cause, output) => {
@@ -127,10 +131,12 @@ it.each([
   expect(JSON.stringify(status)).not.toContain('StorageTool')
 })
 
-it('hides a secret that the storage tool rejects', () => {
-  const log = logOf([0, wrongSetting('ssl.key.password')])
+it.each([1, 600])('hides a secret of %i words that the storage tool rejects', (words) => {
+  const secret = 'seven'.repeat(words)
+  const cause = `Caused by: java.lang.NumberFormatException: For input string: "${secret}"`
+  const log = logOf([0, `${wrongSetting('ssl.key.password').replace('seven', secret)}\n${cause}`])
   const exception = log.exceptionBefore({ cause: 'container_exit', at: startedAt.wall, detail: '' })
-  expect(exception).toContain('ssl.key.password')
+  expect(exception).toContain('Invalid value')
   expect(JSON.stringify([exception, log.takeUpdate(undefined).newest])).not.toContain('seven')
 })
 
