@@ -293,7 +293,9 @@ function startSteps(situation: Situation, ids: readonly number[], reason: Reason
       notBefore,
       ...(awaitsShutdown && { awaitsShutdown }),
       ...(hangs && { hangs }),
-      ...(group.some((id) => downReasonOf(situation.judgement, id) === 'timeout') && { mayBePaused: true }),
+      ...(group.some((id) => downReasonOf(situation.judgement, id) === 'timeout' && !cannotStart(situation, id)) && {
+        mayBePaused: true,
+      }),
       ...(group.some((id) => downReasonOf(situation.judgement, id) === undefined) &&
         situation.judgement.reachable === true && { isUnprobed: true }),
       needsDisk: (action !== 'resume' || hangs) && group.some((id) => surveyOf(situation).lastCopies.has(id)),
