@@ -19,8 +19,8 @@ import { sidecarRoutes } from './routes.ts'
 
 const exitCodes = { ok: 0, failed: 1, badConfiguration: 2 } as const
 const renewEveryMs = 30_000
-/** If a host shuts down, the server's last lines need this long to reach the exporter. */
-const lingerMs = 1_500
+/** If a host shuts down, the server's last lines need this long to reach the exporter. A stack trace is held for a second. */
+const lingerMs = 3_000
 
 /** Resolves with the exit code. */
 export async function runSidecar(argv: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
