@@ -58,6 +58,8 @@ const maxReadMs = 250
  * After this long a poll checks no further files, so that a hung disk does not hold back the events from other files.
  */
 const diskTimeoutMs = 2_000
+/** In a flood of stack traces some event is always held, and the positions must still advance. */
+const maxHeldMs = 3_000
 
 interface FileParser {
   readonly parser: LogParser
@@ -86,6 +88,7 @@ export class LogsSource implements Source<Logs> {
   /** An exception from a parser. It is rethrown only after the reading, so that the other files are still read. */
   #defect: Error | undefined
   #last: Logs | undefined
+  #heldSince: number | undefined
   /** True until the files have been read to their ends once. */
   #isStarting = true
   /** The files whose next lines are new, because they have been read to their end since they were opened. */
@@ -158,6 +161,11 @@ export class LogsSource implements Source<Logs> {
   }
 
   async committed(): Promise<void> {
+    // A restart must read a held event again, and its line may be far behind the position.
+    const isHolding = [...this.#parsers.values()].some(({ parser }) => parser.isHolding)
+    const { mono } = this.#options.clock()
+    this.#heldSince = isHolding ? (this.#heldSince ?? mono) : undefined
+    if (this.#heldSince !== undefined && mono - this.#heldSince < maxHeldMs) return
     const waiting = [...this.#parsers].filter(([, { parser }]) => parser.isWaiting)
     await this.#follower.committed(new Set(waiting.map(([id]) => id)))
   }

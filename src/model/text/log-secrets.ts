@@ -14,7 +14,7 @@ const knownName =
 const beforeSecret = new RegExp(
   [
     `${secretName}[\\w.-]{0,40}${noSetting}[\\\\"']{0,3}(?: ?(?:[=:]|->)|, value=)`,
-    '\\bpassword (?!was |must |for |or |not |cannot |verification |is (?:not|incorrect|missing|required)\\b)',
+    '\\bpassword (?!was |must |for |or |not |verification |(?:is not|cannot be) (?:specified|null|empty)\\b|is (?:incorrect|missing|required)\\.?$)',
     '\\b(?:Bearer|Basic) ',
     '-----BEGIN ',
     // The JAAS parser quotes the token that it did not expect.
@@ -35,6 +35,7 @@ const hidden = '[hidden]'
 /** The first words of Kafka's own settings. A plugin may give a secret any name. */
 const kafkaSetting =
   /^(?:advertised|alter|authorizer|auto|background|broker|cleanup|compression|connections?|controlled|controller|create|default|delete|fetch|group|inter|leader|listeners?|log|max|message|metadata|metrics?|min|node|num|offsets?|principal|process|producer|queued|quota|remote|replica|replication|request|reserved|retention|sasl|security|segment|share|socket|ssl|transaction|transactional|unclean|zookeeper)(?:\.|$)/
+const namedSetting = / for configuration ['`]?([\w.-]*)/g
 const isSecretSetting = (name: string): boolean =>
   mentionsSecret.test(name) || /[._-](?:key|pass|pin|auth)\b/.test(name)
 /** Kafka reports a failed test of its TLS settings with an exception as the value, and a sentence as the setting. */
@@ -42,14 +43,16 @@ const exceptionAsValue = /^(?:[a-z]\w{0,40}\.){2,12}[A-Z][\w$]{0,80}Exception: /
 
 /**
  * `Invalid value abc for configuration log.retention.hours: Not a number`. The setting is missing if the line was cut,
- * or if the value has several lines.
+ * or if the value has several lines. `raw` is the text before any redaction.
  */
-function withoutInvalidValue(text: string): string {
-  return text.replace(/(?<=Invalid value )(?!size\b).*/s, (rest) => {
-    const named = [...rest.matchAll(/ for configuration ['`]?([\w.-]*)/g)]
-    const settings = named.map(([, name = '']) => name)
-    const isKnown = settings.length > 0 && settings.every((name) => kafkaSetting.test(name))
-    if ((isKnown || exceptionAsValue.test(rest)) && !settings.some(isSecretSetting)) return rest
+function withoutInvalidValue(text: string, raw: string): string {
+  return text.replace(/(?<=Invalid value )(?!size:? -?\d).*/s, (rest) => {
+    const named = [...rest.matchAll(namedSetting)]
+    const settings = [...raw.matchAll(namedSetting)].map(([, name = '']) => name)
+    const isKnown = named.length > 0 && settings.every((name) => kafkaSetting.test(name))
+    // A plugin may share Kafka's prefixes, and a stray backslash joins the next setting to the value.
+    const isHarmless = isKnown && !mentionsSecret.test(raw.replace(/Invalid value \S+ for configuration /, ''))
+    if ((isHarmless || exceptionAsValue.test(rest)) && !settings.some(isSecretSetting)) return rest
     const valueEnd = named.at(-1)?.index ?? rest.length
     // The explanation after the setting may repeat the value.
     return `${hidden}${rest.slice(valueEnd).replace(/:.*/s, `:${hidden}`)}`
@@ -58,9 +61,8 @@ function withoutInvalidValue(text: string): string {
 
 /** A parser quotes the token that it did not expect. */
 function withoutQuotedValues(text: string): string {
-  return text.replace(/(?<= )(?<!in thread )(['"])((?:(?!\1).){1,500})\1/gs, (all, mark: string, quoted: string) =>
-    knownName.test(quoted) ? all : `${mark}${hidden}${mark}`,
-  )
+  const safe = (quoted: string): string => (knownName.test(quoted) ? quoted : hidden)
+  return text.replace(/(?<= ')[^']{1,500}(?=')/g, safe).replace(/(?<= ")(?<!in thread ")[^"]{1,500}(?=")/g, safe)
 }
 
 export function withoutSecrets(text: string): string {
@@ -68,9 +70,12 @@ export function withoutSecrets(text: string): string {
   const start = (found === null ? text : `${text.slice(0, found.index + found[0].length)}${hidden}`)
     .replace(/(?<=:\/\/)\S{1,500}(?=@)/g, hidden)
     .replace(/\beyJ[\w.-]{16,}/g, hidden)
-  const safe = withoutInvalidValue(start)
+  const safe = withoutInvalidValue(start, text)
   return mentionsSecret.test(text) ? withoutQuotedValues(safe) : safe
 }
+
+/** Whether this exception changes how the rest of its chain is redacted. */
+export const concernsSecret = (text: string): boolean => mentionsSecret.test(text) || withoutSecrets(text) !== text
 
 /**
  * Redacts the exceptions of a logged `message`, the outermost first. One of them may name a secret setting, and another

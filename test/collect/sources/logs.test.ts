@@ -17,6 +17,7 @@ const stream = (id: number, path = '/logs/server.log'): LogStream => ({ id, path
 /** Emits each line as an event named after the line. A line that ends in `+` is held until the next line. */
 class FakeParser implements LogParser {
   isWaiting = false
+  readonly isHolding = false
   readonly coverage = { timed: 0, recognized: 0, unreadable: 0, firstUnreadableLine: undefined }
   unreadable: string | undefined
   #pendingLine = ''
@@ -176,6 +177,19 @@ describe('the logs source', () => {
     follower.steps.push(lines(fetch('03,073', answered), stream(3, '/logs/b2.log')), (sink) => sink.ended(stream(3)))
     await observe()
     expect(countsOf((await observe()).events)).toMatchObject({ kafka_fetch_session_error: 3 })
+  })
+
+  it('saves no position behind a fatal line until its event is out', async () => {
+    const { source, follower, observe } = setup(createParser)
+    const fatal = '[2026-11-27 09:06:03,072] ERROR Exiting Kafka due to fatal exception (kafka.Kafka$)'
+    const after = async (step: (sink: LinesSink) => void) => {
+      follower.steps.push(step)
+      const { newest } = await observe()
+      await source.committed()
+      return [newest.length, follower.commits.length]
+    }
+    expect(await after(lines(`${fatal}\njava.io.IOException: no\n\tat a.B.c(B.java:1)\n`))).toEqual([0, 0])
+    expect(await after((sink) => sink.quiet(stream(1)))).toEqual([1, 1])
   })
 
   it("keeps a broker's exit cause, however much other brokers log afterwards", async () => {

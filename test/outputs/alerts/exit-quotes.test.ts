@@ -152,6 +152,15 @@ describe.each([
   [[invalid('hunter2 for configuration vendor.license: hunter2 has expired')]],
   [[invalid('hunter2 for configuration remote.store.key')]],
   [[invalid('hunter2')]],
+  [['java.io.IOException: The password is incorrect: hunter2']],
+  [['java.io.IOException: The password is not valid: hunter2']],
+  [['java.io.IOException: The password cannot be hunter2']],
+  [[`java.io.IOException: JAAS "x 'a"hunter2'`]],
+  [[invalid('size-hunter2 for configuration ssl.key.password')]],
+  [[invalid('hunter2 for configuration sasl.vendor.login: not a valid password')]],
+  [[invalid('PLAIN,vendor.secret hunter2 for configuration sasl.enabled.mechanisms')]],
+  [[invalid('java.io.IOException: hunter2 token=1 for configuration sasl.jaas.config')]],
+  [[invalid('x for configuration ssl.key.password'), ...[1, 2, 3, 4].map((i) => `a.b.CException: hunter2 ${i}`)]],
   [[invalid('hunter2 for configuration log.dirs for configuration sasl.jaas.config')]],
   [[invalid('java.io.IOException: hunter2 for configuration sasl.jaas.config')]],
   [[invalid('java.io.IOException: password=hunter2 for configuration A client')]],
@@ -168,6 +177,12 @@ describe.each([
     const logs = followed(failedStart(chain))
     expect([logs.newest.length, logs.errors?.length]).toEqual([1, 1])
     expect(JSON.stringify(logs)).not.toContain('hunter2')
+  })
+
+  it('does not leave the parser if the JVM prints it', () => {
+    const logs = followed(`Exception in thread "main" ${traceOf(secret)}`)
+    expect(logs.newest).toHaveLength(1)
+    expect(JSON.stringify(logs)).not.toContain('hunter')
   })
 })
 

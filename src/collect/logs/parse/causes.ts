@@ -1,4 +1,5 @@
 /** Finds the `Caused by` lines of a stack trace that is not written line by line, and bounds their number. */
+import { concernsSecret } from '../../../model/text/log-secrets.ts'
 
 /** The outer exceptions of a longer chain are wrappers. */
 export const maxCauses = 4
@@ -8,7 +9,10 @@ const maxDepth = 20
 /** The last cause always stays. An earlier one is left out if its wrapper repeats it. */
 export function withCause(causes: readonly string[], cause: string, exception = ''): readonly string[] {
   const isRepeated = (causes.at(-2) ?? exception).endsWith(causes.at(-1) ?? '')
-  return [...(isRepeated ? causes.slice(0, -1) : causes), cause.slice(0, maxCauseLength)].slice(-maxCauses)
+  const all = [...(isRepeated ? causes.slice(0, -1) : causes), cause.slice(0, maxCauseLength)]
+  if (all.length <= maxCauses) return all
+  // Without the exception that names a secret, its causes would show the value.
+  return all.toSpliced(concernsSecret(all[0] ?? '') ? 1 : 0, 1)
 }
 
 /** A log shipper that joins the lines escapes their ends. */

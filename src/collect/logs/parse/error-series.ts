@@ -82,9 +82,11 @@ export function kindOf(line: ErrorLine): string {
 
 function quoteOf({ message, exception, middleCauses = [], rootCause }: ErrorLine): ErrorQuote {
   // The JVM's own output has the exception in its message.
-  const [first, ...causes] = quotableChain(message, [exception ?? message, ...middleCauses, rootCause ?? ''])
+  const [first = '', ...causes] = quotableChain(message, [exception ?? message, ...middleCauses, rootCause ?? ''])
   return {
-    message: quotable(message.replaceAll('\t', ' ').trim()),
+    message: quotable(
+      exception === undefined && rootCause !== undefined ? first : message.replaceAll('\t', ' ').trim(),
+    ),
     exception: exception && first,
     middleCauses: middleCauses.length === 0 ? undefined : causes.slice(0, -1),
     rootCause: rootCause && causes.at(-1),

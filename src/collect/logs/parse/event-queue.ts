@@ -19,6 +19,10 @@ const isQuoted = (event: LogEvent): boolean => event.class === 'fatal' || event.
 export class EventQueue {
   readonly #held: RawEvent[] = []
 
+  get isHolding(): boolean {
+    return this.#held.length > 0
+  }
+
   /** `errorLine` is the number of the line whose stack trace is being read. */
   add(raw: RawEvent, errorLine: number | undefined, sink: ParserSink): void {
     const { event } = raw
@@ -44,5 +48,7 @@ function safeCopy(event: LogEvent): LogEvent {
 function withChain(event: LogEvent, rawCauses: readonly string[]): LogEvent {
   const [reason = '', ...causes] = quotableChain(event.text, [event.fields.reason ?? '', ...rawCauses])
   const copy = safeCopy(event)
-  return { ...copy, fields: { ...copy.fields, reason }, ...(causes.length > 0 && { causes }) }
+  // The JVM's own output has the exception in its line.
+  const [line = ''] = quotableChain('', [event.text, ...rawCauses])
+  return { ...copy, text: quotable(line), fields: { ...copy.fields, reason }, ...(causes.length > 0 && { causes }) }
 }

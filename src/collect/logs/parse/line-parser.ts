@@ -131,6 +131,10 @@ class LineParser implements LogParser {
     return (this.#waiting ?? this.#wrapped) !== undefined || this.#heading !== '' || this.#unwrapper.isWaiting
   }
 
+  get isHolding(): boolean {
+    return this.#events.isHolding
+  }
+
   get coverage(): Coverage {
     return { ...this.#counter.coverage, ambiguousZone: this.#times.ambiguousZone }
   }

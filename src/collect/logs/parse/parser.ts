@@ -106,6 +106,8 @@ export interface LogParser {
   flush(sink: ParserSink): void
   /** Whether the parser is holding back a line until it sees the next one. */
   readonly isWaiting: boolean
+  /** Whether it is holding back an event until its stack trace ends. */
+  readonly isHolding: boolean
   readonly coverage: Coverage
   /**
    * Why the file is unreadable, quoting its first line. Undefined if it is readable, or too short to decide.
