@@ -74,18 +74,22 @@ export function withoutSecrets(text: string): string {
   return mentionsSecret.test(text) ? withoutQuotedValues(safe) : safe
 }
 
+const settingInText = /(?<=[ '"`])[a-z]{1,40}(?:\.[a-z\d_-]{1,40}){1,12}(?!\.?\w)/g
+const namesSecretSetting = (text: string): boolean =>
+  text.match(settingInText)?.some((name) => mentionsSecret.test(name)) === true
+
 /** Whether this exception changes how the rest of its chain is redacted. */
 export const concernsSecret = (text: string): boolean => mentionsSecret.test(text) || withoutSecrets(text) !== text
 
 /**
  * Redacts the exceptions of a logged `message`, the outermost first. One of them may name a secret setting, and another
- * have only its value: `NumberFormatException: For input string: "..."`. So the causes of an exception with a secret keep
- * only their classes, and a secret's name anywhere hides the quoted values everywhere.
+ * have only its value: `NumberFormatException: For input string: "..."`. So the causes of an exception with a secret or its
+ * setting keep only their classes, and a secret's name anywhere hides the quoted values everywhere.
  */
 export function chainWithoutSecrets(message: string, chain: readonly string[]): readonly string[] {
   const isAboutSecret = [message, ...chain].some((text) => mentionsSecret.test(text))
   const redacted = chain.map(withoutSecrets)
-  const firstWithSecret = redacted.findIndex((text, i) => text !== chain[i])
+  const firstWithSecret = redacted.findIndex((text, i) => text !== chain[i] || namesSecretSetting(text))
   return redacted.map((text, i) => {
     if (firstWithSecret >= 0 && i > firstWithSecret)
       return /^[\w.$]{1,200}(?:Exception|Error)\b/.exec(text)?.[0] ?? hidden

@@ -152,6 +152,7 @@ describe.each([
   [[invalid('hunter2 for configuration vendor.license: hunter2 has expired')]],
   [[invalid('hunter2 for configuration remote.store.key')]],
   [[invalid('hunter2')]],
+  [['a.b.CException: Cannot read ssl.key.password', 'a.b.DException: cannot decode hunter2', 'a.b.EException: bad']],
   [['java.io.IOException: The password is incorrect: hunter2']],
   [['java.io.IOException: The password is not valid: hunter2']],
   [['java.io.IOException: The password cannot be hunter2']],
