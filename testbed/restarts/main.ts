@@ -27,6 +27,8 @@ if ((mode !== 'zookeeper' && mode !== 'kraft') || chosen.some((name) => !cases.i
 exitWithNpm()
 
 const DEADLINE_MS = 480_000
+/** Long enough for several attempts, and for an early alert not to end the case. */
+const MIN_LOOP_MS = 40_000
 const NODES = [1, 2, 3] as const
 const cluster = await startCluster({
   kafka: mode === 'kraft' ? '4.4.0' : '3.9.1',
@@ -108,12 +110,11 @@ async function failStarts(exporter: Exporter, { inject, words, isLogged }: Start
   const stopSupervisor = supervise()
   try {
     const rows: string[] = []
-    const brokerAlert = () => alertsSince(stoppedAt).find(({ labels }) => labels['alertname'] === 'KafkaBrokerDown')
     const hasAlerted = async (): Promise<boolean> => {
       const servers = (await readStatus(exporter.url)).nodes.flatMap((node) => node.servers)
       const row = servers.find(({ name }) => name === `broker ${broker}`)?.text ?? ''
       if (rows.length > 0 || row.includes('cannot start')) rows.push(row)
-      return brokerAlert() !== undefined
+      return alertsSince(stoppedAt).length > 0 && Date.now() - stoppedAt > MIN_LOOP_MS
     }
     await waitUntil('an alert', hasAlerted, DEADLINE_MS, 500)
     const refusal = await mayStop(exporter, 3, '--ask')
@@ -122,7 +123,7 @@ async function failStarts(exporter: Exporter, { inject, words, isLogged }: Start
         `  ${labels['alertname']} after ${Math.round((at - stoppedAt) / 1_000)} s: ${annotations['description']}`,
       )
     console.log(`  may-stop before the repair: ${refusal}`)
-    assert.match(brokerAlert()?.annotations['description'] ?? '', words)
+    assert.match(alertsSince(stoppedAt)[0]?.annotations['description'] ?? '', words)
     assert.match(refusal, isLogged ? /^Not .*cannot start/ : /^Not /)
     assert.deepEqual(
       rows.filter((row) => !row.startsWith('cannot start')),

@@ -15,7 +15,7 @@ import type { Situation } from '../../engine/situation.ts'
 import { stableAfterMs } from '../../engine/tracking/failovers/failure-runs.ts'
 import type { LossCause, LostMember, Failover, FailureRun } from '../../engine/records/failovers.ts'
 import type { Wording } from './finding.ts'
-import { outageOf } from '../../engine/questions/servers/exits.ts'
+import { cannotStart, outageOf } from '../../engine/questions/servers/exits.ts'
 import { startupCauses } from '../../engine/subjects/brokers/exit-causes.ts'
 
 /**
@@ -186,7 +186,8 @@ export function crashLoopText(
   state: Situation,
 ): Wording {
   const span = durationText(Math.round((lastAt - firstAt) / 1_000))
-  const clause = `broker ${broker} has failed ${failures} times in ${span}, and may fail again.`
+  const outlook = cannotStart(state, broker) ? 'cannot start' : 'may fail again'
+  const clause = `broker ${broker} has failed ${failures} times in ${span}, and ${outlook}.`
   const hint = failedStartAt === undefined ? '' : ': its last start failed'
   const known = [lastCauseText(state, broker) ?? [], crashLoopPodText(state, broker, firstAt) ?? []].flat()
   const look = known.join(' ') || `Look for the cause in the logs of broker ${broker} and its host${hint}.`
