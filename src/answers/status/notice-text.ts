@@ -98,10 +98,7 @@ const noticeTexts: { readonly [Kind in NoticeKind]: NoticeText<Kind> } = {
       text: `${quorumHas[kind]} had ${judgement.quorums.get(kind)?.recentElections ?? 0} elections in five minutes: the quorum keeps losing its leader.`,
       advice: "Check the disks, the load and the network of the quorum's servers.",
     })),
-  voters_unconfirmed: each((_, option) => ({
-    text: 'Before Kafka 3.3, brokers do not report a failed controller until the metadata changes.',
-    advice: `List each controller in ${option('kafka.controller')}.`,
-  })),
+  voters_unconfirmed: each(unknowns.votersUnconfirmedText),
   zookeeper_silent: each(unknowns.zookeeperSilentText),
   quorum_suspect: each(unknowns.unprovenQuorumText),
   quorum_unwatched: each(unknowns.unprovenQuorumText),

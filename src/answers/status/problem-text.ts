@@ -25,6 +25,7 @@ import { restartingPodsOf } from './restarting-pods.ts'
 import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
 import { health as states } from '../../engine/subjects/partitions/health.ts'
 import { unexplainedStalls } from '../../engine/subjects/partitions/unexplained-stalls.ts'
+import type { QuorumKind, QuorumVerdict } from '../../engine/subjects/quorum/quorum.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { adviceSentences, type Finding, type TypedFinding } from './finding.ts'
 import { marginSuffix } from './margin-text.ts'
@@ -263,15 +264,7 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
     return { text: degraded(situation, serves, text, replicaLagSentences(situation)) }
   },
   voters_missing: ({ judgement }, { quorum = 'zookeeper', steps }) => {
-    const { servingVoters, configuredVoters, failureMargin: spare, weighted } = judgement.quorums.get(quorum) ?? {}
-    const noMargin =
-      weighted === undefined
-        ? 'One more failure loses the quorum and stops failover.'
-        : 'One more failure can lose the quorum.'
-    const name = quorum === 'zookeeper' ? 'ZooKeeper' : 'The controller quorum'
-    const more =
-      spare === undefined ? '' : ` ${spare <= 0 ? noMargin : `It tolerates ${count(spare, 'more failure')}.`}`
-    const text = `${name} runs with ${servingVoters ?? 0} of ${configuredVoters ?? 0} servers.${more}`
+    const text = missingVotersText(quorum, judgement.quorums.get(quorum))
     if (steps.length > 0) return { text }
     return {
       text,
@@ -299,6 +292,21 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
       advice: missingStart === undefined ? `Nothing to do: ${why}.` : `${capitalize(why)}. ${missingStart}`,
     }
   },
+}
+
+function missingVotersText(quorum: QuorumKind, verdict: QuorumVerdict | undefined): string {
+  const { servingVoters, configuredVoters, failureMargin: spare, weighted, uncounted } = verdict ?? {}
+  if (servingVoters === undefined && uncounted !== undefined) {
+    const margin = uncounted.mayLackMargin === false ? 'It tolerates' : 'Not known whether it tolerates'
+    return `ZooKeeper has a quorum, but does not serve at ${list(uncounted.missing)}. ${margin} another failure.`
+  }
+  const noMargin =
+    weighted === undefined
+      ? 'One more failure loses the quorum and stops failover.'
+      : 'One more failure can lose the quorum.'
+  const name = quorum === 'zookeeper' ? 'ZooKeeper' : 'The controller quorum'
+  const more = spare === undefined ? '' : ` ${spare <= 0 ? noMargin : `It tolerates ${count(spare, 'more failure')}.`}`
+  return `${name} runs with ${servingVoters ?? 0} of ${configuredVoters ?? 0} servers.${more}`
 }
 
 /** Builds the text of a warning, such as `Serving, but broker 1 does not answer. Tolerates 1 broker failure.` */

@@ -116,6 +116,18 @@ export function unprovenQuorumText({ kind, cause, flag, isSuspect }: UnprovenQuo
   return { text: `${text}: ${why}.`, advice }
 }
 
+export function votersUnconfirmedText(kind: ShownFault<'voters_unconfirmed'>['detail'], option: OptionName): Wording {
+  if (kind === 'kraft')
+    return {
+      text: 'Before Kafka 3.3, brokers do not report a failed controller until the metadata changes.',
+      advice: `List each controller in ${option('kafka.controller')}.`,
+    }
+  return {
+    text: 'Not known how many failures ZooKeeper tolerates: the exporter cannot check all of its servers.',
+    advice: `List each server in ${option('zookeeper.server')}, check that the exporter reaches it, and allow mntr and conf in 4lw.commands.whitelist.`,
+  }
+}
+
 export function zookeeperSilentText(
   { addresses, isAnyAnswering, isProvenByBrokers, closesConnections }: ShownFault<'zookeeper_silent'>['detail'],
   option: OptionName,

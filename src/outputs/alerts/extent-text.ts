@@ -54,8 +54,12 @@ const extents: Readonly<Partial<Record<AlertName, Extent>>> = {
     return down === 0 ? undefined : `no response from ${down} of ${count(servers.length, 'server')}`
   },
   KafkaQuorumNoFailureMargin: (situation, { kind }) => {
-    const servers = quorumServers(situation, kind === 'kraft' ? 'kraft' : 'zookeeper')
-    const down = servers.filter(({ state }) => state === 'down').map(({ id }) => id)
+    const quorum = kind === 'kraft' ? 'kraft' : 'zookeeper'
+    // Without a count, the finding names the servers itself.
+    if (situation.judgement.quorums.get(quorum)?.uncounted !== undefined) return undefined
+    const down = quorumServers(situation, quorum)
+      .filter(({ state }) => state === 'down')
+      .map(({ id }) => id)
     return down.length === 0 ? undefined : `no response from ${fullList(down)}`
   },
   KafkaPartitionsUnderReplicated: ({ judgement }, { broker }) => {

@@ -23,7 +23,7 @@ const conditions: Readonly<Record<AlertName, string>> = {
   KafkaConsumerGroupsStalled: "a group's coordinator cannot take commits",
   KafkaControllerUnableToAct: 'there is no controller, or it is down or lacks its quorum',
   KafkaNoBrokerFailureMargin: 'redundancy has been lost, and one more broker failure would stop reads or writes',
-  KafkaQuorumNoFailureMargin: 'voters are missing, and the quorum tolerates no further failure',
+  KafkaQuorumNoFailureMargin: 'voters are missing, and the quorum is not known to tolerate another failure',
   KafkaMigrationUnsafe: 'a migration to KRaft has a dangerous fault, which the label "problem" names',
   KafkaMigrationStuck: 'a migration to KRaft is held up by a fault, which the label "problem" names',
   KafkaControllerUnstable: 'there were more than 10 elections in 5 minutes',

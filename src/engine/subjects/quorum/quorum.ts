@@ -18,6 +18,8 @@ export interface QuorumVerdict {
   readonly available?: boolean | undefined
   /** How many more voters may fail. For a lost quorum it is negative: the number of voters that have to come back. */
   readonly failureMargin?: number | undefined
+  /** Set if ZooKeeper has a quorum, but `failureMargin` is unknown. */
+  readonly uncounted?: Uncounted
   /** -1: there is no leader. */
   readonly leaderId?: number | undefined
   /** The leader's id, or its `host:port` if it is a ZooKeeper server whose id is unknown. */
@@ -56,6 +58,13 @@ export interface QuorumVerdict {
    * lists the current addresses.
    */
   readonly moved?: { readonly from: readonly string[]; readonly to: readonly string[] }
+}
+
+export interface Uncounted {
+  /** The listed voters (`host:port`) that are known not to serve. */
+  readonly missing: readonly string[]
+  /** A listed voter has failed, and the others are not known to tolerate another failure. */
+  readonly mayLackMargin: boolean | undefined
 }
 
 export interface WeightedQuorum {

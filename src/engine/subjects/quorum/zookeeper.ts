@@ -29,6 +29,7 @@ import {
   type Tally,
   type VoterState,
 } from './zookeeper-tally.ts'
+import { judgeUncounted } from './zookeeper-uncounted.ts'
 import { nextVoters, type Voters } from './zookeeper-voters.ts'
 
 /** The state kept about a ZooKeeper ensemble between polls. Times are `mono` ms. */
@@ -94,12 +95,14 @@ export function judgeZookeeper(
   const nonServing = available === true && leader === undefined ? nonServingLeader(tally) : undefined
   const name = (address: string): string => String(voters.ids.get(address) ?? address)
   const leaderAddress = leader?.address ?? nonServing
+  const margin =
+    voters.count === undefined ? undefined : consistentMargin(available, failureMargin(tally, available, nonServing))
   return {
     ...configured,
     servingVoters: voters.count === undefined ? undefined : servingVoters(tally, available, nonServing),
     available,
-    failureMargin:
-      voters.count === undefined ? undefined : consistentMargin(available, failureMargin(tally, available, nonServing)),
+    failureMargin: margin,
+    ...(available === true && margin === undefined && { uncounted: judgeUncounted(tally, voters.count, ensemble) }),
     leaderId: leaderIdOf(leaderAddress, voters, tally, available),
     leader: leaderAddress === undefined ? undefined : name(leaderAddress),
     epoch: leader && epochOfServer(leader.server),

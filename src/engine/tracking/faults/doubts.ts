@@ -50,14 +50,17 @@ function isQuorumHidden(
 
 /**
  * Unless `mntr` is allowed, the leader does not say how many servers follow it. The exporter then counts a server as down
- * only if it has seen that server respond, which `check` has not.
+ * only if it refuses connections or has responded before, which `check` cannot have seen.
  */
 export function silentZookeeperServers(state: Watched): readonly string[] {
   const quorum = state.judgement.quorums.get('zookeeper')
   if (quorum?.available !== true || quorum.servingVoters !== undefined || !decidesFailover(state, 'zookeeper'))
     return []
   const servers = [...(state.view.zookeeper?.value.servers ?? [])]
-  return servers.flatMap(([address, { failure }]) => (failure === undefined ? [] : [address]))
+  const reported = quorum.uncounted?.missing ?? []
+  return servers.flatMap(([address, { failure }]) =>
+    failure === undefined || reported.includes(address) ? [] : [address],
+  )
 }
 
 export function isFailoverPending({ view, judgement }: Watched): boolean {

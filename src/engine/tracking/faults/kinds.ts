@@ -498,7 +498,7 @@ export const faultKinds = {
     shows: 'nothing',
     forStop: { coveredBy: 'majority' },
     withoutBrokers: true,
-    alert: warning('KafkaQuorumNoFailureMargin', 'One more voter failure would lose the quorum.', {
+    alert: warning('KafkaQuorumNoFailureMargin', 'One more voter failure could lose the quorum.', {
       agreement: 'all',
       ...ofQuorum,
       forMs: 120_000,
@@ -570,7 +570,7 @@ export const faultKinds = {
   },
   voters_unconfirmed: {
     ...note,
-    detect: redundancy.votersUnconfirmed,
+    detect: unknowns.votersUnconfirmed,
     withoutBrokers: true,
     forStop: { coveredBy: 'majority' },
   },

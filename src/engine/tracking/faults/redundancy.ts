@@ -10,7 +10,7 @@ import {
   type QuorumKind,
 } from '../../subjects/quorum/quorum.ts'
 import type { Situation, Watched } from '../../situation.ts'
-import { present, presentIf, type Context, type Detection } from './fault.ts'
+import { present, type Context, type Detection } from './fault.ts'
 import { minLoopFailures } from '../failovers/failure-runs.ts'
 import { isQuorumNeeded } from '../../questions/migration/phase.ts'
 import { isEmptyStop } from '../../questions/what-if/processes.ts'
@@ -52,11 +52,11 @@ export function noBrokerMargin(situation: Situation, { maintenance }: Context): 
 }
 
 export function noQuorumMargin(situation: Situation, { maintenance }: Context): readonly OfQuorum[] {
-  return neededQuorums(situation).map(([kind, { failureMargin, configuredVoters = 0 }]) => {
+  return neededQuorums(situation).map(([kind, { failureMargin, configuredVoters = 0, uncounted }]) => {
     // A negative margin means that the quorum is lost, which has its own alert. Treat the margin as unknown then, so
     // that the alert about the margin does not resolve.
     const isKnown = failureMargin !== undefined && failureMargin >= 0
-    const holds = isKnown ? failureMargin === 0 && configuredVoters > 2 : undefined
+    const holds = isKnown ? failureMargin === 0 && configuredVoters > 2 : uncounted?.mayLackMargin
     return { ...ofQuorum(kind), holds, isPlanned: lacksOnlyStoppedVoters(situation, kind, maintenance) }
   })
 }
@@ -65,8 +65,9 @@ export function votersMissing(situation: Situation, { maintenance }: Context): r
   return neededQuorums(situation).flatMap(([kind, verdict]) => {
     // A controller with a new disk needs an operator, also in maintenance, and after its old voter was removed.
     if (verdict.newDisks !== undefined) return [ofQuorum(kind)]
-    const { servingVoters: serving, configuredVoters: all, lagging = [] } = verdict
-    if (seemsAvailable(verdict) !== true || serving === undefined || all === undefined || serving >= all) return []
+    const { servingVoters: serving, configuredVoters: all, lagging = [], uncounted } = verdict
+    const areMissing = serving === undefined || all === undefined ? (uncounted?.missing.length ?? 0) > 0 : serving < all
+    if (seemsAvailable(verdict) !== true || !areMissing) return []
     // Combined nodes that are down are already shown as brokers.
     const areBrokers = kind === 'kraft' && combinedVoters(situation) !== undefined && lagging.length === 0
     const isPlanned = lacksOnlyStoppedVoters(situation, kind, maintenance)
@@ -111,10 +112,6 @@ export function controllerUnstable({ at, judgement, history }: Situation): reado
   if (Math.max(changes.length, ...elections) > maxControllerChanges) return [present]
   const isWatched = judgement.reachable === true && at.mono - judgement.startedAt >= electionWindowMs
   return [{ ...present, holds: isWatched ? false : undefined }]
-}
-
-export function votersUnconfirmed({ judgement }: Situation): readonly Detection[] {
-  return presentIf(judgement.quorums.get('kraft')?.isUnconfirmed === true)
 }
 
 /** The quorums of one or two voters that maintenance has stopped. Such a quorum needs every voter for its majority. */

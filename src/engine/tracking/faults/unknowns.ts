@@ -13,6 +13,7 @@ import type { PartitionVerdicts } from '../../subjects/partitions/partitions.ts'
 import { countMissing } from '../../subjects/partitions/reassignments.ts'
 import { areLogEndsWithheld } from '../../questions/partitions/stalled-writes.ts'
 import { decidesFailover } from '../../subjects/quorum/metadata-mode.ts'
+import type { QuorumKind } from '../../subjects/quorum/quorum.ts'
 import { quorumProofs, type QuorumProof } from '../../questions/quorum/proof.ts'
 import { isClusterSeen } from '../../questions/freshness.ts'
 import type { Situation, Watched } from '../../situation.ts'
@@ -242,6 +243,20 @@ export function quorumUnwatched(situation: Situation): readonly Detection<Unprov
   return unprovenQuorums(situation)
     .filter(({ isSuspect, flag, cause }) => !isSuspect && flag !== undefined && cause !== 'no_fetch_times')
     .flatMap(presentWith)
+}
+
+/** The quorums in which the set-up can hide a voter's failure. A load-balanced address is `quorum_address_wrong`. */
+export function votersUnconfirmed(situation: Situation): readonly Detection<QuorumKind>[] {
+  const { judgement, view } = situation
+  const isUncounted =
+    judgement.quorums.get('zookeeper')?.uncounted !== undefined &&
+    view.zookeeper?.value.loadBalancedAddress === undefined &&
+    decidesFailover(situation, 'zookeeper') &&
+    !isFirstReading(situation)
+  return [
+    ...presentWith<QuorumKind>(isUncounted ? 'zookeeper' : undefined),
+    ...presentWith<QuorumKind>(judgement.quorums.get('kraft')?.isUnconfirmed === true ? 'kraft' : undefined),
+  ]
 }
 
 interface SilentZookeeper {
