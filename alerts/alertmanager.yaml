@@ -56,7 +56,9 @@ receivers:
       - routing_key: FILL-IN
         severity: critical
         description: '[{{ or .CommonLabels.kafka_cluster .CommonLabels.cluster .CommonLabels.job "Kafka" }}]{{ range .Alerts.Firing }} {{ or .Annotations.summary .Labels.alertname }}{{ end }}{{ range .Alerts.Firing }} {{ .Annotations.description | reReplaceAll "<" "&lt;" }}{{ end }}'
-        details: { resolved: '' } # Leaves out the steps of resolved alerts.
+        details: # Without the steps of resolved alerts, and without double braces, on which 0.30 to 0.33 drop the page.
+          resolved: ''
+          firing: '{{ range .Alerts.Firing }}{{ range .Labels.SortedPairs }}{{ println .Name "=" .Value | reReplaceAll "[{]+" "{" }}{{ end }}{{ range .Annotations.SortedPairs }}{{ println .Name "=" .Value | reReplaceAll "[{]+" "{" }}{{ end }}{{ println }}{{ end }}'
         links: # PagerDuty rejects an empty URL.
           - text: Current state
             href: '{{ or .CommonAnnotations.group_url (index (or .Alerts.Firing .Alerts) 0).Annotations.status_url .ExternalURL }}'

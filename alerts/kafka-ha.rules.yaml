@@ -327,7 +327,7 @@ groups:
         annotations:
           summary: A broker has an offline log directory.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ print $labels.log_dir | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -352,7 +352,7 @@ groups:
         annotations:
           summary: A consumer group has high lag.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. The group's page says whether Kafka or the application holds it up.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. The group's page says whether Kafka or the application holds it up.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
@@ -372,7 +372,7 @@ groups:
         annotations:
           summary: A consumer group may have lost unread records.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group may have lost unread records. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic's retention, then find the cause of the lag.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group may have lost unread records. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic's retention, then find the cause of the lag.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
@@ -516,15 +516,15 @@ groups:
           status_url: *status_url
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkanobrokerfailuremargin
 
-      # The exporter fires this when voters are missing, and the quorum tolerates no further failure.
+      # The exporter fires this when voters are missing, and the quorum is not known to tolerate another failure.
       # Default wait: 2 min.
       - alert: KafkaQuorumNoFailureMargin
         expr: max by (job, namespace, cluster, kafka_cluster, kind) (kafka_ha:alert:firing{alertname="KafkaQuorumNoFailureMargin"})
         labels: { severity: warning, component: quorum }
         annotations:
-          summary: One more voter failure would lose the quorum.
+          summary: One more voter failure could lose the quorum.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart another voter until the missing one is back.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}One more voter failure could lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart another voter until the missing one is back.{{ end }}
           problem: *problem
           ended: *ended
           first_steps: *first_steps
@@ -825,7 +825,7 @@ groups:
         annotations:
           summary: Retention is about to delete records that a consumer group has not read.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
@@ -845,7 +845,7 @@ groups:
         annotations:
           summary: A committed offset is beyond the log end. Records were lost.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
@@ -865,7 +865,7 @@ groups:
         annotations:
           summary: A consumer group has never committed in an assigned partition.
           description: |-
-            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer's log for a failing record.{{ end }}
+            {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer's log for a failing record.{{ end }}
           problem: *problem
           ended: *ended
           steps_at: *steps_at
@@ -917,7 +917,7 @@ groups:
         labels: { severity: warning, component: kafka }
         annotations:
           summary: A broker's disk will be full within a day.
-          description: '{{ if lt $value 0.0 }}The volume of {{ $labels.log_dir }} on broker {{ $labels.broker }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} was filling up. Its current state is unknown.{{ else -}} At the current rate, the volume of {{ $labels.log_dir }} on broker {{ $labels.broker }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} will be full within a day; {{ $value | humanize1024 }}B are free. The broker then takes the directory offline, or stops. Enlarge the volume, or shorten the retention of the largest topics, which also deletes unread records. On a tiered topic, shorten only the local retention. Leave compacted and internal topics alone. {{- end }}'
+          description: '{{ if lt $value 0.0 }}The volume of {{ print $labels.log_dir | reReplaceAll "[{]+" "{" }} on broker {{ $labels.broker }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} was filling up. Its current state is unknown.{{ else -}} At the current rate, the volume of {{ print $labels.log_dir | reReplaceAll "[{]+" "{" }} on broker {{ $labels.broker }} of {{ or $labels.kafka_cluster $labels.cluster $labels.job }} will be full within a day; {{ $value | humanize1024 }}B are free. The broker then takes the directory offline, or stops. Enlarge the volume, or shorten the retention of the largest topics, which also deletes unread records. On a tiered topic, shorten only the local retention. Leave compacted and internal topics alone. {{- end }}'
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkadiskfullsoon
 
   # Which exporters are gone. The clusters of a fleet share one instance, so a join on instance needs kafka_cluster
@@ -1185,7 +1185,7 @@ groups:
         annotations:
           summary: An exporter cannot read log files.
           description: |-
-            {{ if lt $value 0.0 }}{{ $labels.instance }}{{ with $labels.kafka_cluster }} ({{ . }}){{ end }} could not read logs that it follows, and is down now.{{ else -}} {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" (or $labels.job "") (or $labels.namespace "") (or $labels.cluster "") (or $labels.kafka_cluster "") -}} {{ $labels.instance }}{{ with $labels.kafka_cluster }} ({{ . }}){{ end }} cannot read some of the log files that it follows: {{ $value }} {{- with printf "topk(3, kafka_ha_log_file_up{instance=%q,%s} == 0)" $labels.instance $at | query | sortByLabel "file" }} ({{ range $i, $one := . }}{{ if $i }}, {{ end }}{{ .Labels.file }}{{ end }}){{ end }}. Correct the path or the permissions. The exporter's log has the error. {{- end }}
+            {{ if lt $value 0.0 }}{{ $labels.instance }}{{ with $labels.kafka_cluster }} ({{ . }}){{ end }} could not read logs that it follows, and is down now.{{ else -}} {{ $at := printf "job=%q,namespace=%q,cluster=%q,kafka_cluster=%q" (or $labels.job "") (or $labels.namespace "") (or $labels.cluster "") (or $labels.kafka_cluster "") -}} {{ $labels.instance }}{{ with $labels.kafka_cluster }} ({{ . }}){{ end }} cannot read some of the log files that it follows: {{ $value }} {{- with printf "topk(3, kafka_ha_log_file_up{instance=%q,%s} == 0)" $labels.instance $at | query | sortByLabel "file" }} ({{ range $i, $one := . }}{{ if $i }}, {{ end }}{{ .Labels.file | reReplaceAll "[{]+" "{" }}{{ end }}){{ end }}. Correct the path or the permissions. The exporter's log has the error. {{- end }}
           runbook_url: https://runbooks.example.com/kafka-ha-exporter/docs/runbooks.md#kafkahalognotread
 
       # A backlog after a restart or --logs.from-start clears in seconds per gigabyte, well within 'for'.

@@ -216,7 +216,7 @@ groups:
     annotations:
       summary: A broker has an offline log directory.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker has an offline log directory. (broker={{ $labels.broker }}, log_dir={{ print $labels.log_dir | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Run may-stop before you restart another broker.{{ end }}
       <<: *texts
 
   # The exporter fires this when brokers respond, but the exporter cannot read their state.
@@ -323,7 +323,7 @@ groups:
         {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}No redundancy is left for another broker failure. This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart running brokers unless a step says so.{{ end }}
       <<: *texts
 
-  # The exporter fires this when voters are missing, and the quorum tolerates no further failure.
+  # The exporter fires this when voters are missing, and the quorum is not known to tolerate another failure.
   # Default wait: 2 min.
   - alert: KafkaQuorumNoFailureMargin
     expr: |-
@@ -332,9 +332,9 @@ groups:
       ) > 0
     labels: &warning-quorum { severity: warning, component: quorum }
     annotations:
-      summary: One more voter failure would lose the quorum.
+      summary: One more voter failure could lose the quorum.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}One more voter failure would lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart another voter until the missing one is back.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}One more voter failure could lose the quorum. (kind={{ $labels.kind }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page. Do not restart another voter until the missing one is back.{{ end }}
       <<: *texts
 
   # The exporter fires this when a migration to KRaft is held up by a fault, which the label "problem" names.
@@ -446,7 +446,7 @@ groups:
     annotations:
       summary: A broker's disk will be full within a day.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker's disk will be full within a day. (broker={{ $labels.broker }}, log_dir={{ $labels.log_dir }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A broker's disk will be full within a day. (broker={{ $labels.broker }}, log_dir={{ print $labels.log_dir | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. Follow the steps on the exporter's status page.{{ end }}
       <<: *texts
 
   # The exporter fires this when a certificate is near its expiry, at most 21 days before it.
@@ -521,7 +521,7 @@ groups:
     annotations:
       summary: A consumer group has high lag.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. The group's page says whether Kafka or the application holds it up.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has high lag. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. The group's page says whether Kafka or the application holds it up.{{ end }}
       <<: &texts-of-group
         problem: |-
           {{ range printf "max by (piece, text) (last_over_time(kafka_ha_alert_brief{text_id='%.0f',annotation='problem'}[10m]))" $value | query | sortByLabel "piece" }}{{ .Labels.text }}{{ end }}
@@ -545,7 +545,7 @@ groups:
     annotations:
       summary: A consumer group may have lost unread records.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group may have lost unread records. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic's retention, then find the cause of the lag.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group may have lost unread records. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. If the disks have room, raise the topic's retention, then find the cause of the lag.{{ end }}
       <<: *texts-of-group
 
   # The exporter fires this when a group is over 2 hours behind, and has yet to read over 80 % of a partition.
@@ -559,7 +559,7 @@ groups:
     annotations:
       summary: Retention is about to delete records that a consumer group has not read.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}Retention is about to delete records that a consumer group has not read. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}) This may be out of date: no exporter has details now. If the disks have room, raise retention.ms or retention.bytes until the group has caught up.{{ end }}
       <<: *texts-of-group
 
   # The exporter fires this when a group's committed offset is higher than the log end offset.
@@ -573,7 +573,7 @@ groups:
     annotations:
       summary: A committed offset is beyond the log end. Records were lost.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A committed offset is beyond the log end. Records were lost. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Stop its consumers, then reset the offsets as the runbook describes.{{ end }}
       <<: *texts-of-group
 
   # The exporter fires this when records have waited for at least an hour in a partition without a commit, while the group commits in others.
@@ -587,7 +587,7 @@ groups:
     annotations:
       summary: A consumer group has never committed in an assigned partition.
       description: |-
-        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer's log for a failing record.{{ end }}
+        {{ or $labels.kafka_cluster $labels.cluster $labels.job }}: {{ with printf "max by (piece, text) (last_over_time(kafka_ha_alert_description{text_id='%.0f'}[10m]))" $value | query | sortByLabel "piece" }}{{ range . }}{{ .Labels.text }}{{ end }} (As of {{ first . | value | humanizeTimestamp | printf "%.19s" }} UTC.){{ else }}A consumer group has never committed in an assigned partition. ({{ printf "%.80q" $labels.consumergroup | reReplaceAll "[{]+" "{" }}, topic={{ $labels.topic }}) This may be out of date: no exporter has details now. Check the consumer's log for a failing record.{{ end }}
       <<: *texts-of-group
 
 - name: kafka-ha-exporter

@@ -9,6 +9,7 @@ import type { InheritedAlert } from '../../engine/tracking/alert-lifecycle/alert
 import { alertNames, alertRules, isAboutGroup } from '../../engine/tracking/faults/alerts.ts'
 import { clusterLabels } from '../../model/settings/alerts.ts'
 import type { Instant } from '../../model/time/instant.ts'
+import { fromTemplateSafe } from './chat-safe.ts'
 import type { Endpoint } from './endpoint.ts'
 import { labelsOf } from './outgoing-alerts.ts'
 
@@ -127,7 +128,7 @@ export class ActiveAlerts {
     if (!reply.ok || found === undefined) return
     const alerts = found.map((alert): ActiveAlert => ({
       labels: alert.labels,
-      clusterId: alert.annotations?.['cluster_id'],
+      clusterId: alert.annotations?.['cluster_id'] && fromTemplateSafe(alert.annotations['cluster_id']),
       startsAt: Math.min(now.wall, alert.startsAt - reply.aheadMs),
       sender: senderOf(alert, now.wall + reply.aheadMs),
       isSilenced: (alert.status?.silencedBy ?? []).length > 0,

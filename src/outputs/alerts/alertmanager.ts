@@ -6,6 +6,7 @@ import { Secret } from '../../config/values/secret.ts'
 import { labelsKey } from '../../engine/tracking/alert-lifecycle/conditions.ts'
 import type { Instant } from '../../model/time/instant.ts'
 import type { ActiveAlerts } from './active-alerts.ts'
+import { templateSafe } from './chat-safe.ts'
 import type { Notifier } from './receiver.ts'
 import type { OutgoingAlert } from './outgoing-alerts.ts'
 
@@ -78,7 +79,7 @@ export function alertmanagerNotifier(active?: ActiveAlerts): Notifier {
       }
       const body = ours.map((alert) => ({
         labels: alert.labels,
-        annotations: alert.words().annotations,
+        annotations: annotationsOf(alert),
         startsAt: serverTime(alert.startsAt),
         endsAt: serverTime(alert.endsAt ?? wall + leaseOf(alert)),
       }))
@@ -94,6 +95,10 @@ export function alertmanagerNotifier(active?: ActiveAlerts): Notifier {
       }
     },
   }
+}
+
+function annotationsOf({ words }: OutgoingAlert): Readonly<Record<string, string>> {
+  return Object.fromEntries(Object.entries(words().annotations).map(([name, text]) => [name, templateSafe(text)]))
 }
 
 /**

@@ -1,4 +1,5 @@
 /** The families that the alert rules and the dashboards read: the exporter's decisions, their texts, and the verdict. */
+import { templateSafe } from '../alerts/chat-safe.ts'
 import type { RuleText } from '../alerts/for-rules.ts'
 import { descriptionParts } from '../alerts/outgoing-alerts.ts'
 import { alertStates, noDecisions, type Decision } from '../../engine/tracking/alert-lifecycle/decisions.ts'
@@ -203,10 +204,11 @@ function pieceSeries(labels: Readonly<Record<string, string | number>>, whole: s
   return piecesOf(whole).map((text, i) => series({ ...labels, piece: String(i).padStart(3, '0'), text }, value))
 }
 
+/** The rules join the pieces again, so the text is made safe as a whole. */
 function piecesOf(text: string): readonly string[] {
   const pieces: string[] = []
   const room = new Uint8Array(maxLabelBytes)
-  for (let rest = text; rest !== '';) {
+  for (let rest = templateSafe(text); rest !== '';) {
     // `read` never ends inside a character.
     const { read } = new TextEncoder().encodeInto(rest, room)
     pieces.push(rest.slice(0, read))

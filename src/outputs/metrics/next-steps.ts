@@ -1,5 +1,6 @@
 /** The families that expose the next steps, for dashboards and earlier releases' rules. */
 import { aggregation, fitsLabel, gauge, maxLabelBytes, maxSeries, series } from './family.ts'
+import { templateSafe } from '../alerts/chat-safe.ts'
 import { cautionsBeside, steadyAdviceOf } from '../../answers/advice/full-advice.ts'
 import { nextSteps } from '../../answers/advice/next-steps.ts'
 import { sessionWaitBefore } from '../../answers/advice/recovery.ts'
@@ -23,20 +24,21 @@ export const adviceFamily = gauge(
   `1, with as many of the first steps and their cautions as fit ${maxLabelBytes} bytes. The wording may change. Absent if there is nothing to do. ${aggregation.none}`,
   ['advice'],
   (state) => {
-    const advice = steadyAdviceOf(state, {
+    const steps = steadyAdviceOf(state, {
       maxLength: maxLabelBytes,
       omitsCommands: true,
       // The rules that read this family add their alerts' cautions themselves.
       cautions: [],
       pointer: 'More: status page.',
     })
+    const advice = templateSafe(steps)
     return advice === '' ? [] : [series({ advice: fitsLabel(advice) ? advice : onlyCautions(state) }, 1)]
   },
 )
 
 /** A step without its cautions may do harm. So the cautions stay, and one sentence covers those that do not fit. */
 function onlyCautions(state: State): string {
-  const cautions = cautionsBeside(state, []).map(({ text }) => text)
+  const cautions = cautionsBeside(state, []).map(({ text }) => templateSafe(text))
   const all = ['Follow the steps on the status page.', ...cautions].join(' ')
   if (fitsLabel(all)) return all
   return cautions

@@ -1,7 +1,7 @@
 /** The example configuration for Alertmanager. Its templates only print, and must work on Alertmanager 0.22. */
 import type { AlertName } from '../../engine/tracking/faults/alerts.ts'
 import { dataLossAlerts, outageWorsened, stepsChanged, urgentOutages } from './follow-ups.ts'
-import { namingLabels } from './placeholders.ts'
+import { namingLabels, singleBraces } from './placeholders.ts'
 import type { Settings } from './settings.ts'
 
 const named = (names: readonly string[]): string => `alertname=~"${names.join('|')}"`
@@ -23,6 +23,8 @@ const subject = `{{ or .Labels.consumergroup .Labels.topic .Labels.broker .Label
 const summary = '{{ or .Annotations.summary .Labels.alertname }}'
 /** PagerDuty cuts the text, so all summaries come before the descriptions. */
 const oneLine = `{{ range .Alerts.Firing }} ${summary}{{ end }}{{ range .Alerts.Firing }} {{ .Annotations.description | reReplaceAll "<" "&lt;" }}{{ end }}`
+const pairsOf = (field: string): string =>
+  `{{ range .${field}.SortedPairs }}{{ println .Name "=" .Value | ${singleBraces} }}{{ end }}`
 const firstAlert = '(index (or .Alerts.Firing .Alerts) 0).Annotations'
 
 /** Prometheus resends an alert at the first evaluation after a minute. The rest is a margin for a late evaluation. */
@@ -90,7 +92,9 @@ receivers:
       - routing_key: FILL-IN
         severity: critical
         description: '[${cluster}]${oneLine}'
-        details: { resolved: '' } # Leaves out the steps of resolved alerts.
+        details: # Without the steps of resolved alerts, and without double braces, on which 0.30 to 0.33 drop the page.
+          resolved: ''
+          firing: '{{ range .Alerts.Firing }}${pairsOf('Labels')}${pairsOf('Annotations')}{{ println }}{{ end }}'
         links: # PagerDuty rejects an empty URL.
           - text: Current state
             href: '{{ or .CommonAnnotations.group_url ${firstAlert}.status_url .ExternalURL }}'

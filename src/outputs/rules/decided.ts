@@ -12,7 +12,7 @@ import {
 import { faultKinds } from '../../engine/tracking/faults/kinds.ts'
 import { ofGroup } from './consumers.ts'
 import { descriptionOf, lookups } from './lookups.ts'
-import { cluster, group } from './placeholders.ts'
+import { cluster, group, logDir } from './placeholders.ts'
 import { alertLabelsRule, firingWithLabels } from './routing.ts'
 import type { Alerting, Rule } from './rule.ts'
 import { whenFired } from './waits.ts'
@@ -114,10 +114,13 @@ const { problem, ended, first_steps, affected, steps, steps_at, incident_url, pa
 
 export const stepAnnotations = { affected, steps, steps_at, incident_url, status_url: page_url }
 
+/** The labels that can have any character. */
+const freeTexts: Readonly<Record<string, string>> = { consumergroup: group, log_dir: `log_dir=${logDir}` }
+
 /** The description for when no exporter has a text. */
 export function fixedDescriptionOf(name: AlertName): string {
   const { by = [], summary } = alertRules[name]
-  const subject = by.map((label) => (label === 'consumergroup' ? group : `${label}={{ $labels.${label} }}`)).join(', ')
+  const subject = by.map((label) => freeTexts[label] ?? `${label}={{ $labels.${label} }}`).join(', ')
   const doubt = eventTimes[name] === undefined && 'This may be out of date: no exporter has details now.'
   return [summary, subject && `(${subject})`, doubt, adviceWithoutSteps(name), fixedCautionOf(name)]
     .filter(Boolean)

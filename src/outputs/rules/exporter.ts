@@ -1,5 +1,5 @@
 /** The alerts about one exporter process. */
-import { cluster, defineAt, exporter, target } from './placeholders.ts'
+import { cluster, defineAt, exporter, target, singleBraces } from './placeholders.ts'
 import type { Rule } from './rule.ts'
 
 export const exporterRules: readonly Rule[] = [
@@ -56,7 +56,7 @@ export const exporterRules: readonly Rule[] = [
       {{ if lt $value 0.0 }}{{ $labels.instance }}{{ with $labels.kafka_cluster }} ({{ . }}){{ end }} could not read logs that it follows, and is down now.{{ else -}}
       ${defineAt}
       {{ $labels.instance }}{{ with $labels.kafka_cluster }} ({{ . }}){{ end }} cannot read some of the log files that it follows: {{ $value }}
-      {{- with printf "topk(3, kafka_ha_log_file_up{instance=%q,%s} == 0)" $labels.instance $at | query | sortByLabel "file" }} ({{ range $i, $one := . }}{{ if $i }}, {{ end }}{{ .Labels.file }}{{ end }}){{ end }}.
+      {{- with printf "topk(3, kafka_ha_log_file_up{instance=%q,%s} == 0)" $labels.instance $at | query | sortByLabel "file" }} ({{ range $i, $one := . }}{{ if $i }}, {{ end }}{{ .Labels.file | ${singleBraces} }}{{ end }}){{ end }}.
       Correct the path or the permissions. The exporter's log has the error.
       {{- end }}`,
   },

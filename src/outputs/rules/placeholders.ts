@@ -17,8 +17,11 @@ export const replica = '@replica@'
 export const clusterName = '{{ or @names@ }}'
 /** Sets the template variable `$at` to the matchers of the alert's cluster. */
 export const defineAt = '{{ $at := printf "@matchers@" @values@ -}}'
+/** Ends the pipeline of a name or a path, for the reason given at `templateSafe`. */
+export const singleBraces = 'reReplaceAll "[{]+" "{"'
+export const logDir = `{{ print $labels.log_dir | ${singleBraces} }}`
 /** Any client can choose a group's name, so it is quoted, with its line breaks escaped. */
-export const group = '{{ printf "%.80q" $labels.consumergroup }}'
+export const group = `{{ printf "%.80q" $labels.consumergroup | ${singleBraces} }}`
 export const runbookUrl = '@runbookUrl@'
 export const interval = '@interval@'
 export const canaryObjective = '@canaryObjective@'

@@ -1,5 +1,5 @@
 /** The alerts on trends, which need hours or days of Prometheus' history. */
-import { canaryObjective, cluster, clusterName } from './placeholders.ts'
+import { canaryObjective, cluster, clusterName, logDir } from './placeholders.ts'
 import type { Rule } from './rule.ts'
 
 export const diskRules: readonly Rule[] = [
@@ -47,8 +47,8 @@ export const diskRules: readonly Rule[] = [
     component: 'kafka',
     summary: "A broker's disk will be full within a day.",
     description: `
-      {{ if lt $value 0.0 }}The volume of {{ $labels.log_dir }} on broker {{ $labels.broker }} of ${clusterName} was filling up. Its current state is unknown.{{ else -}}
-      At the current rate, the volume of {{ $labels.log_dir }} on broker {{ $labels.broker }} of ${clusterName} will be full within a day; {{ $value | humanize1024 }}B are free.
+      {{ if lt $value 0.0 }}The volume of ${logDir} on broker {{ $labels.broker }} of ${clusterName} was filling up. Its current state is unknown.{{ else -}}
+      At the current rate, the volume of ${logDir} on broker {{ $labels.broker }} of ${clusterName} will be full within a day; {{ $value | humanize1024 }}B are free.
       The broker then takes the directory offline, or stops. Enlarge the volume, or shorten the retention of the largest topics, which also deletes unread records. On a tiered topic, shorten only the local retention. Leave compacted and internal topics alone.
       {{- end }}`,
   },

@@ -10,6 +10,11 @@ import { nextAlerts } from '../../../src/engine/tracking/alert-lifecycle/alerts.
 import { isIgnored } from '../../../src/model/facts/log-errors.ts'
 import type { LogEvent } from '../../../src/model/facts/log-event.ts'
 import type { Logs } from '../../../src/model/facts/logs.ts'
+import { alertmanagerNotifier } from '../../../src/outputs/alerts/alertmanager.ts'
+import { AlertsForRules } from '../../../src/outputs/alerts/for-rules.ts'
+import { alertFamilies } from '../../../src/outputs/metrics/alerts.ts'
+import { maxLabelBytes } from '../../../src/outputs/metrics/family.ts'
+import { adviceFamily } from '../../../src/outputs/metrics/next-steps.ts'
 import { messageText } from '../../../src/outputs/alerts/message-text.ts'
 import { outgoingAlerts, statusSummaryOf } from '../../../src/outputs/alerts/outgoing-alerts.ts'
 import { analyzeInput } from '../../../testbed/exporter/analyze.ts'
@@ -115,6 +120,30 @@ it("quotes the cause of ZooKeeper's invalid configuration", async () => {
   expect((await analyzeInput(log + trace)).incidents[0]?.title).toContain(
     'Error processing zoo.cfg: myid file is missing',
   )
+})
+
+it('gives Alertmanager no template to expand, directly or in the joined pieces of a series', () => {
+  const log = failedStart([invalid(`${'{'.repeat(150)} hours }} for configuration log.retention.hours: Not a number`)])
+  const { state } = without3().receives('logs', followed(log))
+  const waits = new Map([['KafkaBrokerDown', 0]])
+  const runbookUrl = `http://${'{'.repeat(2 * maxLabelBytes)}`
+  const context = { labels: { kafka_cluster: '{{ name }}' }, runbookUrl }
+  const posted = alertmanagerNotifier().next(
+    outgoingAlerts(nextAlerts([], state, now, waits), state, context),
+    now,
+    () => statusSummaryOf(state),
+  )
+  const direct = JSON.stringify(posted?.body, (key, value: unknown) => (key === 'labels' ? undefined : value))
+
+  const forRules = new AlertsForRules('', () => waits)
+  const rows = [...alertFamilies(() => ({ forRules, runbookUrl })), adviceFamily].flatMap((family) => [
+    ...family.rows(state),
+  ])
+  const joined = rows.map(({ labels }) => /\b(?:text|advice)="(.*)"/.exec(labels)?.[1]).join('')
+  for (const text of [direct, joined]) {
+    expect(text).toContain('Invalid value { { {')
+    expect(text).not.toContain('{{')
+  }
 })
 
 describe('the causes', () => {
