@@ -29,6 +29,8 @@ export interface TypedFinding extends Finding, Pick<Wording, 'whileServing'> {
   /** Besides the faults there are remarks, errors in the logs, the exporter's state file, and the doubts of `check`. */
   readonly kind: FaultKind | 'remark' | 'logged_error' | 'state_file' | 'doubt'
   readonly problem?: Problem
+  /** Set if `text` also counts the partitions of this other outage. */
+  readonly alsoCounts?: TypedFinding['kind']
   /** Set if `advice` consists of the sentences for these steps, followed by their caution. */
   readonly steps?: readonly Step[]
 }

@@ -13,6 +13,7 @@ import { lastChanges, type Change } from './changes.ts'
 import { failoversOf } from './failovers.ts'
 import { publicFinding, type TypedFinding } from './finding.ts'
 import { findingsOf, headlineOf } from './findings.ts'
+import { withWholeImpact } from './whole-impact.ts'
 import { errorStatusOf } from './logged-errors.ts'
 import { brokenPartitions } from './partitions.ts'
 import { highRiskSentence } from '../risks/risk-text.ts'
@@ -50,7 +51,7 @@ const maxFailovers = 5
 
 /** The findings about the cluster and about the exporter. */
 export function statusFindings(state: State, { entry, stateFile }: About): readonly TypedFinding[] {
-  return withStateFile(findingsOf(state, optionNamesIn(entry)), stateFile)
+  return withStateFile(withWholeImpact(state, findingsOf(state, optionNamesIn(entry))), stateFile)
 }
 
 export function statusOf(state: State, about: About, findings = statusFindings(state, about)): Status {

@@ -703,7 +703,9 @@ describe('what explains the verdict', () => {
       .receives('liveness', liveness({ 1: up(), 2: up(), 3: down() }))
       .receives('topology', topology({ brokers: [1, 2], topics: many }))
     const status = statusIn(store)
-    expect(status.summary).toMatchInlineSnapshot(`"2000 partitions of 2000 topics have no leader."`)
+    expect(status.summary).toMatchInlineSnapshot(
+      `"2000 partitions of 2000 topics have no leader. Broker 3 does not answer."`,
+    )
     expect([status.broken.length, status.moreBrokenTopics]).toEqual([10, 1_990])
     expect(JSON.stringify(status).length).toBeLessThan(20_000)
   })
@@ -873,7 +875,9 @@ describe('what explains the verdict', () => {
 
   it('knows immediately that failover is impossible when most combined nodes have died', () => {
     const { summary, advice, findings } = statusIn(combined({ 2: down(), 3: down('closed') }).repeatsMetadata())
-    expect(summary).toMatchInlineSnapshot(`"2 partitions of t are led by brokers 2 and 3, which do not answer."`)
+    expect(summary).toMatchInlineSnapshot(
+      `"2 partitions of t are led by brokers 2 and 3, which do not answer. Writes with acks=all fail or wait on all 3 partitions. Failover is impossible: Kafka's controllers have no quorum."`,
+    )
     expect(advice).toMatchInlineSnapshot(`"Start brokers 2 and 3: without a quorum, no new leaders can be elected."`)
     expect(findings[2]).toMatchObject({ severity: 'critical', runbook: 'KafkaQuorumLost' })
     expect(`${findings[2]?.text} -> ${findings[2]?.advice}`).toMatchInlineSnapshot(

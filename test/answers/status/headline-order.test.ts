@@ -33,6 +33,8 @@ describe('the headline of several outages', () => {
   })
 
   it('stays with the offline partitions if they are more', () => {
-    expect(afterTheCrash(2, [3], 5).summary).toBe('5 partitions of test have no leader.')
+    expect(afterTheCrash(2, [3], 5).summary).toBe(
+      '5 partitions of test have no leader. Writes with acks=all fail or wait on all 7 partitions. Broker 3 does not answer.',
+    )
   })
 })

@@ -98,7 +98,7 @@ describe('"Serving"', () => {
     expect([level, ...findings.map(({ text }) => text)]).toMatchInlineSnapshot(`
       [
         "unknown",
-        "Not known whether writes with acks=all work for partition t-0: replicas are missing, and min.insync.replicas has not been read.",
+        "Not known whether writes with acks=all work for partition t-0: replicas are missing, and min.insync.replicas has not been read. Brokers 2 and 3 do not answer.",
         "Brokers 2 and 3 do not answer.",
       ]
     `)

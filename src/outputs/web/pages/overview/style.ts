@@ -28,7 +28,6 @@ const verdict = `
 #steps ::marker { font-weight: 700 }
 .advice { font-size: 1.02rem; font-weight: 600 }
 .lines { margin-top: .5rem; padding-top: .3rem; border-top: 1px solid var(--line); font-size: .88rem }
-#lost-quorum { margin-top: 0; padding-top: 0; border-top: 0 }
 .lines ul { margin: 0; padding: 0 0 0 1.1rem; list-style: none }
 .lines li { margin: .1rem 0 }
 .lines .symbol { display: inline-block; width: .85rem; margin-left: -1.1rem }
@@ -47,6 +46,7 @@ const counts = `
 @media (min-width: 62rem) { #counts dl { grid-template-columns: repeat(8, minmax(0, 1fr)) } }
 @media (max-width: 46rem) {
   .verdict h1 { font-size: 1.2rem }
+  .verdict h1.long { font-size: .92rem; line-height: 1.2 }
   #counts dl { gap: .5rem .3rem }
   #counts dt { font-size: .72rem }
   #counts dd, #counts dd.unknown { font-size: 1rem; line-height: 1.5rem }

@@ -24,10 +24,7 @@ const maxShortSummary = 120
 export function verdictCard(status: Status, ongoing: Incident | undefined, links: Links): Html {
   const { summary, advice, adviceBesideSteps = advice, nextSteps, findings, highRisk, turns = [] } = status
   const [main, ...rest] = findings.filter(({ severity }) => severity !== 'note')
-  // Without a quorum nothing fails over, which the reader must know before any step.
-  const quorum = rest.find(({ severity, runbook }) => severity === 'critical' && runbook === 'KafkaQuorumLost')
-  const others = rest.filter((finding) => finding !== quorum && !isInGroupsCard(finding))
-  const lostQuorum = quorum && lines('lost-quorum', [findingItem(quorum, nextSteps, links)], 'problem')
+  const others = rest.filter((finding) => !isInGroupsCard(finding))
   const { service } = status.cluster
   const level = shownLevel(status)
   const isAtHighRisk = highRisk !== undefined
@@ -36,7 +33,7 @@ export function verdictCard(status: Status, ongoing: Incident | undefined, links
   return markup`<section class="card verdict ${level}${isAtHighRisk && ' at-risk'}" id="verdict" aria-label="Verdict">
 <p class="verdict-head">${badge(level)} ${isAtHighRisk && highRiskBadge(links)}${ongoing && incidentLine(ongoing, Date.parse(status.time), links)}<span class="verdict-links">${runbookLink(main?.runbook, links)}</span></p>
 <div role="status"><h1${summary.length > maxShortSummary && markup` class="long"`}>${sentence(summary)}</h1></div>
-${lostQuorum}${stepList(nextSteps)}${remark}${risk}${level === 'ok' && aboutCluster(status)}
+${stepList(nextSteps)}${remark}${risk}${level === 'ok' && aboutCluster(status)}
 ${
   turns.length > 0 &&
   lines(
