@@ -161,6 +161,8 @@ function lagOfZookeeper({ view, history }: JudgedFacts): number | undefined {
   const described = view.quorum && newestDescription(descriptions(view.quorum.value))
   if (described === undefined || offset < 0 || (view.znodes === undefined && !history.quorums.lost.has('zookeeper')))
     return undefined
+  // A new leader reports -1 until it has committed a record of its own epoch.
+  if (described.highWatermark < 0) return undefined
   // An offset that stays beyond the end of the metadata log is from an earlier attempt.
   if (offset > described.highWatermark && unchangedMs > 0) return undefined
   return Math.max(0, described.highWatermark - 1 - offset)

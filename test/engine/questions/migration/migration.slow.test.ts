@@ -8,7 +8,7 @@ import { problemsOfMigration } from '../../../../src/engine/questions/migration/
 import { readinessConditions } from '../../../../src/engine/questions/migration/readiness.ts'
 import { answerTo, ask } from '../../../../testbed/scenes/stops.ts'
 import { all, Scene } from './scene.ts'
-import { kraftQuorum } from '../../../../testbed/scenes/coordinators.ts'
+import { described, kraftQuorum, replica } from '../../../../testbed/scenes/coordinators.ts'
 import { memoize } from '../../../../src/model/helpers/memoize.ts'
 import { judgeStop } from '../../../../src/answers/may-stop/may-stop.ts'
 import { noServers } from '../../../../src/engine/questions/what-if/processes.ts'
@@ -324,6 +324,18 @@ it('a controller with another cluster id may stop, although it describes no quor
     migration: [{ address: 'c1:9093', id: 101, isReady: true, clusterId: 'other' }],
   })
   expect(ask(store, 'controller=101')).toMatch(/^yes/)
+})
+
+it("ZooKeeper's lag is unknown until a new leader knows its high watermark", () => {
+  const { store } = hybrid()
+  expect(migrationOf(store.state)?.zookeeperLag).toBeDefined()
+  const leader = described(
+    [101, 102, 103].map((id) => replica(id, 9_000, 0)),
+    16,
+  )
+  const isNew = kraftQuorum([{ ...leader, quorum: { ...leader.quorum, highWatermark: -1 } }])
+  store.receives('quorum', { ...store.state.view.quorum?.value, ...isNew })
+  expect(migrationOf(store.state)).toMatchObject({ zookeeperLag: undefined })
 })
 
 it('wording', async () => {
