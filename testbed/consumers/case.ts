@@ -85,9 +85,9 @@ export interface Case {
   readonly healthy?: readonly string[]
   /** By diagnosis, what its text must include: above all the other truth that looks the same from outside. */
   readonly says?: Readonly<Record<string, RegExp>>
-  /** The diagnosis must name this partition, with its offset and member, and the page must offer to skip the record. */
+  /** The diagnosis must name this partition, with its offset and member. */
   readonly partition?: number
-  /** Without it, any alert for the group is false, and so is a command that skips records. */
+  /** Without it, any alert for the group is false. */
   readonly alert?: {
     readonly name: string
     /** Default: when the clients' lag passes the limit, or they skip a record. */

@@ -94,17 +94,16 @@ function* judgeDepartures(samples: readonly Sample[], expected: readonly string[
 }
 
 /**
- * Where two real states look the same from outside, such as a hang and a rare commit, the text must name both. The page
- * of a healthy group must offer no command that skips a record.
+ * Where two real states look the same from outside, such as a hang and a rare commit, the text must name both. No page
+ * may offer a command that skips a record.
  */
-function* judgeAdvice({ says = {}, alert, partition }: Case, samples: readonly Sample[]): Generator<Finding> {
+function* judgeAdvice({ says = {} }: Case, samples: readonly Sample[]): Generator<Finding> {
   const textOf = ({ answer }: Sample): string => `${answer?.text ?? ''} ${answer?.advice ?? ''}`
   const lacking = samples.find((sample) => says[diagnosisOf(sample)]?.test(textOf(sample)) === false)
   if (lacking !== undefined)
     yield ['silent', `the text at ${lacking.at} s lacks ${String(says[diagnosisOf(lacking)])}: ${textOf(lacking)}`]
   const offered = samples.find(({ offersSkip }) => offersSkip)
-  if (alert === undefined && offered !== undefined) yield ['wrong', `offers to skip a record at ${offered.at} s`]
-  if (partition !== undefined && offered === undefined) yield ['silent', 'offers no command to skip the record']
+  if (offered !== undefined) yield ['wrong', `offers to skip a record at ${offered.at} s`]
 }
 
 /** Prometheus takes a counter that falls as reset, and would count the same records again. */

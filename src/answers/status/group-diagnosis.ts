@@ -22,6 +22,7 @@ import {
   type OfPartition,
   type UnknownReason,
 } from '../../engine/subjects/groups/diagnosis.ts'
+import { commitsOutsideLog } from '../../engine/subjects/groups/outside-log.ts'
 import type { Position } from '../../engine/subjects/groups/skips.ts'
 import type { StalledGroup } from '../../engine/subjects/groups/stalled-groups.ts'
 import { pausedMs } from '../../engine/subjects/groups/times.ts'
@@ -65,6 +66,18 @@ const periodicText = 'The group commits after pauses, like a batch job or a job 
 const forCluster = 'Follow the steps for the cluster first. Until then, restarting the consumers does not help.'
 
 export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): DiagnosisText {
+  const { evidence, step } = kindText(diagnosis, verdict)
+  const outside = commitsOutsideLog(diagnosis, verdict)
+  if (outside?.side !== 'before_start') return { evidence, step }
+  const { partitions } = outside
+  return said(
+    `${evidence} Its committed offset is before the log start in partition${partitions.length === 1 ? '' : 's'} ${truncate(ranges(partitions), 60)}.`,
+    `Consumers with auto.offset.reset=none or error fail until you reset that offset, which gives up the deleted records: see ${hasTool(verdict) ? "the group's page" : 'the runbook for KafkaRecordsLost'}. ${step}`,
+  )
+}
+
+/** Without what holds for the whole topic, which a second diagnosis would repeat. */
+export function kindText(diagnosis: Diagnosis, verdict: GroupVerdict): DiagnosisText {
   if ('worst' in diagnosis) return partitionText(diagnosis, verdict)
   switch (diagnosis.kind) {
     case 'stalled':
@@ -77,7 +90,7 @@ export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): Diag
         )
       return said(
         `Kafka deleted unread records of ${topicText(diagnosis.topic)}, so the group ${diagnosis.isInferred ? 'probably ' : ''}misses ${records(diagnosis.records)} or more.`,
-        "If the disks have room, raise the topic's retention until the group has caught up. The consumers log each reset of their position.",
+        "To prevent further loss, raise the topic's retention if the disks have room. The consumers log each reset of their position.",
       )
     case 'offsets_expired':
       return said(
@@ -379,28 +392,29 @@ export interface GroupCommand {
   readonly command: string
 }
 
+/** Share groups and streams groups have tools of their own. */
+const hasTool = ({ use }: GroupVerdict): boolean => use.type === 'classic' || use.type === 'consumer'
+
+const resetCosts = {
+  before_start: 'The group never processes the deleted records, and skips no others.',
+  beyond_end: 'The group skips nothing, but processes every retained record there again.',
+} as const
+
 /** Only the group's page has these, because their conditions must not be shortened. */
 export function commandsFor(
   diagnosis: Diagnosis,
   verdict: GroupVerdict,
   situation: Situation,
 ): readonly GroupCommand[] {
-  const { id, group, use } = verdict
-  // Share groups and streams groups have tools of their own.
-  const hasTool = use.type === 'classic' || use.type === 'consumer'
-  if (!hasTool || !('topic' in diagnosis) || !isPrintable(id) || !isPrintable(diagnosis.topic)) return []
+  const { id } = verdict
+  if (!hasTool(verdict) || !('topic' in diagnosis) || !isPrintable(id) || !isPrintable(diagnosis.topic)) return []
   const start = `${tool('kafka-consumer-groups.sh', situation)} --group=${shellWord(id)}`
   if ('expired' in diagnosis && diagnosis.expired?.length) return [restoreCommand(verdict, start)]
-  // A job without members, such as Flink's, takes its position from its own checkpoints.
-  if (diagnosis.kind === 'stuck' && diagnosis.worst.isBlocked && group?.members !== 0) {
-    const { partition, offset } = diagnosis.worst.past
-    const text = `If the consumer's log shows that it fails on offset ${offset}, you can skip that record. The group then never processes it. Stop all consumers of the group, and run this with --execute in place of --dry-run:`
-    return [
-      {
-        text,
-        command: `${start} --reset-offsets --topic=${shellWord(`${diagnosis.topic}:${partition}`)} --to-offset ${offset + 1} --dry-run`,
-      },
-    ]
+  const outside = commitsOutsideLog(diagnosis, verdict)
+  if (outside !== undefined) {
+    const text = `If the consumers fail because their offset is out of range, reset it to the log start. ${resetCosts[outside.side]} Stop all consumers of the group, and run this with --execute in place of --dry-run:`
+    const partitions = shellWord(`${diagnosis.topic}:${outside.partitions.join(',')}`)
+    return [{ text, command: `${start} --reset-offsets --topic=${partitions} --to-earliest --dry-run` }]
   }
   if (diagnosis.kind !== 'unread_partitions' || diagnosis.numbers.length > 0) return []
   const text =

@@ -3,7 +3,7 @@ import { count, list, truncate } from '../../model/text/text.ts'
 import type { State } from '../../engine/store.ts'
 import { groupGaps, judgeGroups } from '../../engine/questions/groups/states.ts'
 import type { GroupVerdict } from '../../engine/subjects/groups/verdict.ts'
-import { diagnosisLabels, diagnosisText, resetsText } from './group-diagnosis.ts'
+import { diagnosisLabels, diagnosisText, kindText, resetsText } from './group-diagnosis.ts'
 import { lagSampleOf, trendOf, type LagSamples, type LagUnit, type Trend } from './lag-history.ts'
 
 // The web views must not import from the engine.
@@ -50,7 +50,7 @@ export function wordingOf(verdict: GroupVerdict): Wording {
   const { diagnosis, also, topics } = verdict
   // Until Kafka works again, a step for the consumers would contradict the first one.
   const isKafka = diagnosis.kind === 'stalled' || diagnosis.kind === 'waiting_for_kafka'
-  const texts = [diagnosis, ...(also === undefined ? [] : [also])].map((each) => diagnosisText(each, verdict))
+  const texts = [diagnosisText(diagnosis, verdict), ...(also === undefined ? [] : [kindText(also, verdict)])]
   const dropped = topics
     .filter((topic) => topic.isAbandoned && topic.diagnosis === undefined && topic.records > 0)
     .map(({ topic }) => truncate(topic, 60))

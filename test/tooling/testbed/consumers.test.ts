@@ -65,7 +65,7 @@ describe('the judge', () => {
       killedAt = Infinity,
       resetAt = Infinity,
       advice = '',
-      offersSkip = played.partition !== undefined,
+      offersSkip = false,
     },
   ) {
     const samples = letters.split('').map((letter, index): Sample => {
@@ -111,7 +111,7 @@ describe('the judge', () => {
     ['no diagnosis after a failover', 'silent', stuck, 'kkssSUU', { killedAt: 90 }],
     ['another diagnosis during a failover', 'wrong', stuck, 'kkssSKS', { killedAt: 90 }],
     ['a command that skips a record of a healthy group', 'wrong', healthy, 'kkkk', { offersSkip: true }],
-    ['no command for a blocking record', 'silent', stuck, 'kkssSSS', { offersSkip: false }],
+    ['a command that skips a record of a stuck group', 'wrong', stuck, 'kkssSSS', { offersSkip: true }],
     ['a text that names the other truth', 'right', ambiguous, 'kkssSSS', { advice: 'Or a checkpoint.' }],
     ['a text that leaves it out', 'silent', ambiguous, 'kkssSSS', {}],
   ])('%s: %s', (_reason, result, played, letters, changes) => {

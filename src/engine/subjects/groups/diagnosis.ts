@@ -62,8 +62,6 @@ export interface OfPartition {
   readonly partitions: number
   readonly worst: {
     readonly past: Readonly<Past>
-    /** The evidence is strong enough to consider skipping the record. */
-    readonly isBlocked: boolean
     /** The partition's member works off a backlog, here or in other partitions. */
     readonly isInBacklog: boolean
   }

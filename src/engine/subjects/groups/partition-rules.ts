@@ -154,8 +154,8 @@ export class Partition {
   }
 
   /**
-   * Skipping a record cannot be undone, so `stuck` is not enough. No slow batch may explain the pause: it is longer
-   * than any batch, or it breaks the limit while the same member commits elsewhere.
+   * No slow batch explains the pause: it is longer than any batch, or it breaks the limit while
+   * the same member commits elsewhere.
    */
   get isBlocked(): boolean {
     const isPrompt = this.past.expectedIntervalMs(this.#judge.use.intervalMs) < pausedMs

@@ -93,15 +93,15 @@ describe.each([
   })
 })
 
-describe('the command that skips the record of a stuck partition', () => {
+describe('a stuck partition gets no command, because a state restore looks like a blocking record', () => {
   it.each([
-    ['the pause is short and within the limit', false, () => blocked().run(240)],
-    ['it is longer than any batch', true, () => blocked().run(300)],
-    ['it breaks the limit, and the same member commits elsewhere', true, () => blocked(running(minute)).run(75)],
-    ['it breaks the limit, but may be one slow batch', false, () => blocked(running(minute)).with(twoMembers).run(240)],
-  ])('if %s, is offered: %s', (_, isOffered, play) => {
+    ['the pause is short and within the limit', () => blocked().run(240)],
+    ['it is longer than any batch', () => blocked().run(300)],
+    ['it breaks the limit, and the same member commits elsewhere', () => blocked(running(minute)).run(75)],
+    ['it breaks the limit, but may be one slow batch', () => blocked(running(minute)).with(twoMembers).run(240)],
+  ])('if %s', (_, play) => {
     const { verdict, state } = play()
     expect(verdict?.diagnosis.kind).toBe('stuck')
-    expect(verdict && commandsFor(verdict.diagnosis, verdict, state).length > 0).toBe(isOffered)
+    expect(verdict && commandsFor(verdict.diagnosis, verdict, state)).toEqual([])
   })
 })
