@@ -9,6 +9,7 @@ import type { View } from '../../model/view.ts'
 import { listOffsetsCall, newestTimestamp, oldestTimestamp } from '../kafka/list-offsets.ts'
 import { answeringBrokers, type AnsweringBroker } from './answering-brokers.ts'
 import { BrokerSource, type TimedBrokerSetup } from './broker-source.ts'
+import { mayBeTiered, SearchRations, storageOf, type Search } from './search-rations.ts'
 import { requestMarginMs, type Poll, type Source } from './source.ts'
 import { offsetsByRow } from './tier-offsets.ts'
 
@@ -18,7 +19,10 @@ interface Setup extends TimedBrokerSetup {
 
 /** What is known about one end of a partition. `askedAt` and `confirmedAt` are in `mono` ms. */
 interface Reading {
-  /** -1 if the leader has none, as for the newest record once all segments are in remote storage. */
+  /**
+   * -1 if the leader finds none: for the newest record once all segments are in remote storage, and for the oldest one
+   * while the first segment has no readable record.
+   */
   time: number
   /** The log start offset or the high watermark to which `time` belongs. */
   offset: number
@@ -26,11 +30,10 @@ interface Reading {
   confirmedAt: number
 }
 
-interface Lookup {
+interface Lookup extends Search {
   readonly row: number
   readonly reading: Reading
   readonly offset: number
-  readonly mayBeRemote: boolean
 }
 
 const ends = {
@@ -41,9 +44,6 @@ const ends = {
 const maxAgeMs = 900_000
 /** Compaction removes records without moving an offset. A tiered topic is never compacted. */
 const compactionMs = 3_600_000
-const remotePauseMs = 600_000
-/** For each leader, end and poll. */
-const maxLookups = { local: 250, remote: 5 }
 
 export class TimestampsSource extends BrokerSource<Setup> implements Source<Timestamps> {
   readonly apis = ['ApiVersions', 'ListOffsets']
@@ -53,8 +53,7 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
     newest: new Map(),
   }
 
-  /** Broker id -> until when (`mono` ms). A hanging remote read can hold one of the broker's request threads. */
-  readonly #remotePauses = new Map<number, number>()
+  readonly #rations = new SearchRations()
 
   async observe({ view }: Poll): Promise<Timestamps | undefined> {
     const offsets = view.offsets?.value
@@ -75,6 +74,9 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
     const isEmpty = (row: number): boolean =>
       offsets.earliest[row] === offsets.latest[row] && now - readAt(row) <= maxAgeMs
 
+    // A partition without a newest time has nothing recent. One without an oldest time may have the topic's oldest record.
+    const isUnanswered = ({ time }: Reading): boolean => end === 'oldest' && time < 0
+
     const due: Lookup[] = []
     for (const { topic, readings } of topics) {
       const mayBeRemote = end === 'oldest' && mayBeTiered(topic.name, view)
@@ -84,23 +86,25 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
         if (Number.isNaN(offset) || isEmpty(row)) continue
         if (offset === reading.offset) reading.confirmedAt = Math.max(reading.confirmedAt, readAt(row))
         const unmovedMs = view.service.tieredTopics.has(topic.name) ? Infinity : compactionMs
-        if (now - reading.askedAt >= (offset === reading.offset ? unmovedMs : ends[end].everyMs))
+        const isCurrent = offset === reading.offset && !isUnanswered(reading)
+        if (now - reading.askedAt >= (isCurrent ? unmovedMs : ends[end].everyMs))
           due.push({ row, reading, offset, mayBeRemote })
       }
     }
-    const allowed = due.filter(
-      ({ row, mayBeRemote }) => !mayBeRemote || now >= (this.#remotePauses.get(offsets.answeredBy[row] ?? -1) ?? now),
-    )
-    const byLeader = groupBy(allowed, ({ row }) => offsets.answeredBy[row])
+    const longestWaitingFirst = due.toSorted((a, b) => a.reading.askedAt - b.reading.askedAt || 0)
+    const byLeader = groupBy(longestWaitingFirst, ({ row }) => offsets.answeredBy[row])
     await Promise.all(
-      answeringBrokers(view).map((broker) =>
-        this.#lookUp(end, broker, rationed(byLeader.get(broker.id) ?? []), offsets.layout),
-      ),
+      answeringBrokers(view).map((broker) => {
+        const places = this.#rations.placesAt(broker.id, now)
+        const rationed = byLeader.get(broker.id)?.filter((lookup) => places[storageOf(lookup)]-- > 0) ?? []
+        return this.#lookUp(end, broker, rationed, offsets.layout)
+      }),
     )
 
     return new Map(
       topics.flatMap(({ topic, readings }) => {
         const used = readings.filter((_, index) => !isEmpty(topic.first + index))
+        if (used.some(isUnanswered)) return []
         const times = used.flatMap(({ time }) => (time < 0 ? [] : time))
         if (times.length === 0 || used.some(({ confirmedAt }) => now - confirmedAt > maxAgeMs)) return []
         return [[topic.name, times.reduce((a, b) => ends[end].pick(a, b))]]
@@ -125,7 +129,7 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
     )
     const times = answer.ok ? offsetsByRow(answer.value, layout) : undefined
     const missing = lookups.filter(({ row }) => times?.has(row) !== true)
-    if (missing.some(({ mayBeRemote }) => mayBeRemote)) this.#remotePauses.set(id, now + remotePauseMs)
+    this.#rations.noteFailed(id, missing, now)
     if (answer.ok && missing.length > 0) {
       const detail = `ListOffsets: no time of the ${end} record for ${missing.length} of ${lookups.length} partitions`
       this.setup.counters.failed(text, { reason: 'protocol', detail })
@@ -135,7 +139,7 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
       reading.askedAt = now
       if (time !== undefined)
         Object.assign(reading, {
-          time: time < 0 && offset === reading.offset ? reading.time : time,
+          time: end === 'newest' && time < 0 && offset === reading.offset ? reading.time : time,
           offset,
           confirmedAt: now,
         })
@@ -149,21 +153,4 @@ function readingsOf({ count }: Topic, known: readonly Reading[] = []): readonly 
     { length: count },
     (_, i) => known[i] ?? { time: -1, offset: -1, askedAt: -Infinity, confirmedAt: -Infinity },
   )
-}
-
-function mayBeTiered(topic: string, { configs, service }: View): boolean {
-  return (
-    service.tieredTopics.has(topic) ||
-    configs?.value.topics.has(topic) !== true ||
-    configs.value.deniedTopics.has(topic)
-  )
-}
-
-/** Those that have waited longest. */
-function rationed(due: readonly Lookup[]): readonly Lookup[] {
-  const sorted = due.toSorted((a, b) => a.reading.askedAt - b.reading.askedAt || 0)
-  return [
-    ...sorted.filter(({ mayBeRemote }) => !mayBeRemote).slice(0, maxLookups.local),
-    ...sorted.filter(({ mayBeRemote }) => mayBeRemote).slice(0, maxLookups.remote),
-  ]
 }

@@ -81,6 +81,8 @@ export interface TopicConfig {
    * retention.bytes may delete records sooner.
    */
   readonly retentionMs?: number | undefined
+  /** cleanup.policy has `compact`, so an offset within the log may have no record. */
+  readonly isCompacted?: boolean
   /** cleanup.policy lacks `delete`, so retention removes nothing. */
   readonly isCompactOnly?: boolean
   /** The records are on object storage, and not on the brokers (KIP-1150). */

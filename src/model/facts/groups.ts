@@ -171,6 +171,8 @@ export interface Groups {
    * list of their groups since the exporter started.
    */
   readonly unlistedPartitions?: readonly number[]
+  /** The groups that `group.limits` expects, and that their coordinator has neither listed nor confirmed as absent. */
+  readonly unconfirmedIds?: readonly string[]
   /** `__consumer_offsets` is hidden, and a broker has not listed its groups, so any group may exist. */
   readonly isListPartial?: boolean
   /** The number of listed groups whose offsets the ACLs do not let the exporter read. */

@@ -10,10 +10,11 @@ import { knownBrokersOf, liveness, offsets, topology, up } from '../../../testbe
 import { seen, viewOf } from '../../support/views.ts'
 
 it('rations lookups in a tiered topic, repeats them only after an offset has moved, and drops an outdated time', async () => {
-  let [mono, error, lookups] = [0, 0, 0]
+  let [mono, error, lookups, purged] = [0, 0, 0, -1]
   const request: Pool['request'] = (_, callOf) => {
     const call = callOf(new Map([[apiKeys.ListOffsets, { min: 1, max: 9 }]])) ?? expect.fail()
     const partitions = requestedOffsets(call).map(({ partition, timestamp }) => {
+      if (partition === purged && timestamp === 0) return { partition, offset: -1n, timestamp: -1n }
       return { partition, error, offset: 0n, timestamp: BigInt(mono + partition + (timestamp === 0 ? 1_000 : 2_000)) }
     })
     lookups += partitions.length
@@ -47,6 +48,10 @@ it('rations lookups in a tiered topic, repeats them only after an offset has mov
 
   expect(await pollAt(0)).toEqual([8 + 5, undefined, 2_007])
   expect(await pollAt(1)).toEqual([3, 1_000, 2_007])
+  ;[read.earliest[1], purged] = [50, 1]
+  expect(await pollAt(10), 'the unanswered partition may have the oldest record').toEqual([1, undefined, 2_007])
+  purged = -1
+  expect(await pollAt(15), 'deleting a purged segment moves no offset').toEqual([1, 1_000, 2_007])
   expect(await pollAt(100)).toEqual([0, 1_000, 2_007])
   read.latest[0] = 500
   expect(await pollAt(101)).toEqual([1, 1_000, 101 * 60_000 + 2_000])

@@ -12,6 +12,7 @@ import {
   type FakeResource,
   type FakeOffset,
 } from '../protocol/replies.ts'
+import { isSearch, searchLog } from '../protocol/log-search.ts'
 import { hashOrder, logEnd, logStart, type ClusterState, type PartitionState, type TopicState } from './state.ts'
 import { requestedConfigs, requestedOffsets, type RequestedOffset, type RequestBody } from '../protocol/requests.ts'
 
@@ -150,6 +151,7 @@ export class OffsetsReplies {
     const mayRespond = isReplica === true ? known.replicas.includes(this.#broker) : known.leader === this.#broker
     if (!mayRespond) return { partition, offset: -1n, error: errors.notLeaderOrFollower }
     if (known.offsetError !== 0) return { partition, offset: -1n, error: known.offsetError }
+    if (known.log !== undefined && isSearch(timestamp)) return { partition, ...searchLog(known.log, timestamp) }
     if (timestamp !== latest) return { partition, offset: BigInt(logStart(partition)) }
     const offset = logEnd(partition, advanced) + (isReplica === true ? uncommitted : 0)
     return { partition, offset: BigInt(offset), leaderEpoch: known.epoch }

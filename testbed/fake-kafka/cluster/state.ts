@@ -1,4 +1,5 @@
 /** The topics, partitions and offsets of a fake cluster. */
+import type { FakeLog } from '../protocol/log-search.ts'
 import type { FakeNode, FakePartition, FakeTopic } from '../protocol/replies.ts'
 
 /** A partition that commands may change; lists are replaced, never changed in place. */
@@ -12,6 +13,8 @@ export interface PartitionState extends FakePartition {
   error: number
   /** Error code in its leader's ListOffsets replies. */
   offsetError: number
+  /** What a search by time looks at. Without it, every search finds the log start. */
+  log?: FakeLog
   /** The replicas that a reassignment adds and removes. */
   adding: readonly number[]
   removing: readonly number[]

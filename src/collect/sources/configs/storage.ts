@@ -5,11 +5,14 @@ import { parsePlacement } from '../../../model/facts/observers.ts'
 type Values = ReadonlyMap<string, string>
 
 /** An ordinary topic gets none of these fields. */
-export function storageOf(values: Values): Pick<TopicConfig, 'isCompactOnly' | 'isDiskless' | 'tiering' | 'placement'> {
+export function storageOf(
+  values: Values,
+): Pick<TopicConfig, 'isCompacted' | 'isCompactOnly' | 'isDiskless' | 'tiering' | 'placement'> {
   const tiering = tieringOf(values)
   const placement = parsePlacement(values.get('confluent.placement.constraints'))
   const isDiskless = values.get('diskless.enable') === 'true' || values.get('inkless.enable') === 'true'
   return {
+    ...(values.get('cleanup.policy')?.includes('compact') === true && { isCompacted: true }),
     ...(values.get('cleanup.policy')?.includes('delete') === false && { isCompactOnly: true }),
     ...(isDiskless && { isDiskless }),
     ...(tiering && { tiering }),

@@ -104,14 +104,16 @@ const answeredCodes: ReadonlySet<number> = new Set([
 const maxShareTrail = 2_000
 
 /** The group, with what its offsets do not show. */
-export function withCaveats({ group, response, index }: GroupCommits): Group {
+export function withCaveats({ group, response, index }: GroupCommits, isShareStateServed: boolean): Group {
   if (response === undefined) return { ...group, areOffsetsUnknown: true }
   const firstRow = response.topics[response.groups[index]?.first ?? 0]?.first ?? 0
   const endRow = firstRow + commitCount({ response, index })
   const lags = 'lags' in response ? response.lags : undefined
   let lacksLag = false
   for (let row = firstRow; row < endRow; row++) {
-    if (!answeredCodes.has(response.errors[row] ?? 0)) return { ...group, areOffsetsUnknown: true }
+    // Kafka 4.1 turns a share coordinator's error into the offset -1, which otherwise means "not started".
+    const mayHideError = lags !== undefined && !isShareStateServed && Number.isNaN(response.offsets[row])
+    if (mayHideError || !answeredCodes.has(response.errors[row] ?? 0)) return { ...group, areOffsetsUnknown: true }
     lacksLag ||= Number.isNaN(lags?.[row]) && !Number.isNaN(response.offsets[row])
   }
   return lacksLag ? { ...group, maxTrail: maxShareTrail } : group

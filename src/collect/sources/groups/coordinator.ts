@@ -112,7 +112,7 @@ export class Coordinator {
   }
 
   /**
-   * Resolves with whether the broker responded. `expected` are the known groups that this broker should coordinate,
+   * Resolves with whether the broker responded. `expected` are the groups that this broker should coordinate,
    * because it leads their partition of `__consumer_offsets`.
    */
   async poll(expected: readonly string[], keepsUnlisted: boolean): Promise<boolean> {
@@ -357,11 +357,14 @@ function descriptionsCall(
     ...call,
     decode: (reply) => {
       const response = call.decode(reply)
-      return response.ok
-        ? success(new Map(response.value.filter(({ errorCode }) => errorCode === 0).map(shown)))
-        : response
+      return response.ok ? success(new Map(response.value.filter(isDescribed).map(shown))) : response
     },
   }
+}
+
+/** Before v6, DescribeGroups reports a group that it does not find as Dead, also one that has just changed its type. */
+function isDescribed({ errorCode, state }: DescribedGroup): boolean {
+  return errorCode === 0 && state !== 'Dead'
 }
 
 /** False if the broker has not answered for the group. */

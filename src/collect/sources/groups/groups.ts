@@ -12,6 +12,9 @@ import {
   type GroupLayout,
   type Groups,
 } from '../../../model/facts/groups.ts'
+import { shareStateTopic } from '../../../model/facts/coordinators.ts'
+import { expectedGroups } from '../../../model/settings/limit-matching.ts'
+import type { View } from '../../../model/view.ts'
 import { topicsByName, type Layout, type Offsets, type Partitions } from '../../../model/facts/topology.ts'
 import { runInSlice } from '../../net/event-loop.ts'
 import { answeringBrokers, type AnsweringBroker } from '../answering-brokers.ts'
@@ -59,6 +62,8 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
   /** Every group that a broker has listed so far. A group is removed when its coordinator reports it as deleted. */
   readonly #knownGroups = new Set<string>()
   #lastUnlisted: ReadonlySet<string> = new Set()
+  /** An expected group -> the coordinator that has confirmed that the group does not exist. */
+  #absent: ReadonlyMap<string, number> = new Map()
 
   async observe({ view }: Poll): Promise<Groups | undefined> {
     const { counters } = this.setup
@@ -70,7 +75,9 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     for (const id of this.#coordinators.keys()) if (!view.knownBrokers.has(id)) this.#coordinators.delete(id)
     const leaderOf = coordinatorsIn(partitions)
     if (this.#layout === undefined) this.#inheritGroups(view.groups?.value)
-    const expected = groupBy(this.#knownGroups, leaderOf)
+    const named = this.#namedGroups(view).filter((id) => leaderOf(id) !== undefined)
+    const sought = new Set(named.filter((id) => !this.#knownGroups.has(id) && this.#absent.get(id) !== leaderOf(id)))
+    const expected = groupBy([...this.#knownGroups, ...sought], leaderOf)
     const coordinators = brokers.map((broker) => this.#coordinatorAt(broker))
     const askedAt = this.#layout === undefined ? undefined : this.setup.clock().wall
     // With several brokers, a group that is no longer listed may have moved.
@@ -90,7 +97,7 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     const commits = await commitsOf(counters, columns, ends, known.latest)
     const offsets = view.offsets && { value: known, at: view.offsets.at }
     const dated = { ...commits, ...(await this.#oldest.find(commits, ends.latest, partitions, offsets, brokers)) }
-    await this.#oldest.dateByTime(dated, partitions, brokers, view.groupLimits)
+    await this.#oldest.dateByTime(dated, partitions, brokers, view)
     this.#layout = commits.layout
     const listed = new Set(groups.map(({ group }) => group.id))
     const complete = coordinators.filter(({ hasListedAll }, i) => hasListedAll && responded[i] === true)
@@ -98,6 +105,11 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     for (const id of coordinators.flatMap(({ deleted }) => deleted)) this.#knownGroups.delete(id)
     this.#forgetUnlisted(isListPartial ? [] : (expected.get(undefined) ?? []).filter((id) => !listed.has(id)))
     for (const id of listed) this.#knownGroups.add(id)
+    this.#confirmAbsent(
+      named.filter((id) => !this.#knownGroups.has(id)),
+      complete,
+      leaderOf,
+    )
     const loadingCoordinators = new Map(
       coordinators.flatMap(({ loading, broker }) => [...loading.keys()].map((id) => [id, broker.id])),
     )
@@ -107,18 +119,22 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
       ...coordinators.flatMap(({ notCoordinated }) => [...notCoordinated]).filter(([id]) => !listed.has(id)),
       ...coordinators.flatMap(({ loading }) => [...loading]),
     ])
+    // A group that may not exist is not stalled.
+    for (const id of sought) if (!listed.has(id)) unloaded.delete(id)
     // Only this source shows when a coordinator serves its groups again. Stay at alert pace while one is loading, so that
     // the end of a long load is seen as promptly as its start.
     const pace = unloaded.size > 0 ? { ...this.setup.pace, isBulk: false } : this.setup.pace
     this.pace = loadingCoordinators.size > 0 ? { ...pace, calmMs: pace.alertMs } : pace
+    const isShareStateServed = servesShareState(view, partitions, brokers)
     return {
-      groups: groups.map(withCaveats),
+      groups: groups.map((group) => withCaveats(group, isShareStateServed)),
       commits: dated,
       knownIds: this.#knownGroups.size === groups.length ? columns.layout.ids : [...this.#knownGroups].sort(),
       unloaded,
       askedAt,
       loadingCoordinators,
-      unlistedPartitions: this.#unlisted(partitions),
+      unlistedPartitions: this.#unlisted(partitions, complete),
+      unconfirmedIds: named.filter((id) => !this.#knownGroups.has(id) && !this.#absent.has(id)),
       isListPartial,
       deniedCount: brokers.reduce((sum, { id }) => sum + (this.#coordinators.get(id)?.deniedCount ?? 0), 0),
       omitted,
@@ -133,6 +149,28 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
   /** After a reload, only the earlier source can name the groups whose coordinator is down. */
   #inheritGroups(earlier: Groups | undefined): void {
     for (const id of earlier?.knownIds ?? []) if (this.setup.wantsGroup(id)) this.#knownGroups.add(id)
+  }
+
+  #namedGroups({ groupLimits }: View): readonly string[] {
+    return groupLimits === undefined ? [] : [...expectedGroups(groupLimits).keys()].filter(this.setup.wantsGroup)
+  }
+
+  /**
+   * A broker that has not begun to load its partition of `__consumer_offsets`, or has failed to, lists its other groups
+   * without an error. Only OffsetFetch then says NOT_COORDINATOR. A confirmation holds while that coordinator is read.
+   */
+  #confirmAbsent(
+    ids: readonly string[],
+    complete: readonly Coordinator[],
+    leaderOf: (group: string) => number | undefined,
+  ): void {
+    const absent = new Map<string, number>()
+    const byLeader = groupBy(ids, leaderOf)
+    for (const { broker, deleted } of complete) {
+      for (const id of byLeader.get(broker.id) ?? [])
+        if (this.#absent.get(id) === broker.id || deleted.includes(id)) absent.set(id, broker.id)
+    }
+    this.#absent = absent
   }
 
   /** For groups whose coordinator is not known. While such a group moves, one poll can find it on no broker. */
@@ -156,12 +194,13 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     return coordinator
   }
 
-  #unlisted({ layout, leader }: Partitions): readonly number[] {
+  /** `complete` have listed their groups in this poll. An earlier list may predate the broker's leadership. */
+  #unlisted({ layout, leader }: Partitions, complete: readonly Coordinator[]): readonly number[] {
     const { first = 0, count = 0 } = topicsByName(layout).get(offsetsTopic) ?? {}
     const unlisted: number[] = []
     for (let row = first; row < first + count; row++) {
       const partition = layout.partition[row] ?? -1
-      if (this.#coordinators.get(leader[row] ?? -1)?.hasListedAll === true) this.#listedPartitions.add(partition)
+      if (complete.some(({ broker }) => broker.id === leader[row])) this.#listedPartitions.add(partition)
       if (!this.#listedPartitions.has(partition)) unlisted.push(partition)
     }
     return unlisted
@@ -206,6 +245,17 @@ export class GroupsSource extends BrokerSource<GroupsSetup> implements Source<Gr
     await readFromLeaders(this.pool, this.setup, this.#requests, latest, brokers, columns)
     return columns
   }
+}
+
+/** False while a share coordinator is down or loading. */
+function servesShareState(
+  { coordinators }: View,
+  { layout, leader }: Partitions,
+  brokers: readonly AnsweringBroker[],
+): boolean {
+  if (coordinators?.value.loads.some(({ kind, state }) => kind === 'share' && state === 'loading')) return false
+  const { first = 0, count = 0 } = topicsByName(layout).get(shareStateTopic) ?? {}
+  return leader.subarray(first, first + count).every((id) => brokers.some((broker) => broker.id === id))
 }
 
 /**

@@ -10,13 +10,14 @@ import { errorCodes } from '../../kafka/api.ts'
 import { fetchBatchHeadersCall, type BatchHeader, type FetchedBatch } from '../../kafka/fetch-batch-header.ts'
 import { Pool } from '../../kafka/pool.ts'
 import type { Commits } from '../../../model/facts/groups.ts'
-import { defaultGroupLimits, type GroupLimits } from '../../../model/settings/group-limits.ts'
+import { defaultGroupLimits } from '../../../model/settings/group-limits.ts'
 import { limitsOfAll } from '../../../model/settings/limit-matching.ts'
 import type { Instant } from '../../../model/time/instant.ts'
 import { mapRows, type Layout, type Offsets, type Partitions } from '../../../model/facts/topology.ts'
-import type { Observed } from '../../../model/view.ts'
+import type { Observed, View } from '../../../model/view.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
 import type { TimedBrokerSetup } from '../broker-source.ts'
+import { mayBeTiered } from '../search-rations.ts'
 import { RecordTimes, type Span } from './record-times.ts'
 import { RemoteReads } from './remote-reads.ts'
 import { TimeIndex } from './time-index.ts'
@@ -216,27 +217,31 @@ export class OldestRecords {
     commits: Commits,
     partitions: Partitions,
     brokers: readonly AnsweringBroker[],
-    limits: GroupLimits = defaultGroupLimits,
+    view: View,
   ): Promise<void> {
     const { counters, clock, pace } = this.#setup
     const { layout, lag, writtenAt } = commits
     const now = clock().mono
-    const limitsOf = limitsOfAll(layout.ids, limits)
+    const limitsOf = limitsOfAll(layout.ids, view.groupLimits ?? defaultGroupLimits)
     const open = new Map<number, Undated>()
     const date = (i: number, position: Undated): void => {
       const { index, offset, maxLagMs } = position
       const dating = index.date(offset, maxLagMs, now)
       if (dating.askFor !== undefined) open.set(i, position)
       // The engine believes no age that grows faster than time passes, so a rough one is the last resort.
-      writtenAt[i] = dating.askFor === undefined || this.#lookups.hasFailed(index) ? dating.writtenAt : Number.NaN
+      writtenAt[i] =
+        dating.askFor === undefined || this.#lookups.hasFailed(position, now) ? dating.writtenAt : Number.NaN
     }
     await forEachRowInSlices(counters, lag.length, (i) => {
       if (!((lag[i] ?? 0) > 0) || !Number.isNaN(writtenAt[i])) return
       const row = layout.partitionOf[i] ?? 0
       const offset = Math.max(positionAt(commits, i), (commits.start[i] ?? 0) || 0)
-      const index = this.#indexFor(row, offset, now)
-      const limit = index && limitsOf[layout.groupOf[i] ?? -1]?.(this.#topicOf(row))
-      if (index !== undefined && limit?.isIgnored === false) date(i, { row, index, offset, maxLagMs: limit.maxLagMs })
+      const topic = this.#topicOf(row)
+      const index = this.#indexFor(row, offset, now, view)
+      const limit = index && limitsOf[layout.groupOf[i] ?? -1]?.(topic)
+      if (index === undefined || limit?.isIgnored !== false) return
+      const leader = partitions.leader[row] ?? -1
+      date(i, { row, leader, index, offset, maxLagMs: limit.maxLagMs, mayBeRemote: mayBeTiered(topic, view) })
     })
     if (open.size === 0) return
     const unthrottled = brokers.filter(({ id }) => !this.#throttled.has(id))
@@ -249,13 +254,15 @@ export class OldestRecords {
   }
 
   /** Undefined while a Fetch or the group's next commit may still make a lookup unnecessary. */
-  #indexFor(row: number, offset: number, now: number): TimeIndex | undefined {
+  #indexFor(row: number, offset: number, now: number, { configs }: View): TimeIndex | undefined {
     const partition = this.#partitionAt(row)
     const { times, positions, index } = partition
     if (index !== undefined) return index
     const cannotFetch = this.#unreadable.has(this.#topicOf(row)) || isFinal(positions?.get(offset))
-    if (cannotFetch && now - (times.spanOf(offset)?.before ?? now) >= minUndatedMs)
-      partition.index = new TimeIndex(times)
+    if (!cannotFetch || now - (times.spanOf(offset)?.before ?? now) < minUndatedMs) return undefined
+    const topic = this.#topicOf(row)
+    const config = configs?.value.deniedTopics.has(topic) ? undefined : configs?.value.topics.get(topic)
+    partition.index = new TimeIndex(times, config === undefined || config.isCompacted === true)
     return partition.index
   }
 

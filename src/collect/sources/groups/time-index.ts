@@ -5,6 +5,11 @@
  * Example: a group is at offset 500. The first record of the last 2 hours is 900, so record 500 is older. That of the
  * last 8 hours is 100, so record 500 is younger. The next question is about 4 hours.
  *
+ * Two replies prove less than they seem to:
+ * - Kafka searches only the first segment that is new enough, and replies -1 if that has no readable record, as after
+ *   DeleteRecords or compaction. So -1 means "every record is older" only if the newest timestamp confirms it.
+ * - If records 101 to 899 were compacted away, the search for 500 ends at the age of record 100, which the group has read.
+ *
  * All times are in `mono` ms.
  */
 import type { RecordTimes } from './record-times.ts'
@@ -19,6 +24,8 @@ interface Answer {
 interface Bounds {
   readonly after: number
   readonly before: number
+  /** `after` is only where the search ends, so the record may be older, or gone. */
+  readonly isOpen: boolean
 }
 
 export interface Dating {
@@ -38,39 +45,69 @@ const maxSkewMs = 60_000
 const maxAnswers = 1_000
 
 export class TimeIndex {
+  /** The log's largest timestamp before the first search. NaN if the leader has none, undefined until it was asked. */
+  newestAt: number | undefined
   readonly #watched: RecordTimes
   /** Newest first. */
   readonly #answers: Answer[] = []
+  /** The times for which the leader has replied with an unconfirmed -1. */
+  readonly #deadEnds: number[] = []
+  readonly #mayBeCompacted: boolean
 
-  constructor(watched: RecordTimes) {
+  constructor(watched: RecordTimes, mayBeCompacted = false) {
+    this.#mayBeCompacted = mayBeCompacted
     this.#watched = watched
   }
 
   get isFull(): boolean {
-    return this.#answers.length >= maxAnswers
+    return this.#replies >= maxAnswers
   }
 
-  /** `offset` is Infinity if every record is older than `at`. */
+  get #replies(): number {
+    return this.#answers.length + this.#deadEnds.length
+  }
+
+  /** `offset` is the leader's reply to a search for `at`. */
   add(at: number, offset: number): void {
-    this.#answers.push({ at, offset })
+    if (offset >= 0) this.#answers.push({ at, offset })
+    else if (at > (this.newestAt ?? Number.NaN)) this.#answers.push({ at, offset: Infinity })
+    else this.#deadEnds.push(at)
     this.#answers.sort((a, b) => b.at - a.at)
   }
 
   /** Dates the record at `offset` exactly enough to decide whether it is older than `maxLagMs`. */
   date(offset: number, maxLagMs: number, now: number): Dating {
+    const own = this.#bisect(offset, offset + 1, maxLagMs, now)
+    const { isOpen } = this.#boundsOf(offset, now)
+    if (!isOpen && !this.#mayBeCompacted) return own
+
+    // The group is at least as far behind as an unread record that is known to exist.
+    const found = this.#firstFoundFrom(offset) ?? offset
+    const { writtenAt, askFor } = this.#bisect(found, Math.max(found, offset + 1), maxLagMs, now)
+    const ageMs = now - writtenAt
+    const isConfirmed = !isOpen && writtenAt - own.writtenAt <= 2 * Math.max(toleranceMs, tolerance * ageMs)
+    return { writtenAt: isConfirmed || ageMs > maxLagMs ? writtenAt : Number.NaN, askFor: own.askFor ?? askFor }
+  }
+
+  #firstFoundFrom(offset: number): number | undefined {
+    return this.#answers.findLast((answer) => answer.offset >= offset && answer.offset !== Infinity)?.offset
+  }
+
+  /** `later` is an unread offset after the group's own. */
+  #bisect(offset: number, later: number, maxLagMs: number, now: number): Dating {
     const limitAt = now - maxLagMs
     const isUndecided = ({ after, before }: Bounds): boolean =>
       after < limitAt && limitAt <= before && before - after > toleranceMs
     const own = this.#boundsOf(offset, now)
     const isRough = own.before - own.after > Math.max(toleranceMs, tolerance * (now - own.before))
     const question = (bounds: Bounds): number =>
-      this.#answers.length === 0 && isUndecided(bounds) ? limitAt - toleranceMs : middleOf(bounds, now)
+      this.#replies === 0 && isUndecided(bounds) ? limitAt - toleranceMs : middleOf(bounds, now)
     const askFor = isRough || isUndecided(own) ? question(own) : undefined
     if (own.before >= limitAt)
       return askFor === undefined ? this.#unlessMasked(offset, own) : { writtenAt: Number.NaN, askFor }
 
-    // The offset may be a transaction marker, which no consumer reads. So the next one must be over the limit too.
-    const next = this.#boundsOf(offset + 1, now)
+    // The group may be at a transaction marker, which no consumer reads. So a later offset must be over the limit too.
+    const next = this.#boundsOf(later, now)
     if (next.before < limitAt) return { writtenAt: own.before, askFor }
     return { writtenAt: Number.NaN, askFor: isUndecided(next) ? question(next) : undefined }
   }
@@ -82,21 +119,29 @@ export class TimeIndex {
   #unlessMasked(offset: number, { after, before }: Bounds): Dating {
     if (after > before) return { writtenAt: Number.NaN }
     const isChecked = after === before || this.#answers.some((each) => each.at >= before && each.offset > offset)
-    return isChecked ? { writtenAt: before } : { writtenAt: Number.NaN, askFor: before + maxSkewMs }
+    if (isChecked) return { writtenAt: before }
+    const askFor = before + maxSkewMs
+    return { writtenAt: Number.NaN, askFor: this.#deadEnds.includes(askFor) ? undefined : askFor }
   }
 
   #boundsOf(offset: number, now: number): Bounds {
     const span = this.#watched.spanOf(offset)
     if (span === undefined || span.after !== undefined) {
       const at = this.#watched.estimate(offset) ?? now
-      return { after: at, before: at }
+      return { after: at, before: at, isOpen: false }
     }
     let { before } = span
+    let after: number | undefined
     for (const answer of this.#answers) {
-      if (answer.offset <= offset) return { after: answer.at, before }
+      if (answer.offset <= offset) {
+        after = answer.at
+        break
+      }
       before = Math.min(before, answer.at)
     }
-    return { after: span.before - maxAgeMs, before }
+    // The search goes on among the later times, which lead to later segments.
+    const end = Math.max(after ?? span.before - maxAgeMs, ...this.#deadEnds.filter((at) => at < before))
+    return { after: end, before, isOpen: end !== after }
   }
 }
 

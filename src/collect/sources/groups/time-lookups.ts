@@ -1,19 +1,25 @@
 /** Batches and rations the ListOffsets requests by time (time-index.ts), because each makes a broker read its disk. */
 import { groupBy } from '../../../model/helpers/group-by.ts'
-import type { Partitions } from '../../../model/facts/topology.ts'
+import type { Layout, Partitions } from '../../../model/facts/topology.ts'
 import { wallOf, type Clock } from '../../../model/time/instant.ts'
-import { listOffsetsCall } from '../../kafka/list-offsets.ts'
-import type { Pool } from '../../kafka/pool.ts'
+import { listOffsetsCall, newestTimestamp, type Position, type Times } from '../../kafka/list-offsets.ts'
+import { notOffered, type Pool } from '../../kafka/pool.ts'
 import type { AnsweringBroker } from '../answering-brokers.ts'
+import { SearchRations, storageOf, type Search } from '../search-rations.ts'
 import { offsetsByRow } from '../tier-offsets.ts'
 import type { TimeIndex } from './time-index.ts'
 
 /** A group's position in a partition. */
-export interface Undated {
+export interface Undated extends Search {
   readonly row: number
+  readonly leader: number
   readonly index: TimeIndex
   readonly offset: number
   readonly maxLagMs: number
+}
+
+interface Question extends Undated {
+  readonly at: number
 }
 
 interface Failures {
@@ -23,7 +29,6 @@ interface Failures {
   readonly maxPartitions: number
 }
 
-const maxPartitionsPerRequest = 200
 /** For each leader. That many requests date one position in each of their partitions. */
 const maxRequests = 8
 const windowMs = 15_000
@@ -31,10 +36,13 @@ const windowMs = 15_000
 const maxFailures = 3
 /** After that many. Remote storage that is too slow now will not be faster at the next poll. */
 const retryMs = 60_000
+/** With less time left in the poll, a timeout would not show that remote storage is slow. */
+const minRemoteMs = 1_000
 
 export class TimeLookups {
   readonly #pool: Pick<Pool, 'request'>
   readonly #clock: Clock
+  readonly #rations = new SearchRations()
   readonly #failures = new WeakMap<TimeIndex, Failures>()
   /** Broker id -> its requests in the current window. */
   readonly #sent = new Map<number, number>()
@@ -46,14 +54,16 @@ export class TimeLookups {
   }
 
   /** Whether no better answer can be expected soon. */
-  hasFailed(index: TimeIndex): boolean {
+  hasFailed(position: Undated, now: number): boolean {
+    const { index, leader } = position
+    if (this.#rations.placesAt(leader, now)[storageOf(position)] === 0) return true
     return index.isFull || (this.#failures.get(index)?.inRow ?? 0) >= maxFailures
   }
 
   /** Adds answers to the indexes until the positions are dated as of `now`, or a limit is reached. Times are `mono` ms. */
   async search(
     positions: readonly Undated[],
-    { layout, leader }: Partitions,
+    { layout }: Partitions,
     brokers: readonly AnsweringBroker[],
     { now, until }: { readonly now: number; readonly until: number },
   ): Promise<void> {
@@ -65,42 +75,82 @@ export class TimeLookups {
     const retryAt = ({ index }: Undated): number => this.#failures.get(index)?.retryAt ?? 0
     const byLeader = groupBy(
       positions.toSorted((a, b) => retryAt(a) - retryAt(b)),
-      ({ row }) => leader[row],
+      ({ leader }) => leader,
     )
     await Promise.all(
-      brokers.map(async ({ id, address }) => {
+      brokers.map(async (broker) => {
+        const { id } = broker
         for (let sent = this.#sent.get(id) ?? 0; sent < maxRequests; sent++) {
-          const questions = this.#questionsFor(byLeader.get(id) ?? [], now)
+          const questions = this.#questionsFor(id, byLeader.get(id) ?? [], now)
           const askedAt = this.#clock()
-          if (questions.length === 0 || askedAt.mono >= until) return
+          const neededMs = questions.some(({ mayBeRemote }) => mayBeRemote) ? minRemoteMs : 0
+          if (questions.length === 0 || askedAt.mono + neededMs >= until) return
           this.#sent.set(id, sent + 1)
-          const rows = Int32Array.from(questions, ({ row }) => row)
-          const times = questions.map(({ at }) => wallOf(at, askedAt))
-          const answer = await this.#pool.request(
-            address,
-            (versions) => listOffsetsCall(versions, layout, rows, times),
-            until - askedAt.mono,
-            'optional',
-          )
-          const offsets = answer.ok ? offsetsByRow(answer.value, layout) : undefined
-          for (const { row, index, at } of questions) this.#take(index, at, offsets?.get(row), rows.length, now)
-          if (!answer.ok) return
+          await this.#readNewest(broker, layout, questions, until)
+          const ready = questions.filter(({ index }) => index.newestAt !== undefined)
+          const times = ready.map(({ at }) => wallOf(at, askedAt))
+          const offsets = await this.#request(broker, layout, ready, times, until)
+          for (const { row, index, at } of questions) this.#take(index, at, offsets.get(row), questions.length, now)
+          const unanswered = ready.filter(({ row }) => !offsets.has(row))
+          this.#rations.noteFailed(id, unanswered, now)
+          if (offsets.size === 0) return
         }
       }),
     )
   }
 
+  /** Once for each partition, because the index dates only records that exist already. It reads no remote storage. */
+  async #readNewest(
+    broker: AnsweringBroker,
+    layout: Layout,
+    positions: readonly Undated[],
+    until: number,
+  ): Promise<void> {
+    const due = positions.filter(({ index }) => index.newestAt === undefined)
+    const times = await this.#request(broker, layout, due, newestTimestamp, until)
+    const { mono, wall } = this.#clock()
+    for (const { row, index } of due) {
+      const time = times.get(row)
+      if (time !== undefined) index.newestAt = time < 0 ? Number.NaN : mono - (wall - time)
+      // A server that never answers this may still answer the searches.
+      else if ((this.#failures.get(index)?.inRow ?? 0) >= maxFailures - 1) index.newestAt = Number.NaN
+    }
+  }
+
+  /** Row -> the reply, which is -1 if the leader finds nothing or is too old for the request. A row that failed is missing. */
+  async #request(
+    { address }: AnsweringBroker,
+    layout: Layout,
+    positions: readonly Undated[],
+    at: Position | Times,
+    until: number,
+  ): Promise<ReadonlyMap<number, number>> {
+    if (positions.length === 0) return new Map()
+    const rows = Int32Array.from(positions, ({ row }) => row)
+    const answer = await this.#pool.request(
+      address,
+      (versions) => listOffsetsCall(versions, layout, rows, at),
+      Math.max(1, until - this.#clock().mono),
+      'optional',
+    )
+    if (answer === notOffered) return new Map(positions.map(({ row }) => [row, -1]))
+    return answer.ok ? offsetsByRow(answer.value, layout) : new Map()
+  }
+
   /** One for each partition, in ascending order, because a request can list a partition only once. */
-  #questionsFor(positions: readonly Undated[], now: number): readonly (Undated & { readonly at: number })[] {
-    const byRow = new Map<number, Undated & { readonly at: number }>()
-    let room = maxPartitionsPerRequest
+  #questionsFor(leader: number, positions: readonly Undated[], now: number): readonly Question[] {
+    const byRow = new Map<number, Question>()
+    const places = this.#rations.placesAt(leader, now)
+    let room = Infinity
     for (const position of positions) {
       if (byRow.size >= room) break
       const { row, index, offset, maxLagMs } = position
       const { retryAt = now, maxPartitions = room } = this.#failures.get(index) ?? {}
       if (byRow.has(row) || index.isFull || now < retryAt || byRow.size >= maxPartitions) continue
+      if (places[storageOf(position)] === 0) continue
       const at = index.date(offset, maxLagMs, now).askFor
       if (at === undefined) continue
+      places[storageOf(position)]--
       byRow.set(row, { ...position, at })
       room = Math.min(room, maxPartitions)
     }
@@ -115,6 +165,6 @@ export class TimeLookups {
       return
     }
     this.#failures.delete(index)
-    index.add(at, offset < 0 ? Infinity : offset)
+    index.add(at, offset)
   }
 }

@@ -372,10 +372,10 @@ function offsetsRetentionOf({ configs }: View): number {
 
 /** Whether every coordinator has listed its groups, and none has this one. */
 export function isGroupAbsent(
-  { knownIds, unlistedPartitions = [], isListPartial = false }: Groups,
+  { knownIds, unlistedPartitions = [], isListPartial = false, unconfirmedIds = [] }: Groups,
   id: string,
 ): boolean {
-  return unlistedPartitions.length === 0 && !isListPartial && !setOf(knownIds).has(id)
+  return unlistedPartitions.length === 0 && !isListPartial && !setOf(knownIds).has(id) && !unconfirmedIds.includes(id)
 }
 
 /** The list of ids keeps its identity from poll to poll while the groups stay the same. */

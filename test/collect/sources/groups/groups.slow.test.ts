@@ -1,6 +1,8 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { apiKeys } from '../../../../src/collect/kafka/api.ts'
 import type { Groups } from '../../../../src/model/facts/groups.ts'
+import { isGroupAbsent } from '../../../../src/engine/subjects/groups/history.ts'
+import { defaultGroupLimits } from '../../../../src/model/settings/group-limits.ts'
 import type { View } from '../../../../src/model/view.ts'
 import type { GroupsSetup } from '../../../../src/collect/sources/groups/coordinator.ts'
 import { GroupsSource, withinLimit } from '../../../../src/collect/sources/groups/groups.ts'
@@ -550,4 +552,52 @@ it('a group that its coordinator loads in the middle of a poll is not taken for 
     return bodyOf(request, connection)
   }
   expect(await setup.poll()).toMatchObject({ groups: [], knownIds: ['b'] })
+})
+
+it('an expected group is absent only while its own coordinator confirms that', async () => {
+  const fake = { listed: [], commits: [{ group: 'b', error: 16, topics: [] }] }
+  const [a, b] = [await coordinator(fake), await coordinator({ listed: [], commits: [] })]
+  const setup = new Setup([a, b])
+  const groupLimits = { ...defaultGroupLimits, entries: [{ ...defaultGroupLimits.byDefault, entry: 1, groups: ['b'] }] }
+  const isAbsent = async (view: Partial<View> = {}): Promise<boolean> => {
+    const groups = (await setup.poll({ groupLimits, ...view })) ?? expect.fail()
+    expect([groups.knownIds, groups.unloaded?.size]).toEqual([[], 0])
+    return isGroupAbsent(groups, 'b')
+  }
+  expect(await isAbsent(), 'it lists no groups before it begins to load them').toBe(false)
+  fake.commits = [{ group: 'b', error: 0, topics: [] }]
+  expect([await isAbsent(), await isAbsent(), a.count('OffsetFetch')]).toEqual([true, true, 2])
+  expect(await isAbsent({ liveness: seen(allBut(a, [a, b])) })).toBe(false)
+})
+
+it("a broker's list from before it led an offsets partition says nothing about that partition", async () => {
+  const [a, b] = [await coordinator({ listed: [], commits: [] }), await coordinator({ listed: [], commits: [] })]
+  const setup = new Setup([a, b])
+  await setup.poll({ topology: seen(topologyOf({ __consumer_offsets: [{ leader: -1 }, { leader: 2 }] })) })
+  expect((await setup.poll({ liveness: seen(allBut(a, [a, b])) }))?.unlistedPartitions).toEqual([0])
+})
+
+it('a listed group that DescribeGroups does not find has an unknown number of members', async () => {
+  const broker = await coordinator({ listed: [{ id: 'b' }], commits: [committed('b', 40)] })
+  const { bodyOf } = broker
+  broker.bodyOf = (request, connection) =>
+    request.api === 'DescribeGroups'
+      ? describeGroupsBody('classic', request.version, [{ group: 'b', state: 'Dead', members: 0 }])
+      : bodyOf(request, connection)
+  expect((await new Setup([broker]).poll())?.groups).toMatchObject([{ id: 'b', members: undefined }])
+})
+
+it.each([
+  [1, undefined],
+  [-1, true],
+])('with the share coordinator %i, a start offset of -1 is unknown: %s', async (leader, isUnknown) => {
+  const broker = await coordinator({ listed: [{ id: 'b', type: 'share', state: 'Empty' }], commits: [] })
+  broker.versions = { ...broker.versions, [apiKeys.ListGroups]: [0, 5], [apiKeys.DescribeShareGroupOffsets]: [0, 0] }
+  const { bodyOf } = broker
+  broker.bodyOf = (request, connection) =>
+    request.api === 'DescribeShareGroupOffsets'
+      ? shareGroupOffsetsBody(0, [committed('b', -1)])
+      : bodyOf(request, connection)
+  const view = { topology: seen(topologyOf({ __share_group_state: [{ leader }], t: [{ leader: 1 }] })) }
+  expect((await new Setup([broker]).poll(view))?.groups.map((group) => group.areOffsetsUnknown)).toEqual([isUnknown])
 })

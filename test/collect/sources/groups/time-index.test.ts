@@ -1,9 +1,6 @@
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { RecordTimes } from '../../../../src/collect/sources/groups/record-times.ts'
 import { TimeIndex } from '../../../../src/collect/sources/groups/time-index.ts'
-import { TimeLookups } from '../../../../src/collect/sources/groups/time-lookups.ts'
-import { failed, success } from '../../../../src/model/helpers/result.ts'
-import { topology } from '../../../../testbed/scenes/facts.ts'
 
 const hour = 3_600_000
 const limit = 2 * hour
@@ -13,6 +10,7 @@ function logOf(hours: readonly number[]) {
   const watched = new RecordTimes()
   watched.observe(hours.length, 0)
   const index = new TimeIndex(watched)
+  index.newestAt = -Math.min(...hours) * hour
   const asked: number[] = []
   const hoursAt = (offset: number, now = 15_000): number => {
     for (;;) {
@@ -20,7 +18,7 @@ function logOf(hours: readonly number[]) {
       if (askFor === undefined) return (now - writtenAt) / hour
       if (asked.push(askFor) > 1_000) throw new Error('the search does not end')
       const first = hours.findIndex((age) => -age * hour >= askFor)
-      index.add(askFor, first < 0 ? Infinity : first)
+      index.add(askFor, first)
     }
   }
   return { index, asked, hoursAt }
@@ -70,55 +68,4 @@ it('dates a record from just before its start', () => {
 it('needs no answer for records that it has watched for longer than the limit', () => {
   const { index } = logOf([1, 1])
   expect([hour, 3 * hour].map((now) => index.date(0, limit, now).writtenAt)).toEqual([Number.NaN, 0])
-})
-
-const noRecord = success({
-  topics: [{ topic: 't', first: 0, end: 2 }],
-  partitions: Int32Array.of(0, 1),
-  offsets: Float64Array.of(Number.NaN, Number.NaN),
-  errors: new Int16Array(2),
-})
-
-it.each([
-  ['responds', noRecord, 8],
-  ['fails', failed('hung', 'no response'), 1],
-])('sends few requests to a leader that %s, however often it polls', async (_, response, expected) => {
-  const { partitions } = topology({ topics: { t: [0, 1].map(() => ({ leader: 1, replicas: [1] })) } })
-  const positions = [0, 1].map((row) => ({ row, index: logOf([9, 9]).index, offset: 0, maxLagMs: 60_000 }))
-  const broker = { id: 1, address: { host: 'kafka1', port: 1 }, text: 'kafka1:1', returnedAt: undefined }
-  let requests = 0
-  const request = () => {
-    requests++
-    return Promise.resolve(response as never)
-  }
-  const lookups = new TimeLookups({ request }, () => ({ mono: 15_000, wall: 1e12 }))
-  for (let now = 15_000; now < 30_000; now += 2_000)
-    await lookups.search(positions, partitions, [broker], { now, until: 30_000 })
-  expect(requests).toBe(expected)
-  // After one failure, a rough age would refute the true one.
-  expect(positions.filter(({ index }) => lookups.hasFailed(index))).toEqual([])
-})
-
-it('dates the other partitions of a leader although one of them makes each request time out', async () => {
-  const rows = Array.from({ length: 40 }, (_, row) => row)
-  const { partitions } = topology({ topics: { t: rows.map(() => ({ leader: 1, replicas: [1] })) } })
-  const positions = rows.map((row) => ({ row, index: logOf([9, 9]).index, offset: 0, maxLagMs: limit }))
-  const broker = { id: 1, address: { host: 'kafka1', port: 1 }, text: 'kafka1:1', returnedAt: undefined }
-  const [slow] = positions
-  const asked = vi.spyOn(slow?.index ?? expect.fail(), 'date')
-  const allNone = success({
-    topics: [{ topic: 't', first: 0, end: rows.length }],
-    partitions: Int32Array.from(rows),
-    offsets: new Float64Array(rows.length).fill(Number.NaN),
-    errors: new Int16Array(rows.length),
-  })
-  const request = () => {
-    const hasSlow = asked.mock.calls.length > 0
-    asked.mockClear()
-    return Promise.resolve((hasSlow ? failed('hung', 'no response') : allNone) as never)
-  }
-  const lookups = new TimeLookups({ request }, () => ({ mono: 0, wall: 1e12 }))
-  for (let now = 15_000; now <= 600_000; now += 15_000)
-    await lookups.search(positions, partitions, [broker], { now, until: 1 })
-  expect(positions.filter(({ index }) => Number.isNaN(index.date(0, limit, 600_000).writtenAt))).toEqual([slow])
 })

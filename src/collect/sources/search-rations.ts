@@ -1,0 +1,43 @@
+/**
+ * Rations the ListOffsets requests that search a log by time. Each partition in one costs its leader a disk read. If the
+ * topic is tiered, it also holds a request thread, or from Kafka 4 on a place in the pool that serves the consumers' remote
+ * reads, which has 110 by default.
+ */
+import type { View } from '../../model/view.ts'
+
+export interface Search {
+  readonly mayBeRemote: boolean
+}
+
+type Storage = 'local' | 'remote'
+
+export const storageOf = ({ mayBeRemote }: Search): Storage => (mayBeRemote ? 'remote' : 'local')
+
+/** In one request. A source sends a leader one request at a time. */
+const maxSearches = { local: 250, remote: 5 }
+const remotePauseMs = 600_000
+
+export function mayBeTiered(topic: string, { configs, service }: Pick<View, 'configs' | 'service'>): boolean {
+  return (
+    service.tieredTopics.has(topic) ||
+    configs?.value.topics.has(topic) !== true ||
+    configs.value.deniedTopics.has(topic)
+  )
+}
+
+/** All times are in `mono` ms. */
+export class SearchRations {
+  /** By broker id. */
+  readonly #pausedUntil = new Map<number, number>()
+
+  /** How many searches the next request may have. The caller may count them down. */
+  placesAt(leader: number, now: number): Record<Storage, number> {
+    const isPaused = now < (this.#pausedUntil.get(leader) ?? now)
+    return { local: maxSearches.local, remote: isPaused ? 0 : maxSearches.remote }
+  }
+
+  /** A remote read that hangs keeps its place in the broker after our request has timed out. */
+  noteFailed(leader: number, searches: readonly Search[], now: number): void {
+    if (searches.some(({ mayBeRemote }) => mayBeRemote)) this.#pausedUntil.set(leader, now + remotePauseMs)
+  }
+}
