@@ -123,6 +123,10 @@ function withCommonCause(member: LostMember): LostMember {
   return isMixed ? { ...member, cause: 'unknown' } : member
 }
 
+function boundOf({ hasGap, members }: Failover): string {
+  return hasGap === true || members.some(({ isFoundLost }) => isFoundLost) ? 'at least ' : ''
+}
+
 function stepsOf(failover: Failover): readonly FailoverStep[] {
   const { from, members, quorumElectedAt, controllerElectedAt, quorumLostMs, until, dataLoss } = failover
   const withoutQuorum = count(Math.round(quorumLostMs / 1_000), 'second')
@@ -131,7 +135,7 @@ function stepsOf(failover: Failover): readonly FailoverStep[] {
     [dataLoss?.at, 'data loss: committed records are gone'],
     [quorumElectedAt, 'the quorum has a new leader'],
     [controllerElectedAt, 'another broker is the controller'],
-    [quorumLostMs > 0 ? until : undefined, `recovered; there was no quorum for ${withoutQuorum}`],
+    [quorumLostMs > 0 ? until : undefined, `recovered; there was no quorum for ${boundOf(failover)}${withoutQuorum}`],
   ]
   return steps
     .flatMap(([at, text]) => (at === undefined ? [] : [{ at, text }]))
@@ -144,7 +148,8 @@ function lossText({ records: lost, topics }: NonNullable<Failover['dataLoss']>):
   return `${records(lost)} of ${list(topics.map(({ topic }) => truncate(topic, 60)))} ${lost === 1 ? 'was' : 'were'} lost`
 }
 
-function costText({ cost, dataLoss, coordinatorLoadMs = 0, earlierImpactMs = 0 }: Failover): string {
+function costText(failover: Failover): string {
+  const { cost, dataLoss, coordinatorLoadMs = 0, earlierImpactMs = 0 } = failover
   const { unwritable, unwritableMs, groups } = cost
   const earlier =
     earlierImpactMs > 0 ? `; ${durationText(Math.round(earlierImpactMs / 1_000))} of it before this failure` : ''
@@ -152,7 +157,7 @@ function costText({ cost, dataLoss, coordinatorLoadMs = 0, earlierImpactMs = 0 }
     ...(dataLoss ? [lossText(dataLoss)] : []),
     ...(unwritableMs >= 500
       ? [
-          `writes were affected for ${durationText(Math.round(unwritableMs / 1_000))} (${count(unwritable, 'partition')}${unwritable > 1 ? ' at the peak' : ''}${earlier})`,
+          `writes were affected for ${boundOf(failover)}${durationText(Math.round(unwritableMs / 1_000))} (${count(unwritable, 'partition')}${unwritable > 1 ? ' at the peak' : ''}${earlier})`,
         ]
       : []),
     ...(groups.length > 0 ? [`${count(groups.length, 'consumer group')} blocked`] : []),

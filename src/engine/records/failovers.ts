@@ -84,6 +84,8 @@ export interface Failover {
   readonly cost: FailoverCost
   /** The part of `cost.unwritableMs` that lies before the failure, as when a stalling broker is killed. */
   readonly earlierImpactMs?: number | undefined
+  /** The exporter restarted during the failover, so the totals lack the time in which it was away. */
+  readonly hasGap?: boolean | undefined
   /** Absent if no data loss was detected. */
   readonly dataLoss?: FailoverDataLoss | undefined
 }

@@ -99,8 +99,8 @@ ${statements}${anchors.length > 0 && markup`<p class="ir-links">${joinHtml(ancho
 
 function figuresHtml(incident: Incident, now: number): Html {
   const figures = figuresOf(incident).map(
-    ({ name, value, tone }) =>
-      markup`<div${tone && markup` class="ir-${tone}"`}><dt>${name}</dt><dd>${amountOf(value)}</dd></div>`,
+    ({ name, prefix, value, tone }) =>
+      markup`<div${tone && markup` class="ir-${tone}"`}><dt>${name}</dt><dd>${prefix && markup`<small>${prefix}</small>`}${amountOf(value)}</dd></div>`,
   )
   return markup`<div class="ir-figures"><dl>${figures}</dl>${lowerBoundsOf(incident, now).map(statementHtml)}</div>\n`
 }

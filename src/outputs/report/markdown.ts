@@ -92,7 +92,7 @@ function statementList(statements: readonly Statement[]): string {
 function figuresTable(incident: Incident): string {
   const figures = figuresOf(incident)
   const names = figures.map(({ name }) => name)
-  return markdownTable(names, [figures.map(({ value }) => value)])
+  return markdownTable(names, [figures.map(({ prefix = '', value }) => `${prefix}${value}`)])
 }
 
 function amountsOf({ header, rows, notes }: AmountTable): string[] {

@@ -115,7 +115,7 @@ const incidentCss = `
 .ir-figures { margin: 10px 0; padding: 10px 0; border-block: 1px solid var(--line) }
 .ir-figures dl { --state: var(--text); display: grid; grid-template-columns: repeat(4, minmax(0, 1fr)); gap: 8px 14px; margin: 0 }
 .ir-figures dl div { display: flex; flex-direction: column-reverse }
-.ir-figures dt { font-size: 13px }
+.ir-figures dt, .ir-figures small { font-size: 13px }
 .ir-figures dd { margin: 0; color: var(--state); font-size: 26px; font-weight: 700; line-height: 1.25 }
 .ir table { width: 100%; border-collapse: collapse; font-size: 14px }
 .ir th, .ir td { width: auto; padding: 5px 12px 5px 0; border: 0; border-top: 1px solid var(--line); text-align: left; vertical-align: top; font-weight: 400 }

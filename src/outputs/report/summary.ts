@@ -110,6 +110,13 @@ export function lengthText(span: Span, incident: Incident, now: number): string 
   return incident.until === undefined ? atLeast(ms) : 'not known'
 }
 
+/** The length of the incident, for a line that is read by itself. */
+function wholeLengthText(incident: Incident, now: number): string {
+  const { from, until, origin, isLowerBound } = incident
+  const mayBeLonger = isLowerBound && origin === 'exporter' && until !== undefined
+  return mayBeLonger ? atLeast(seenMs(from, until, incident)) : lengthText(incident, incident, now)
+}
+
 /** A server may have run while nothing was observed, so that time is no part of a lower bound. */
 export function downtimeOf(server: ServerEpisode, incident: Incident, now: number): string {
   const { from, until = isOngoing(incident) ? now : undefined } = server
@@ -155,7 +162,7 @@ export function timesOf(incident: Incident, now: number, zone: TimeZone): Statem
   return statements({
     'Worst moment': worst && `${worst.text} (${spanText(worst, incident, zone)}).`,
     'Clients affected': periodsText(incident, now, zone),
-    'Whole incident': `${capitalize(lengthText(incident, incident, now))}.`,
+    'Whole incident': `${capitalize(wholeLengthText(incident, now))}.`,
   })
 }
 
@@ -200,7 +207,7 @@ function dataLossText({ dataLoss }: Incident): string {
   return `${verdict}. ${dataLoss.basis}`.trim()
 }
 
-/** Stands beside the figures, in place of an "at least" on each of them and in each table. */
+/** Stands beside the figures, in place of an "at least" on each count and in each table. */
 export function lowerBoundsOf(incident: Incident, now: number): Statement[] {
   const { isLowerBound, origin } = incident
   if (!isLowerBound) return []
@@ -219,6 +226,8 @@ function unobservedText(incident: Incident, now: number): string {
 export interface Figure {
   readonly name: string
   readonly value: string
+  /** Stands before the value. */
+  readonly prefix?: 'at least '
   /** undefined for a figure that is neither good nor bad news. */
   readonly tone: Tone | undefined
 }
@@ -237,12 +246,10 @@ export function figuresOf(incident: Incident): Figure[] {
   const topicCount = countedTopics(incident).length + moreTopics
   const byTopic = (amount: number): number | undefined => (areTopicsKnown ? amount : undefined)
   const lost = { none_seen: 0, unknown: undefined, lost: dataLoss.records ?? Infinity }[dataLoss.state]
+  const impactMs = isImpactUnknown(incident) ? undefined : incident.impactMs
+  const duration = harm(`clients affected${isGrowing ? ' so far' : ''}`, impactMs, elapsedText)
   return [
-    harm(
-      `clients affected${isGrowing ? ' so far' : ''}`,
-      isImpactUnknown(incident) ? undefined : incident.impactMs,
-      elapsedText,
-    ),
+    incident.isLowerBound && (impactMs ?? 0) > 0 ? { ...duration, prefix: 'at least ' } : duration,
     harm(topicCount === 1 ? 'topic affected' : 'topics affected', byTopic(topicCount), number),
     harm(groups?.length === 1 ? 'group blocked' : 'groups blocked', groups && groups.length + moreGroups, number),
     harm('records lost', lost, (amount) => (amount === Infinity ? 'some' : number(amount))),

@@ -26,6 +26,7 @@ const record = objectOf<Failover>({
     groups: arrayOf(z.string()),
   }),
   earlierImpactMs: amount.optional(),
+  hasGap: z.boolean().optional(),
   dataLoss: objectOf<FailoverDataLoss>({
     at: time,
     records: amount,
@@ -71,7 +72,8 @@ export function failoverSection(store: Store): Section {
       const { records, served, runs = [] } = failovers.parse(found['failovers'] ?? { records: [], served: [] })
       // A later release may have more causes, for which this one has no words.
       const known = records.flatMap((row) => record.safeParse(row).data ?? [])
-      store.restoreFailovers({ records: known, seen: new Set(served), runs })
+      const resumed = known.map((each) => (each.until === undefined ? { ...each, hasGap: true } : each))
+      store.restoreFailovers({ records: resumed, seen: new Set(served), runs })
       if (found['failovers'] !== undefined) store.continueFrom(writtenAt)
     },
   }

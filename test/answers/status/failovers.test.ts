@@ -47,3 +47,11 @@ it.each([false, true])('a broker has recovered only if it was not removed (remov
 it('a server that closes connections may still run', () => {
   expect(lineOf([{ ...broker('3', 'unknown'), lastReason: 'closed' }], {})).toBe('Broker 3 stopped responding.')
 })
+
+it('gives a lower bound for a failover during which the exporter restarted', () => {
+  const cost = { ...none, unwritable: 1, unwritableMs: 9_000 }
+  const [failover] = failoversOf([
+    { from: lostAt, quorumLostMs: 0, members: [broker('2', 'crash')], cost, hasGap: true },
+  ])
+  expect(failover?.costText).toBe('Writes were affected for at least 9 s (1 partition)')
+})

@@ -10,13 +10,13 @@ import { incidentListView } from '../../../src/outputs/web/pages/incidents.ts'
 import { brokerCount } from '../../../src/outputs/web/pages/overview/counts.ts'
 import { after, brokerEpisode, sampleNow as now, totalOutage } from '../../support/sample-incidents.ts'
 
-it('begins with the figures, says once that they are lower bounds, and then tells the story', () => {
+it('begins with the figures, says that they are lower bounds, and then tells the story', () => {
   const summary = { impact: 'One.', cause: 'Two.', end: 'Three.' }
   const gaps = [{ from: after(60), until: after(94) }]
   const incident = totalOutage({ summary, gaps, isLowerBound: true })
   for (const report of [incidentHtml(incident, now).toString(), incidentMarkdown(incident, now)]) {
-    expect(report).toMatch(/4 min 6 s.*Not observed:.*34 s.*lower bounds.*no working leader.*Two\..*Three\./s)
-    expect(report.match(/at least|lower bound/gi)).toEqual(['lower bound'])
+    expect(report).toMatch(/at least.*4 min 6 s.*Not observed:.*34 s.*lower bounds.*no working leader.*Two\..*Three\./s)
+    expect(report.match(/at least|lower bound/gi)).toEqual(['at least', 'lower bound', 'At least'])
   }
 })
 

@@ -80,7 +80,7 @@ it.each<[string, Partial<Incident>, string]>([
 })
 
 it.each<[string, Incident, string]>([
-  ['the start was not seen', foundBroken, '90 s.'],
+  ['the start was not seen', foundBroken, 'At least 90 s.'],
   ['it is open', ongoingOutage(), '3 min so far.'],
   ['logs that end early', { ...incidentFromLogs(), until: undefined }, 'At least 3 min.'],
 ])('the whole incident: %s', (_, incident, text) => {

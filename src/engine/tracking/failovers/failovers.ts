@@ -501,6 +501,7 @@ function joinRepeats(records: readonly Failover[]): readonly Failover[] {
     quorumLostMs: first.quorumLostMs + last.quorumLostMs,
     ...(loadMs > 0 && { coordinatorLoadMs: loadMs }),
     earlierImpactMs: first.earlierImpactMs,
+    hasGap: first.hasGap ?? last.hasGap,
     dataLoss: sumOfLosses([first.dataLoss, last.dataLoss]),
     cost: {
       unwritable: Math.max(first.cost.unwritable, last.cost.unwritable),
