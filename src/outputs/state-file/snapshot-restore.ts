@@ -155,6 +155,9 @@ export function restoreSnapshot(
   const step = { byMs: Math.min(0, now.wall - writtenAt) }
   const kraft = saved.kraft && restoreKraft(saved.kraft, now)
   const zookeeper = saved.zookeeper && restoreZookeeper(saved.zookeeper, now)
+  const restoredSuspects = saved.troubles.flatMap(({ trouble, broker }) =>
+    trouble === 'broker_degraded' || trouble === 'under_replicated' ? Number(broker) : [],
+  )
   return {
     knownBrokers: byId(brokers, (broker): KnownBroker => {
       return { address: addresses.get(broker.id), lastListedAt: now.mono, lastAddress: broker.home }
@@ -164,6 +167,7 @@ export function restoreSnapshot(
     applyTo: (history) => ({
       ...withBrokers(history, brokers, now),
       ...partitionsOf({ clusterId, brokers: registered }, topics, strict, now, step),
+      degradation: { ...history.degradation, restoredSuspects },
       uncleanTopics: uncleanTopicsOf(topics.uncleanTopics),
       disks: withRestoredLogDirs(
         history.disks,

@@ -58,12 +58,28 @@ export function canaryFailures(
 export function isProgressKnown(situation: Situation, stopping: ReadonlySet<number>): boolean {
   const { view, history, judgement } = situation
   const { stalls, unreadLeaders, degradation } = judgement
-  if (isStallSuspected(situation)) return false
+  if (isStallSuspected(situation) || mayStillBeStuck(situation, stopping)) return false
   if (unreadLeaders.length === 0) return stalls !== undefined
   const cannotReport = (id: number): boolean =>
     unseenFailureOf(judgement.brokers.get(id)) !== undefined ||
     (stopping.has(id) && degradation?.brokers.get(id)?.hasNoMetadata === true)
   return view.offsets !== undefined && history.stalls.stalls !== undefined && unreadLeaders.every(cannotReport)
+}
+
+/** replica-progress.ts needs up to 70 s to find a stuck replica that is out of sync. */
+const rediscoveryMs = 80_000
+
+/**
+ * The exporter's restart repairs no broker. One that did not replicate before it, and is not catching up now, may still
+ * be in the ISRs of idle partitions.
+ */
+function mayStillBeStuck({ at, history, judgement }: Situation, stopping: ReadonlySet<number>): boolean {
+  const { restoredSuspects = [] } = history.degradation
+  if (at.mono - (history.topologyAt?.first ?? at.mono) >= rediscoveryMs) return false
+  const { brokers, outOfSync, degradation } = judgement
+  return restoredSuspects
+    .filter((id) => !stopping.has(id) && brokers.get(id)?.canTakeOver === true)
+    .some((id) => outOfSync?.has(id) === true && degradation?.catchUp.get(id) !== 'shrinking')
 }
 
 /** A suspicion lasts until a later poll, and at least this long, because one poll may fail to read the partition. */

@@ -150,6 +150,8 @@ export interface DegradationHistory {
   readonly throttles: Memo<Throttles> | undefined
   /** Broker id -> `mono` ms at which it was last seen stopped or unregistered. */
   readonly absentAt: ReadonlyMap<number, number>
+  /** The brokers that were degraded or out of sync according to the state file. */
+  readonly restoredSuspects?: readonly number[] | undefined
 }
 
 /** Followed only while the replicas point to a broker, because it takes a pass over all partitions. */
@@ -199,6 +201,7 @@ export function nextDegradationHistory(before: DegradationHistory, inputs: Degra
     [...notWritingBrokers(before.notWriting, inputs.canary, brokers)].filter(([id]) => isMember(id)),
   )
   const next: DegradationHistory = {
+    restoredSuspects: before.restoredSuspects,
     progress: before.progress,
     unprovenLinks: before.unprovenLinks,
     causes: new Map([...before.causes].filter(([id]) => isMember(id))),
