@@ -88,6 +88,8 @@ export interface History extends Coordination {
   readonly controller: Controller | undefined
   /** Whether Kafka can elect new partition leaders. */
   readonly failsOver: boolean
+  /** `mono` ms at which a quorum that failover needs was last seen to be lost. */
+  readonly quorumLostAt: number | undefined
   readonly controllerChanges: ControllerChanges
   readonly elections: OverdueElections
   readonly departures: Departures
@@ -160,6 +162,7 @@ export function firstHistory(now: Instant): History {
     migration: noMigration,
     controller: judgeController(new Map(), undefined, new Map(), undefined),
     failsOver: true,
+    quorumLostAt: undefined,
     controllerChanges: { last: undefined, count: 0, recent: [] },
     elections: noOverdueElections,
     departures: noDepartures,

@@ -183,7 +183,7 @@ export function judge(view: View, history: History, now: Instant): Judgement {
     replicas,
     addresses: settledProblems(history.addresses, now.mono),
     quorums,
-    controller: history.controller,
+    controller: controllerOf(history, standings),
     health,
     leaderless: health?.leaderless === 0 && mayHideOfflinePartitions(view) ? undefined : health?.leaderless,
     replication,
@@ -233,6 +233,17 @@ function trustedPartitions(
     [...brokers.values()].every(({ state }) => state !== 'down') &&
     health?.writes.some((_, row) => isUnwritable(health, row)) === true
   return areAllTopicsHidden || isOutdated || mayBeOver ? undefined : partitions
+}
+
+/**
+ * A controller that responds, but leaves a silent broker unfenced, may or may not work. If that broker is known to be down,
+ * overdue-elections.ts decides.
+ */
+function controllerOf({ controller }: History, brokers: Brokers): Controller | undefined {
+  const isInDoubt =
+    controller?.up === true &&
+    [...brokers.values()].some(({ session, presence }) => session.isFencingOverdue && presence === 'unknown')
+  return isInDoubt ? { ...controller, up: undefined } : controller
 }
 
 function mayHideOfflinePartitions({ service, offsets }: View): boolean {
@@ -306,6 +317,8 @@ export function standingsOf(
     quorums,
     kraft: history.quorums.kraft,
     quorumChangedAt: history.changedAt.quorum,
+    quorumLostAt: history.quorumLostAt,
+    elections: history.elections,
     topology: history.topology,
     topologyAt: history.topologyAt?.last,
     topologyChangedAt: history.changedAt.topology,

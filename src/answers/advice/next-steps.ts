@@ -8,7 +8,7 @@
 import { groupBy } from '../../model/helpers/group-by.ts'
 import { memoize } from '../../model/helpers/memoize.ts'
 import type { DiskProblem } from '../../engine/subjects/brokers/disks.ts'
-import { isSessionEnding } from '../../engine/questions/brokers/failover-timing.ts'
+import { isFailoverOverdue, isSessionEnding } from '../../engine/questions/brokers/failover-timing.ts'
 import { presenceOf, sessionStateOf } from '../../engine/questions/brokers/presence.ts'
 import { isOutageInMetadata, shownFaults, type ShownFault } from '../../engine/tracking/faults/faults.ts'
 import type { KindWith } from '../../engine/tracking/faults/kinds.ts'
@@ -22,7 +22,7 @@ import { lostQuorum } from '../../engine/questions/quorum/proof.ts'
 import { serversInMaintenance } from '../../engine/tracking/turn-phases.ts'
 import type { QuorumKind } from '../../engine/subjects/quorum/quorum.ts'
 import { combinedVoters, controllerIdAt } from '../../engine/questions/servers/controllers.ts'
-import { brokerFailure, hasLastedAMinute, isClosedInHandshake, type Situation } from '../../engine/situation.ts'
+import { brokerFailure, isClosedInHandshake, type Situation } from '../../engine/situation.ts'
 import { downReasonOf } from '../../engine/subjects/brokers/brokers.ts'
 import {
   runningLeaders,
@@ -444,9 +444,9 @@ const explainOverdueFailover: Rule<Leaders> = (situation, leaders) => {
   const ids = brokersOf(leaders)
   const isUnexplained = (id: number): boolean => sessionStateOf(situation, id).expiresInSeconds === undefined
   const isInDoubt = canFailOver(leaders) || ids.every((id) => presenceOf(situation, id) === 'unknown')
-  return isInDoubt && ids.every(isUnexplained) && hasLastedAMinute(situation, 'unreachable_leader')
-    ? [brokerStep('check_network', ids, 'overdue'), ...recoverBrokers(situation, ids, 'overdue')]
-    : undefined
+  if (!isInDoubt || !ids.every(isUnexplained) || !isFailoverOverdue(situation, 'unreachable_leader')) return undefined
+  if (ids.every((id) => presenceOf(situation, id) === 'down')) return recoverBrokers(situation, ids, 'down')
+  return [brokerStep('check_network', ids, 'overdue'), ...recoverBrokers(situation, ids, 'overdue')]
 }
 
 /** If a partition has another in-sync replica, waits for its failover. Otherwise starts the partition's leader. */
@@ -560,7 +560,7 @@ const startBeforeMinIsr: Rule<Brokers> = (situation, ids) =>
     : undefined
 
 const startIfIsrStays: Rule<Brokers> = (situation, ids) =>
-  hasLastedAMinute(situation, 'unreachable_isr') ? recoverBrokers(situation, ids, 'down') : undefined
+  isFailoverOverdue(situation, 'unreachable_isr') ? recoverBrokers(situation, ids, 'down') : undefined
 
 const waitForIsrShrink: Rule<Brokers> = (situation, ids) => [failoverOf(situation, ids, 'leaves_isr')]
 

@@ -15,6 +15,7 @@ import {
   hasJustFailedOver,
   isSessionEnding,
   maxIsrShrinkMs,
+  timeToReactMs,
 } from '../../engine/questions/brokers/failover-timing.ts'
 import type { CanaryFailure } from '../../engine/subjects/canary/canary.ts'
 import { mayPredateIsrChange } from '../../engine/questions/canary/results.ts'
@@ -113,7 +114,8 @@ function adviseOn(
     const lastCopies = harmOfStop(situation, broker, harmsIfHanging)
     if (lastCopies !== undefined) return { ...advice, obstacle: lastCopies }
     // Do not recommend a stop that is safe only for a few more seconds.
-    const mayStillShrink = situation.at.wall - since < maxIsrShrinkMs(situation, broker) || leaderWrites !== 'fail'
+    const waitedMs = Math.min(situation.at.wall - since, timeToReactMs(situation))
+    const mayStillShrink = waitedMs < maxIsrShrinkMs(situation, broker) || leaderWrites !== 'fail'
     if (mayStillShrink) return { ...advice, obstacle: { kind: 'soon_only_copy' } }
   }
 

@@ -125,6 +125,7 @@ function applyOnce(
       controller,
       migration: nextMigration(before.migration, view, arrived, now.mono),
       failsOver: quorumUpdate.failsOver,
+      quorumLostAt: quorumUpdate.quorumLostAt,
       controllerChanges: nextControllerChanges(before.controllerChanges, controller, update.isOtherCluster, now.mono),
       elections: quorumUpdate.elections,
       departures,

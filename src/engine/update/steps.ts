@@ -28,6 +28,7 @@ import { nextDegradationHistory, type DegradationHistory } from '../subjects/bro
 import { mayDescribeCluster } from '../subjects/brokers/access.ts'
 import { nextRegistrations, type RegistrationHistory } from '../subjects/brokers/registrations.ts'
 import {
+  decidesFailover,
   nextCoordination,
   noCoordination,
   nextQuorums,
@@ -106,7 +107,7 @@ export function updateBrokers(update: Update, retentionMs: number): BrokerUpdate
   }
 }
 
-interface QuorumUpdate extends Pick<History, 'quorums' | 'elections' | 'controller' | 'failsOver'> {
+interface QuorumUpdate extends Pick<History, 'quorums' | 'elections' | 'controller' | 'failsOver' | 'quorumLostAt'> {
   readonly coordination: Coordination
 }
 
@@ -121,6 +122,8 @@ export function updateQuorums(
     : noCoordination
   const { coordinator, needsBothQuorums } = coordination
   const quorums = nextQuorums(before.quorums, view, arrived, { ...coordination, liveness }, now.mono)
+  const isLost = [...quorums.lost].some((kind) => decidesFailover({ history: coordination }, kind))
+  const quorumLostAt = isLost ? now.mono : before.quorumLostAt
   const elections = nextOverdueElections(
     before.elections,
     {
@@ -129,6 +132,7 @@ export function updateQuorums(
       partitions: topology?.partitions,
       partitionsAt: topologyRequestedAt(update),
       brokers: brokerStates,
+      quorumLostAt,
     },
     now.mono,
   )
@@ -141,7 +145,7 @@ export function updateQuorums(
       : controllerOf(coordinator, reported, quorums, view, liveness, now.mono)
   const controller = candidate && { ...candidate, up: isStuck ? false : candidate.up }
   // While the controller's state is unknown, assume that failover works unless elections are known to be stuck.
-  return { coordination, quorums, elections, controller, failsOver: controller?.up ?? !isStuck }
+  return { coordination, quorums, quorumLostAt, elections, controller, failsOver: controller?.up ?? !isStuck }
 }
 
 export function updateDepartures({ arrived, before, view }: Update, { brokerStates }: BrokerUpdate): Departures {
@@ -170,7 +174,8 @@ export function updateWrites(
 ): WriteUpdate {
   const partitions = topology?.partitions
   const minIsr = before.partitions?.minIsr
-  const inputs = { view, arrived, now, partitions, minIsr, rowsBefore, brokers, haveStatesChanged }
+  const isrBefore = before.topology?.partitions.isr
+  const inputs = { view, arrived, now, partitions, isrBefore, minIsr, rowsBefore, brokers, haveStatesChanged }
   const stalls = nextStallHistory(before.stalls, inputs)
   const canary = nextCanaryHistory(before.canary, { view, arrived, now, cluster: before })
   const silentFollowers = nextSilentFollowers(before.silentFollowers, {

@@ -1,5 +1,20 @@
 /** Decides whether Kafka is still reacting to a faulty broker by itself: expiring its session, or shrinking ISRs. */
-import type { Situation } from '../../situation.ts'
+import { hasLastedAMinute, type Situation } from '../../situation.ts'
+
+/** Kafka reacts to no fault without a quorum, so only the time since the last loss can make a reaction overdue. */
+export function timeToReactMs({ at, history: { quorumLostAt = -Infinity } }: Situation): number {
+  return at.mono - quorumLostAt
+}
+
+/**
+ * Whether Kafka has had a minute to replace a silent leader or to drop a silent follower, and has not done so. A condition
+ * from the state file is older than this process, which cannot know whether there was a quorum then.
+ */
+export function isFailoverOverdue(situation: Situation, name: 'unreachable_leader' | 'unreachable_isr'): boolean {
+  const { at, history } = situation
+  const watchedMs = at.mono - (history.topologyAt?.first ?? history.startedAt)
+  return hasLastedAMinute(situation, name) && Math.min(watchedMs, timeToReactMs(situation)) >= 60_000
+}
 
 /** Whether the broker's session is running out, or has ended although Metadata does not show the failover yet. */
 export function isSessionEnding({ judgement, history, view }: Situation, id: number): boolean {

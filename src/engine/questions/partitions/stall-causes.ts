@@ -6,6 +6,7 @@ import { listHas } from '../../../model/helpers/int-lists.ts'
 import { memoize } from '../../../model/helpers/memoize.ts'
 import type { DiskProblem } from '../../subjects/brokers/disks.ts'
 import { unexplainedStalls } from '../../subjects/partitions/unexplained-stalls.ts'
+import { timeToReactMs } from '../brokers/failover-timing.ts'
 import { logDirProblems } from '../brokers/log-dirs.ts'
 import type { Situation } from '../../situation.ts'
 import { replicaEndOf } from './followers.ts'
@@ -16,7 +17,7 @@ export interface StallCauses {
   readonly isThrottled: boolean
   /** Writes stall, and these causes explain all of them. */
   readonly isComplete: boolean
-  /** How long the oldest stall or canary failure has lasted. */
+  /** How long the oldest stall or canary failure has lasted while Kafka could react to it. */
   readonly lastedMs: number
 }
 
@@ -38,10 +39,11 @@ export const stallCauses = memoize((situation: Situation): StallCauses => {
   const isThrottled = (row: number): boolean => throttledRows.some((ofFollower) => ofFollower.has(row))
   const { wall } = situation.at
   const stalledSince = stalls?.since.reduce((a, b) => Math.min(a, b), wall) ?? wall
+  const failingSince = Math.min(stalledSince, ...[...failures.values()].map(({ since }) => since))
   return {
     logDirs,
     isThrottled: rows.some(isThrottled),
     isComplete: rows.length > 0 && rows.every((row) => isThrottled(row) || logDirs.some((disk) => mayHold(disk, row))),
-    lastedMs: wall - Math.min(stalledSince, ...[...failures.values()].map(({ since }) => since)),
+    lastedMs: Math.min(wall - failingSince, timeToReactMs(situation)),
   }
 })

@@ -3,7 +3,7 @@
  * because a load balancer or a firewall in front of a live broker can refuse connections too.
  */
 import type { View } from '../../../model/view.ts'
-import { runsUnseen, type BrokerVerdicts } from './brokers.ts'
+import { downReasonOf, isPortClosed, runsUnseen, type BrokerVerdicts } from './brokers.ts'
 import { metadataFetchOf } from './fetches.ts'
 import type { SessionState } from './session-state.ts'
 import type { LiveSessions } from './live-sessions.ts'
@@ -36,7 +36,7 @@ export function judgePresence(evidence: PresenceEvidence, id: number, session: S
   if (state !== 'down') return 'unknown'
   if (session.hasNewProcess === true) return 'starting'
   if (session.sessionAlive === true) return 'running'
-  if (session.isFencingOverdue === true) return 'unknown'
+  if (session.isFencingOverdue === true) return isPortClosed(downReasonOf(evidence, id)) ? 'down' : 'unknown'
   return proofsOfDown.some((holds) => holds(evidence, id)) ? 'down' : 'unknown'
 }
 

@@ -7,6 +7,7 @@ import type { Instant } from '../../../model/time/instant.ts'
 import type { View } from '../../../model/view.ts'
 import { maxElectionMs, seemsAvailable, type QuorumKind, type QuorumVerdicts } from '../quorum/quorum.ts'
 import type { Quorums } from '../quorum/metadata-mode.ts'
+import type { OverdueElections } from '../quorum/overdue-elections.ts'
 import { metadataFetchOf } from './fetches.ts'
 import { hasJustHandedOver, type Handovers } from './handovers.ts'
 import { lastResponseAt } from './responses.ts'
@@ -31,7 +32,7 @@ export interface SessionState {
   readonly sessionAlive?: true
   /**
    * A KRaft broker fetches no metadata, but has not been fenced in time. Either its disk hangs and it still sends
-   * heartbeats, or its host is down and the controller does not work.
+   * heartbeats, or it is down and the controller does not work. A closed port rules out the first.
    */
   readonly isFencingOverdue?: true
   /** The port, the session or the vote is that of a new process. lives/life.ts decides what to expect of it. */
@@ -63,6 +64,8 @@ export interface SessionEvidence {
   readonly quorums: QuorumVerdicts
   readonly kraft: Quorums['kraft']
   readonly quorumChangedAt: number
+  readonly quorumLostAt: number | undefined
+  readonly elections: OverdueElections
   /** When the first topology was requested. */
   readonly watchedSince: number | undefined
 }
@@ -101,17 +104,20 @@ export function judgeSessionState(evidence: SessionEvidence, id: number): Sessio
 
 /** The time since the latest event that may have renewed the broker's session. It is 0 before the first topology. */
 function unrenewedForMs(evidence: SessionEvidence, id: number): number {
-  const { at, mode, kraft, sessionHistory, unseen, watchedSince = at.mono } = evidence
+  const { at, mode, kraft, sessionHistory, unseen, quorumLostAt, watchedSince = at.mono } = evidence
   // A quorum election restarts the timeout of every session, including that of a dead broker.
   const electedAt = mode === 'kraft' ? kraft?.elections.recent.at(-1)?.at : sessionHistory.changedAt
-  const renewals = [electedAt, lastResponseAt(sessionHistory.responseTimes, id), unseen.aliveAt.get(id)].filter(
-    (time) => time !== undefined,
-  )
+  const renewals = [
+    electedAt,
+    quorumLostAt,
+    lastResponseAt(sessionHistory.responseTimes, id),
+    unseen.aliveAt.get(id),
+  ].filter((time) => time !== undefined)
   return at.mono - Math.max(watchedSince, ...renewals)
 }
 
 function kraftSessionState(evidence: SessionEvidence, id: number, silentMs: number): SessionState {
-  const { at, view, quorums, departures } = evidence
+  const { at, view, quorums, departures, quorumLostAt } = evidence
   const isListed = view.topology?.value.brokers.some((broker) => broker.id === id) === true
   if (!isListed) return isControllerOnly(evidence, id) ? startingOrStopping(evidence, id) : {}
   const isElecting = isElectingController(evidence)
@@ -126,13 +132,21 @@ function kraftSessionState(evidence: SessionEvidence, id: number, silentMs: numb
   const leftMs = isElecting ? timeoutMs : timeoutMs - silentMs
   // A broker whose request threads are deadlocked still sends heartbeats. Judge by the time of the last Metadata.
   const overdueMs = -leftMs - (at.mono - view.topology.at.mono)
+  const reason = downReasonOf(evidence, id)
+  const hasStopped = hasStoppedFetching(evidence, id)
   if (overdueMs > fencingSlackMs) {
-    const reason = downReasonOf(evidence, id)
-    if (reason === 'hung') return { sessionAlive: true }
-    if (!isPortClosed(reason) && metadataFetchOf(view, id) === 'stopped') return { isFencingOverdue: true }
+    // A session that lasts proves heartbeats only if the controller works.
+    if (reason === 'hung' && evidence.elections.stalled === undefined) return { sessionAlive: true }
+    if (hasStopped) return { isFencingOverdue: true }
   }
-  if (leftMs < -certainlyAliveMs) return { sessionAlive: true }
-  return wasFailureSeen(evidence, id) ? { expiresInSeconds: secondsOf(leftMs) } : {}
+  if (leftMs < -certainlyAliveMs) return hasStopped ? {} : { sessionAlive: true }
+  const isTimeoutStartKnown = quorumLostAt !== undefined || wasFailureSeen(evidence, id)
+  return isTimeoutStartKnown ? { expiresInSeconds: secondsOf(leftMs) } : {}
+}
+
+/** The quorum has no fetch time for a broker that stopped before the last election, or more than five minutes ago. */
+function hasStoppedFetching({ view, elections: { alive, isQuorumOfCluster } }: SessionEvidence, id: number): boolean {
+  return metadataFetchOf(view, id) === 'stopped' || (isQuorumOfCluster && alive?.has(id) === false)
 }
 
 /** A broker that was silent when the exporter started may have been so for hours, while it kept its session. */

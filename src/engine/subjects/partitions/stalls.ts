@@ -97,6 +97,7 @@ export interface StallInputs {
   readonly arrived: FactName
   readonly now: Instant
   readonly partitions: Partitions | undefined
+  readonly isrBefore?: Partitions['isr'] | undefined
   readonly minIsr: MinIsr | undefined
   /** Each partition's previous index, or -1 if it is new. undefined: nothing changed. */
   readonly rowsBefore: Int32Array | undefined
@@ -122,19 +123,38 @@ function withFact(before: StallHistory, inputs: StallInputs): StallHistory {
 }
 
 /** Adapts the entries to a change of the topology, or of a broker's state. */
-function withCurrentLeaders(
-  before: StallHistory,
-  partitions: Partitions,
-  { view, now, rowsBefore, brokers }: StallInputs,
-): StallHistory {
+function withCurrentLeaders(before: StallHistory, partitions: Partitions, inputs: StallInputs): StallHistory {
+  const { view, now, rowsBefore, brokers } = inputs
   if (before.stalls === undefined) return before
   const reached = reachOf(brokers)
   const backlogs = new Backlogs(before.backlogs.length)
   const unread: Unread[] = []
-  const inherit = (backlog: Backlog, row: number) => inheritedStall(backlog, row, partitions, view.replicas?.value)
-  if (before.backlogs.length > 0) carryOver(before.backlogs.byRow(), backlogs, partitions, rowsBefore, reached, inherit)
+  const adapt = (backlog: Backlog, row: number): Backlog | undefined => {
+    const hasFailedOver =
+      backlog.leader !== partitions.leader[row] || isReleasedByShrink(backlog, row, partitions, inputs, reached)
+    return hasFailedOver ? inheritedStall(backlog, row, partitions, view.replicas?.value) : backlog
+  }
+  if (before.backlogs.length > 0) carryOver(before.backlogs.byRow(), backlogs, partitions, rowsBefore, reached, adapt)
   if (before.unread.length > 0) carryOver(indexByRow(before.unread), unread, partitions, rowsBefore, reached)
   return summarize(before, backlogs, unread, partitions.layout, now)
+}
+
+/**
+ * Whether the ISR has just lost the dead followers that the records were waiting for, and is large enough to commit them.
+ * Offsets from before that change say nothing about the new ISR.
+ */
+function isReleasedByShrink(
+  backlog: Backlog,
+  row: number,
+  partitions: Partitions,
+  { isrBefore, minIsr }: StallInputs,
+  reached: ReachOf,
+): boolean {
+  const isDown = (id: number): boolean => reached(id) === reach.down
+  if (isrBefore === undefined || !listOf(isrBefore, backlog.row).some(isDown)) return false
+  const isr = listOf(partitions.isr, row)
+  const needed = minIsr?.layout === partitions.layout ? neededInSync(minIsr, partitions, row) : 1
+  return !isr.some(isDown) && isr.length >= needed
 }
 
 /** Returns undefined instead of an empty list if a stall could go unnoticed. */
@@ -153,7 +173,7 @@ export function suspectedRows({ backlogs }: StallHistory): readonly number[] {
 
 /**
  * Moves entries to their rows in a new topology. Drops an entry if the leader is down, because the partition is then
- * unavailable and not stalled. A new leader has its own log, so it gets only what `inherit` returns.
+ * unavailable and not stalled. A new leader has its own log, so by default it inherits nothing.
  */
 function carryOver<T extends LedPartition>(
   entryAt: (row: number) => T | undefined,
@@ -161,17 +181,17 @@ function carryOver<T extends LedPartition>(
   { leader }: Partitions,
   rowsBefore: Int32Array | undefined,
   reached: ReachOf,
-  inherit?: (entry: T, row: number) => T | undefined,
+  adapt = (entry: T, row: number): T | undefined => (entry.leader === leader[row] ? entry : undefined),
 ): void {
   for (let row = 0; row < leader.length; row++) {
     const last = entryAt(rowsBefore === undefined ? row : (rowsBefore[row] ?? -1))
-    const entry = last === undefined || last.leader === leader[row] ? last : inherit?.(last, row)
+    const entry = last && adapt(last, row)
     if (entry === undefined || isUnavailable(entry.leader, reached)) continue
     kept.push(entry.row === row ? entry : { ...entry, row })
   }
 }
 
-/** An election ends no stall if the new leader has waiting records that one of its in-sync followers still lacks. */
+/** A failover ends no stall if the leader has waiting records that one of its in-sync followers still lacks. */
 function inheritedStall(
   backlog: Backlog,
   row: number,

@@ -7,7 +7,7 @@ import { listHas, listOf } from '../../../model/helpers/int-lists.ts'
 import type { Partitions } from '../../../model/facts/topology.ts'
 import type { View } from '../../../model/view.ts'
 import { downReasonOf, isPortClosed, type BrokerVerdicts } from '../brokers/brokers.ts'
-import { configuredKraftTimeoutMs } from '../brokers/session-timeout.ts'
+import { configuredKraftTimeoutMs, kraftTimeoutMs } from '../brokers/session-timeout.ts'
 import { derive, type Memo } from '../memo.ts'
 import { descriptions, newestDescription } from './kraft.ts'
 
@@ -52,6 +52,7 @@ interface ElectionInputs {
   readonly partitionsAt: number
   /** Keeps its object identity until the state of a broker changes. */
   readonly brokers: BrokerVerdicts
+  readonly quorumLostAt: number | undefined
 }
 
 /**
@@ -59,7 +60,7 @@ interface ElectionInputs {
  * its session is ignored, because it may be unreachable only for the exporter.
  */
 export function nextOverdueElections(before: OverdueElections, inputs: ElectionInputs, now: number): OverdueElections {
-  const { partitions, partitionsAt, brokers, coordinator, view } = inputs
+  const { partitions, partitionsAt, brokers, coordinator, view, quorumLostAt = -Infinity } = inputs
   // Skip the check during a migration. The sessions of ZooKeeper-mode brokers are unknown then, because these brokers
   // do not fetch from the KRaft controller.
   if (partitions === undefined || coordinator === undefined || view.hasKraftTakenOver) return noOverdueElections
@@ -73,8 +74,10 @@ export function nextOverdueElections(before: OverdueElections, inputs: ElectionI
   const waitingSince = restartsWait(before, waiting.value, electedBy, alive, brokers) ? now : (before.since ?? now)
   const since = waiting.value === 0 ? undefined : waitingSince
   const allowedMs = allowanceMs + partitions.leader.length * allowancePerPartitionMs
+  // A KRaft quorum that returns gives every broker a new session, including those that fetch nothing.
+  const possibleSince = quorumLostAt + (coordinator === 'kraft' ? kraftTimeoutMs(view.configs?.value) : 0)
   // Measure up to the last topology rather than `now`, because leaders may have been elected since.
-  const isStalled = since !== undefined && partitionsAt - since >= allowedMs
+  const isStalled = since !== undefined && partitionsAt - Math.max(since, possibleSince) >= allowedMs
   const reason = isCutOff(brokers, alive) ? 'cut_off' : 'no_controller'
   return { alive, isQuorumOfCluster, waiting, electedBy, since, stalled: isStalled ? reason : undefined }
 }

@@ -132,9 +132,9 @@ describe('KRaft: a leader that only times out may still send heartbeats', () => 
   it.each<[when: string, Round]>([
     ['it is the only failure', timesOut],
     ['another leader has crashed, and still has its session', { ...timesOut, up: [1] }],
-  ])('the controller is not blamed if %s', (_, round) => {
+  ])('the controller is neither blamed nor vouched for if %s', (_, round) => {
     const cluster = new Cluster(true).for(5, healthy).for(30, timesOut).for(5, round)
-    expect(cluster.controllerUp).toBe(true)
+    expect(cluster.controllerUp).toBeUndefined()
     const steps = problemsOf(cluster.store.state).flatMap((problem) => problem.steps)
     expect(steps.map(({ reason }) => reason)).not.toContain('not_electing')
   })
@@ -143,6 +143,14 @@ describe('KRaft: a leader that only times out may still send heartbeats', () => 
     const broker = new Cluster(true).for(5, healthy).for(seconds, timesOut).store.state.judgement.brokers.get(3)
     expect([broker?.presence, broker?.session]).toEqual(['unknown', { isFencingOverdue: true }])
   })
+})
+
+it('KRaft: a controller that is stuck proves no heartbeats of the dead leader', () => {
+  const { state } = new Cluster(true).for(5, healthy).for(70, { ...healthy, ...without3 }).store
+  const reasons = problemsOf(state).flatMap(({ steps }) => steps.map(({ reason }) => reason))
+  expect(state.judgement.brokers.get(3)?.presence).toBe('down')
+  expect(reasons).toContain('not_electing')
+  expect(reasons).not.toContain('lives')
 })
 
 describe('ZooKeeper: the controller dies, and its successor dies before it elects any leader', () => {
