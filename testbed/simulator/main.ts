@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util'
 import type { Violation } from './checker.ts'
 import { searchConsumers, traceConsumers } from './consumers/search.ts'
 import { drawStory } from './draw.ts'
+import { drawRestart } from './draw-restarts.ts'
 import { drawStarts } from './draw-starts.ts'
 import { drawTurns } from './draw-turns.ts'
 import { fixedStories } from './fixed-stories.ts'
@@ -16,14 +17,15 @@ import { Tally } from './tally.ts'
 import { varied } from './variations.ts'
 import { YesShare } from './yes-share.ts'
 
-const usage = `npm run trial -- simulate [--operations|--turns|--starts] [--stories N] [--seed S] [--exact] [--no-shrink] [--save DIR] [--only TEXT] [--share]
-npm run trial -- simulate [--operations|--turns|--starts] --trace SEED|NAME|FILE
+const usage = `npm run trial -- simulate [--operations|--turns|--starts|--restarts] [--stories N] [--seed S] [--exact] [--no-shrink] [--save DIR] [--only TEXT] [--share]
+npm run trial -- simulate [--operations|--turns|--starts|--restarts] --trace SEED|NAME|FILE
 npm run trial -- simulate --consumers [--stories N] [--seed S] [--only TEXT] [--trace SEED]
 
   --consumers  a seed draws a consuming application, which a calm and a disturbed exporter watch
   --operations a seed draws the planned work of a cluster's life, from its first start
   --turns      a seed draws a short story of competing turns, turns just after a fault, and failing logins
   --starts     a seed draws restarts that fail, second processes and missed log lines
+  --restarts   a seed draws a story in which the exporter restarts with its state file
   --varied     varies every story, and not half of them: small clusters, failed starts, restarts of the exporter
   --plain      varies no story
   --share      also counts the safe stops that get a yes, and lists why the others do not
@@ -44,6 +46,7 @@ const { values } = parseArgs({
     consumers: { type: 'boolean', default: false },
     turns: { type: 'boolean', default: false },
     starts: { type: 'boolean', default: false },
+    restarts: { type: 'boolean', default: false },
     plain: { type: 'boolean', default: false },
     varied: { type: 'boolean', default: false },
     share: { type: 'boolean', default: false },
@@ -57,7 +60,7 @@ const { values } = parseArgs({
 })
 
 const drawPlain = values.operations ? drawLife : values.turns ? drawTurns : values.starts ? drawStarts : drawStory
-const draw = values.plain ? drawPlain : varied(drawPlain, values.varied)
+const draw = values.restarts ? drawRestart : values.plain ? drawPlain : varied(drawPlain, values.varied)
 
 async function traceStory(name: string): Promise<number> {
   if (values.consumers) return traceConsumers(Number(name), print)

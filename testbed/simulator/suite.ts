@@ -1,4 +1,5 @@
 /** The random stories of `npm run suite -- long`. In batches, so that none comes near the timeout on a busy machine. */
+import { drawRestart } from './draw-restarts.ts'
 import { drawStarts } from './draw-starts.ts'
 import { drawTurns } from './draw-turns.ts'
 import { drawStory } from './draw.ts'
@@ -20,4 +21,6 @@ export const batches = [
   { kind: 'starts', draw: drawStarts, seed: 11, stories: 10 },
   { kind: 'varied faults', draw: varied(drawStory, true), seed: 101, stories: 20 },
   { kind: 'varied turns', draw: varied(drawTurns, true), seed: 101, stories: 10 },
+  { kind: 'restarts', draw: drawRestart, seed: 1, stories: 20 },
+  { kind: 'restarts', draw: drawRestart, seed: 21, stories: 10 },
 ] as const

@@ -75,9 +75,8 @@ const failedStarts: Variation = ({ setup, acts }, random) => {
  * The exporter stops cleanly, and returns with or without its state file. The other acts keep their times, so some of
  * them happen while the exporter is down.
  */
-const exporterRestart: Variation = ({ setup, acts }, random) => {
-  const downSeconds = random.pick([1, 3, 10, 25, 45])
-  const restart: Act = { do: 'restart-exporter', downSeconds, keepsState: random.chance(0.65) }
+export function withRestart({ setup, acts }: Story, random: Prng, downSeconds: number, keepsState: boolean): Story {
+  const restart: Act = { do: 'restart-exporter', downSeconds, keepsState }
   const index = random.below(acts.length)
   const varied = acts.flatMap((act, i): TimedAct[] => {
     if (i !== index) return [act]
@@ -91,6 +90,9 @@ const exporterRestart: Variation = ({ setup, acts }, random) => {
   const missing = downSeconds + 20 - secondsLeft
   return { setup, acts: missing > 0 ? [...varied, { after: missing, do: 'wait' }] : varied }
 }
+
+const exporterRestart: Variation = (story, random) =>
+  withRestart(story, random, random.pick([1, 3, 10, 25, 45]), random.chance(0.65))
 
 const chances: readonly (readonly [Variation, number])[] = [
   [fewBrokers, 0.18],

@@ -220,7 +220,7 @@ class Player {
 }
 
 /** The older recordings lack this field. Without it, every move of a coordinator would be a stall. */
-function withAskedAt<Recorded extends Poll>(poll: Recorded): Recorded {
+export function withAskedAt<Recorded extends Poll>(poll: Recorded): Recorded {
   if (poll.source !== 'groups' || poll.fact === undefined) return poll
   return { ...poll, fact: { askedAt: poll.startedAt.wall, ...poll.fact } }
 }

@@ -21,9 +21,15 @@ import {
   seriesAgreeWithStatus,
 } from './one-verdict.ts'
 import { reloadEqualsFreshStart } from './reload.ts'
+import { missedTimeMakesLowerBounds } from './restart.ts'
 import { yesIsSafe } from './safe-yes.ts'
 import { failedStartHolds, killIsNoMaintenance, responseEndsCause, startEndsCrashLoop } from './server-state.ts'
-import { stepsCanBeCarriedOut, stepsDoNotContradict, stepsStopNoNeededBroker } from './steps.ts'
+import {
+  stepsBlameOnlyWhatFailed,
+  stepsCanBeCarriedOut,
+  stepsDoNotContradict,
+  stepsStopNoNeededBroker,
+} from './steps.ts'
 import { incidentsTellTheCost, messagesLinkToTheirIncident } from './story.ts'
 
 export const invariants: readonly Invariant[] = [
@@ -43,6 +49,7 @@ export const invariants: readonly Invariant[] = [
   { number: 5, check: stepsDoNotContradict, isCheap: true },
   { number: 5, check: stepsCanBeCarriedOut, isCheap: true, graceMs: bounds.recoveryMs },
   { number: 5, check: stepsStopNoNeededBroker, isCheap: true, graceMs: bounds.quorumMs },
+  { number: 5, check: stepsBlameOnlyWhatFailed, isCheap: true, graceMs: bounds.togetherMs },
   { number: 6, check: countersAgreeWithIncidents },
   { number: 6, check: failoversAgreeWithIncidents },
   { number: 6, check: incidentsAgreeWithClient },
@@ -57,6 +64,7 @@ export const invariants: readonly Invariant[] = [
   { number: 10, check: journalTellsTheTruth, isCheap: true },
   { number: 10, check: incidentsTellTheTruth },
   { number: 10, check: failoversTellTheTruth },
+  { number: 11, check: missedTimeMakesLowerBounds },
   { number: 12, check: failedStartHolds, isCheap: true },
   { number: 12, check: responseEndsCause, isCheap: true },
   { number: 12, check: killIsNoMaintenance, isCheap: true, graceMs: bounds.exitMs },

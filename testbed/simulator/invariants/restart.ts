@@ -1,9 +1,12 @@
 /**
  * Invariant 11: a finished report reads the same after the exporter's restart. Each story that has a finished report ends
- * with a restart.
+ * with a restart. A report on an outage that was partly missed gives lower bounds.
  */
 import type { Incident } from '../../../src/model/records/incident.ts'
-import type { Objection } from './invariant.ts'
+import { coveredMs, overlaps } from '../../nights/oracle/periods.ts'
+import { bounds } from '../bounds.ts'
+import type { Moment, Objection } from './invariant.ts'
+import { periodOf } from './report.ts'
 
 /** The reports of a process as it stopped, and those of the next one once it has read the state file. */
 export interface Restart {
@@ -28,4 +31,18 @@ export function* reportsSurviveRestart({ before, after }: Restart): Iterable<Obj
     ]
     if (changes.length > 0) yield ['a restart changes a report', changes.join('; ')]
   }
+}
+
+export function* missedTimeMakesLowerBounds({ truth, outputs }: Moment): Iterable<Objection> {
+  const missed = truth.cluster.setup.topics
+    .flatMap(({ name }) => truth.outages.get(name) ?? [])
+    .filter((outage) => coveredMs(truth.unwatched, outage) > bounds.durationMs)
+  if (missed.length === 0) return
+  for (const incident of outputs.exporter.incidents())
+    if (
+      incident.impactMs > 0 &&
+      !incident.isLowerBound &&
+      missed.some((outage) => overlaps(outage, periodOf(truth, incident)))
+    )
+      yield ['an exact duration for an outage that was partly missed', incident.summary.impact]
 }

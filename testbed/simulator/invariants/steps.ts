@@ -74,3 +74,13 @@ function isQuorumVisiblyLost({ quorumLeader, setup, voters, now }: Cluster): boo
   const lastQuorumAt = Math.max(...voters.map(({ contactAt }) => contactAt))
   return now - lastQuorumAt > bounds.unwatchedQuorumMs - bounds.quorumMs
 }
+
+/** A step that blames the network or the controller states a fact, which time alone does not prove. */
+export function* stepsBlameOnlyWhatFailed({ truth, outputs }: Moment): Iterable<Objection> {
+  const { cluster, hiddenUntil } = truth
+  // An exporter that cannot see the quorum names it as the other possible cause.
+  if (cluster.setup.withoutQuorumAddresses === true || cluster.now < hiddenUntil + bounds.recoveryMs) return
+  if (cluster.brokers.some(({ disk }) => disk === 'hung')) return
+  for (const { reason, text } of outputs.status.nextSteps)
+    if (['overdue', 'lives', 'not_electing', 'cut_off'].includes(reason)) yield [`${reason} without its cause`, text]
+}
