@@ -56,8 +56,11 @@ function isrsAsOf(situation: JudgedFacts): number | undefined {
   if (stored?.isComplete === true) return stored.isFinal ? undefined : stored.readAt
   if (history.partitions === undefined) return stored?.readAt
   if (judgement.reachable === true && view.topology !== undefined) return undefined
-  // After an exporter restart, use the last time that any broker answered, which the state file preserves.
-  const answers = [...history.sessions.responseTimes.values()].map(({ answeredAt }) => answeredAt)
+  // After an exporter restart, use the last time that any broker answered, which the state file preserves. A broker
+  // that has responded since then says nothing about the age of the saved ISRs.
+  const answers = [...history.sessions.responseTimes].flatMap(([id, { answeredAt }]) =>
+    judgement.brokers.get(id)?.state === 'up' ? [] : answeredAt,
+  )
   const readAt = history.topologyAt?.last ?? Math.max(...answers)
   return Number.isFinite(readAt) ? at.wall - at.mono + readAt : undefined
 }
