@@ -120,8 +120,11 @@ function writesGapOf(situation: Watched): 'disabled' | 'withheld' | 'unread' | u
   const { judgement, history, sources } = situation
   const offsets = sources.get('offsets')
   if (judgement.stalls !== undefined || history.topology === undefined) return undefined
-  // The first poll takes less time than the detection of a stall.
-  if (offsets !== undefined && offsets.up === undefined) return undefined
+  // The first poll takes less time than the detection of a stall. But only offsets end a stall from the state file.
+  const wasStalled = situation.conditions.some(
+    ({ condition, heldSince }) => condition === 'writes_stalled' && heldSince !== undefined,
+  )
+  if (offsets !== undefined && offsets.up === undefined && !wasStalled) return undefined
   if (!isClusterSeen(situation) || gapOf(situation) !== undefined) return undefined
   if (isVerifiedByCanary(situation)) return undefined
   if (offsets === undefined) return 'disabled'
