@@ -20,6 +20,7 @@ import type { StalledGroup } from './stalled-groups.ts'
 import { linkSuccessors, stemOf } from './succession.ts'
 import { keepSkippedMs, maxBatchMs, newsMs, pausedMs, pollMs, settledMs } from './times.ts'
 import {
+  asHidden,
   ifExpired,
   nextTopicUse,
   withoutAssignment,
@@ -48,6 +49,7 @@ interface Poll extends TopicFacts {
   readonly configs: Configs | undefined
   readonly limits: GroupLimits
   readonly stalled: ReadonlySet<string>
+  readonly hiddenTopics: ReadonlySet<string>
 }
 
 /** A group, and its rows in the poll. */
@@ -92,6 +94,7 @@ function afterPoll(
     offsetsRetentionMs: offsetsRetentionOf(view),
     limits: view.groupLimits ?? defaultGroupLimits,
     stalled: new Set(stalled.map(({ id }) => id)),
+    hiddenTopics: new Set(view.topology?.value.deniedTopics),
     nowMs,
   }
   const { ids, groupOf } = groups.commits.layout
@@ -289,6 +292,7 @@ function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll:
   for (const gone of remaining.values()) {
     const expired = ifExpired(gone, before.type, poll)
     if (expired !== undefined) found.topics.push(group.assignment?.size ? { ...expired, isDropped: true } : expired)
+    else if (gone.partitions > 0 && poll.hiddenTopics.has(gone.topic)) found.topics.push(asHidden(gone))
     // Without a commit, only the assignment shows the topic, and a rebalance hides that.
     else if (gone.partitions === 0 && !group.assignment?.size) found.topics.push(withoutAssignment(gone, group, poll))
   }

@@ -170,6 +170,11 @@ export function ifExpired(before: TopicUse, type: GroupType, facts: TopicFacts):
   return stillMissing(use, facts)
 }
 
+/** OffsetFetch omits a topic that an ACL hides, without an error. The offsets are then unknown, and not deleted. */
+export function asHidden(use: TopicUse): TopicUse {
+  return { ...use, ...noProgress, totals: { ...noTopicTotals, unknown: use.partitions }, uncommitted: noneUncommitted }
+}
+
 /** For a group that no longer exists. If its consumers left before their first commit, its offsets are still expired. */
 export function withoutGroup(use: TopicUse, nowMs: number): TopicUse {
   if (use.expiredAt !== undefined || use.partitions > 0 || !use.expired?.length) return use

@@ -4,7 +4,7 @@ import type { Group } from '../../../../src/model/facts/groups.ts'
 import { groupSection } from '../../../../src/outputs/state-file/groups-section.ts'
 import { isWithinLimits, lagBreaches, lossBreaches } from '../../../../src/engine/questions/groups/breaches.ts'
 import { verdictOnGroup } from '../../../../src/engine/questions/groups/states.ts'
-import { configs, layoutOf } from '../../../../testbed/scenes/facts.ts'
+import { configs, layoutOf, topology } from '../../../../testbed/scenes/facts.ts'
 import { TestStore } from '../../../../testbed/scenes/state.ts'
 
 /** Each partition gets one record a second. `reads` is in records a second too. */
@@ -28,6 +28,8 @@ export class Story {
   ageOf = (index: number, offset: number): number => (this.partitions[index]?.end ?? 0) - offset
   /** Of the topic `orders`. */
   retentionSeconds: number | undefined = undefined
+  /** The topics that an ACL hides from the exporter. */
+  #deniedTopics: readonly string[] | undefined
   #exporter
   readonly #entries: readonly GroupLimit[]
 
@@ -68,6 +70,11 @@ export class Story {
     return Object.assign(this, fields)
   }
 
+  deny(...topics: readonly string[]): this {
+    this.#deniedTopics = topics
+    return this
+  }
+
   stop(): this {
     return this.with({ group: { members: 0, state: 'Empty' } }).set({ reads: 0 })
   }
@@ -98,8 +105,11 @@ export class Story {
   }
 
   #poll(): void {
-    const { id, partitions } = this
+    const { id } = this
     const { store } = this.#exporter
+    const deniedTopics = this.#deniedTopics
+    if (deniedTopics !== undefined) store.receives('topology', topology({ deniedTopics }))
+    const partitions = this.partitions.filter(({ topic }) => !deniedTopics?.includes(topic))
     const { mono } = store.now
     const layout = layoutOf(
       Object.fromEntries(

@@ -1,0 +1,28 @@
+/** OffsetFetch omits a topic for which the exporter lacks Describe, without an error. */
+import { expect, it } from 'vitest'
+import { partition, Story } from './story.ts'
+
+/** Reads `audit`, and is three hours behind in `orders`. */
+const behind = (): Story =>
+  new Story()
+    .with({ partitions: [partition('audit'), partition('orders')] })
+    .run(60)
+    .set({ reads: 0 }, 1)
+    .run(10_800, 300)
+
+it('takes a revoked ACL for no recovery', () => {
+  const story = behind()
+  expect(story.outcome).toMatch(/alerts$/)
+  expect(story.deny('orders').run(30).outcome).toBe('unknown, not known')
+  expect(story.deny().run(30).outcome).toMatch(/alerts$/)
+})
+
+it('still alerts on the visible topics', () => {
+  expect(behind().deny('audit').run(30).outcome).toMatch(/alerts$/)
+})
+
+it('forgets a hidden topic once it counts as deleted', () => {
+  const story = behind().deny('orders').run(30)
+  story.partitions.pop()
+  expect(story.deny().run(30).outcome).toBe('keeping_up, silent')
+})
