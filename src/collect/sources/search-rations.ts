@@ -3,7 +3,10 @@
  * topic is tiered, it also holds a request thread, or from Kafka 4 on a place in the pool that serves the consumers' remote
  * reads, which has 110 by default.
  */
+import type { Result } from '../../model/helpers/result.ts'
 import type { View } from '../../model/view.ts'
+import { errorCodes } from '../kafka/api.ts'
+import type { ListedOffsets } from '../kafka/list-offsets.ts'
 
 export interface Search {
   readonly mayBeRemote: boolean
@@ -16,6 +19,8 @@ export const storageOf = ({ mayBeRemote }: Search): Storage => (mayBeRemote ? 'r
 /** In one request. A source sends a leader one request at a time. */
 const maxSearches = { local: 250, remote: 5 }
 const remotePauseMs = 600_000
+/** A broker returns these errors before it reads anything, as after each leader change of a rolling restart. */
+const harmlessCodes: readonly number[] = [0, errorCodes.notLeaderOrFollower, errorCodes.unknownTopicOrPartition]
 
 export function mayBeTiered(topic: string, { configs, service }: Pick<View, 'configs' | 'service'>): boolean {
   return (
@@ -37,7 +42,8 @@ export class SearchRations {
   }
 
   /** A remote read that hangs keeps its place in the broker after our request has timed out. */
-  noteFailed(leader: number, searches: readonly Search[], now: number): void {
+  noteFailed(leader: number, searches: readonly Search[], answer: Result<ListedOffsets>, now: number): void {
+    if (answer.ok && answer.value.errors.every((code) => harmlessCodes.includes(code))) return
     if (searches.some(({ mayBeRemote }) => mayBeRemote)) this.#pausedUntil.set(leader, now + remotePauseMs)
   }
 }

@@ -129,7 +129,7 @@ export class TimestampsSource extends BrokerSource<Setup> implements Source<Time
     )
     const times = answer.ok ? offsetsByRow(answer.value, layout) : undefined
     const missing = lookups.filter(({ row }) => times?.has(row) !== true)
-    this.#rations.noteFailed(id, missing, now)
+    this.#rations.noteFailed(id, missing, answer, now)
     if (answer.ok && missing.length > 0) {
       const detail = `ListOffsets: no time of the ${end} record for ${missing.length} of ${lookups.length} partitions`
       this.setup.counters.failed(text, { reason: 'protocol', detail })

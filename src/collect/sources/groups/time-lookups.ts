@@ -91,8 +91,6 @@ export class TimeLookups {
           const times = ready.map(({ at }) => wallOf(at, askedAt))
           const offsets = await this.#request(broker, layout, ready, times, until)
           for (const { row, index, at } of questions) this.#take(index, at, offsets.get(row), questions.length, now)
-          const unanswered = ready.filter(({ row }) => !offsets.has(row))
-          this.#rations.noteFailed(id, unanswered, now)
           if (offsets.size === 0) return
         }
       }),
@@ -119,7 +117,7 @@ export class TimeLookups {
 
   /** Row -> the reply, which is -1 if the leader finds nothing or is too old for the request. A row that failed is missing. */
   async #request(
-    { address }: AnsweringBroker,
+    { id, address }: AnsweringBroker,
     layout: Layout,
     positions: readonly Undated[],
     at: Position | Times,
@@ -134,7 +132,10 @@ export class TimeLookups {
       'optional',
     )
     if (answer === notOffered) return new Map(positions.map(({ row }) => [row, -1]))
-    return answer.ok ? offsetsByRow(answer.value, layout) : new Map()
+    const replies = answer.ok ? offsetsByRow(answer.value, layout) : new Map<number, number>()
+    const unanswered = positions.filter(({ row }) => !replies.has(row))
+    if (at !== newestTimestamp) this.#rations.noteFailed(id, unanswered, answer, this.#clock().mono)
+    return replies
   }
 
   /** One for each partition, in ascending order, because a request can list a partition only once. */

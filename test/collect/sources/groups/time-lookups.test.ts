@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { apiKeys } from '../../../../src/collect/kafka/api.ts'
+import { apiKeys, errorCodes } from '../../../../src/collect/kafka/api.ts'
 import { notOffered, type Pool } from '../../../../src/collect/kafka/pool.ts'
 import { RecordTimes } from '../../../../src/collect/sources/groups/record-times.ts'
 import { TimeIndex } from '../../../../src/collect/sources/groups/time-index.ts'
@@ -25,7 +25,7 @@ const idle = logOf(0, segment(0, 400, 300, 300, 300))
 /** A leader of `count` partitions, each with this log and a group at `offset`. Searches of the row `hung` time out. */
 function leaderOf(
   log: FakeLog,
-  { offset = 1, count = 1, version = 9, isCompacted = false, mayBeRemote = false, hung = -1 },
+  { offset = 1, count = 1, version = 9, isCompacted = false, mayBeRemote = false, hung = -1, firstError = 0 },
 ) {
   const rows = Array.from({ length: count }, (_, row) => row)
   const { partitions } = topology({ topics: { t: rows.map(() => ({ leader: 1, replicas: [1] })) } })
@@ -48,7 +48,8 @@ function leaderOf(
     const searched = asked.filter(({ timestamp }) => timestamp >= 0)
     if (searched.length > 0) sizes.push(searched.length)
     if (searched.some(({ partition }) => partition === hung)) return Promise.resolve(failed('hung', 'no response'))
-    const found = asked.map(({ partition, timestamp }) => ({ partition, ...searchLog(log, timestamp) }))
+    const error = searched.length > 0 && sizes.length === 1 ? firstError : 0
+    const found = asked.map(({ partition, timestamp }) => ({ partition, error, ...searchLog(log, timestamp) }))
     return Promise.resolve(call.decode(listOffsetsBody(call.version, [{ topic: 't', partitions: found }])))
   }
   let now = 0
@@ -130,4 +131,12 @@ it('searches no tiered partition for ten minutes after a timeout', async () => {
   expect([sizes, hasFailed()]).toEqual([[5], true])
   await poll(1)
   expect(sizes.length).toBeGreaterThan(1)
+})
+
+it.each([
+  ['goes on after a leader change', errorCodes.notLeaderOrFollower, false],
+  ['pauses after a timeout in the broker', errorCodes.requestTimedOut, true],
+])('the search of tiered partitions %s', async (_, firstError, isPaused) => {
+  const ages = await leaderOf(idle, { mayBeRemote: true, firstError }).poll(8)
+  expect(ages.includes(Number.NaN)).toBe(isPaused)
 })
