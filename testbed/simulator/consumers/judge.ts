@@ -131,15 +131,17 @@ function* seesRecovery(moment: Moment): Iterable<string> {
     yield `broken: ${lagAlert} fires within the limit`
   const keepsUp = ({ condition, uncommittedAge }: Truth): boolean =>
     condition === 'working' && uncommittedAge <= story.application.commitEvery
-  if (offersSkip(moment) && hasHeld(keepsUp)) yield 'repaired: is offered a command that skips records'
+  // Until its next commit, a repaired consumer's offset is before the log start. A reset to there skips no record.
+  const commands = moment.answer.commands.filter((command) => !command.includes('--to-earliest'))
+  if (offersSkip(moment, commands) && hasHeld(keepsUp)) yield 'repaired: is offered a command that skips records'
 }
 
 /** Deleting the offsets of a topic that the application has given up skips nothing that it would read. */
-function offersSkip({ answer, truth }: Poll): boolean {
+function offersSkip({ answer, truth }: Poll, commands = answer.commands): boolean {
   const isCleanup = (command: string): boolean =>
     command.includes('--delete-offsets') && command.includes(`--topic=${truth.unassignedTopic}`)
   // A reset to the offsets that have expired, which come from a file, goes back.
-  return answer.commands.some(
+  return commands.some(
     (command) => /--reset-offsets(?! --from-file)|--delete-offsets/.test(command) && !isCleanup(command),
   )
 }
