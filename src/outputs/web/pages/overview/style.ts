@@ -22,7 +22,7 @@ const verdict = `
 .verdict.critical { background: var(--critical-soft) }
 .verdict-head { display: flex; flex-wrap: wrap; align-items: baseline; gap: .2rem .6rem; margin: 0; font-size: .92rem }
 .verdict h1 { font-size: 1.35rem }
-.verdict h1.long { font-size: 1.08rem }
+.verdict h1.long { font-size: 1rem; line-height: 1.2 }
 .verdict-links { margin-left: auto }
 #steps { margin: .3rem 0; padding-left: 1.5rem; line-height: 1.3 }
 #steps ::marker { font-weight: 700 }
