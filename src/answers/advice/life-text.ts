@@ -32,7 +32,7 @@ export function missingStartText(situation: Situation, servers: readonly ServerN
       continue
     const downMs = situation.at.mono - outage.since
     if (downMs < usualPauseMs || hasStartBegun(situation, kind, id)) continue
-    const duration = `${outage.isDated ? '' : 'at least '}${durationText(60 * Math.floor(downMs / 60_000))}`
+    const duration = `over ${durationText(60 * Math.floor(downMs / 60_000))}`
     return `${capitalize(serverText(server))} has been down for ${duration}. If it was started and its log shows no start, read the service's output (journalctl, kubectl logs).`
   }
   return undefined

@@ -11,6 +11,8 @@ import { targetsText } from './step-words.ts'
 import { keepDisks } from './shared-cautions.ts'
 import { lifeOf, hasStartBegun } from '../../engine/questions/servers/exits.ts'
 import { missingStartText } from './life-text.ts'
+import type { ServerName } from '../../model/records/turns.ts'
+import { lossesOf } from '../../engine/questions/servers/processes.ts'
 
 export function copyFirstText(starts: readonly Step[], state: Situation): readonly Caution[] {
   const holders = [...new Set(starts.flatMap(idsOf))]
@@ -79,14 +81,21 @@ function timeoutText(step: Step): string {
   return `Connections to ${targetsText(step)} time out: if the process is paused, resume it; otherwise check the host and the network.`
 }
 
+/** A supervisor's attempts fail every few seconds, and the advice must not change with each of them. */
+const minAttemptMs = 60_000
+
+function hasLastingAttempt(situation: Situation, { kind, id }: ServerName): boolean {
+  if (lifeOf(situation, kind, id)?.state !== 'cannot_start' || !hasStartBegun(situation, kind, id)) return false
+  const failedAt = lossesOf(situation).findLast((loss) => loss.kind === kind && loss.id === id)?.failedStartSeenAt
+  return situation.at.wall - (failedAt ?? -Infinity) >= minAttemptMs
+}
+
 /** The operator may have started the server already. */
 export function earlierStartText(steps: readonly Step[], situation: Situation): readonly string[] {
   const servers = steps.flatMap(({ action, kind, targets }) =>
     action === 'start' && kind !== 'topic' ? targets.map(({ id }) => ({ kind, id })) : [],
   )
-  const isRetried = servers.some(
-    ({ kind, id }) => lifeOf(situation, kind, id)?.state === 'cannot_start' && hasStartBegun(situation, kind, id),
-  )
+  const isRetried = servers.some((server) => hasLastingAttempt(situation, server))
   if (isRetried) return ['If you have fixed the cause, let the current start finish.']
   return [missingStartText(situation, servers) ?? []].flat()
 }

@@ -16,7 +16,8 @@ import { stableAfterMs } from '../../engine/tracking/failovers/failure-runs.ts'
 import type { LossCause, LostMember, Failover, FailureRun } from '../../engine/records/failovers.ts'
 import type { Wording } from './finding.ts'
 import { cannotStart, outageOf } from '../../engine/questions/servers/exits.ts'
-import { startupCauses } from '../../engine/subjects/brokers/exit-causes.ts'
+import { isDisprovedByStart } from '../../engine/subjects/brokers/exit-causes.ts'
+import { failureCause } from '../advice/life-text.ts'
 
 /**
  * One failover in the public JSON. Times are ISO 8601. A time is absent if the event has not happened or was not seen.
@@ -182,7 +183,9 @@ function lastCauseText(state: Situation, broker: number): string | undefined {
   // The probes alone can show a failed start, and the pod's own sentence has what Kubernetes reports.
   if (reason === undefined || isPodCause(reason) || (reason === 'start_failed' && startError === undefined))
     return undefined
-  if (startupCauses.includes(reason) && outageOf(state, 'broker', broker) === undefined) return undefined
+  if (isDisprovedByStart(reason, startError) && outageOf(state, 'broker', broker) === undefined) return undefined
+  // The finding's own sentence has the cause.
+  if (cannotStart(state, broker)) return 'Fix the cause before the next start.'
   return `Check that the cause of its last failure is fixed: ${exitCauseText[reason](startError)}.`
 }
 
@@ -191,8 +194,8 @@ export function crashLoopText(
   state: Situation,
 ): Wording {
   const span = durationText(Math.round((lastAt - firstAt) / 1_000))
-  const outlook = cannotStart(state, broker) ? 'cannot start' : 'may fail again'
-  const clause = `broker ${broker} has failed ${failures} times in ${span}, and ${outlook}.`
+  const why = cannotStart(state, broker) ? failureCause(state, { kind: 'broker', id: String(broker) }) : undefined
+  const clause = `broker ${broker} has failed ${failures} times in ${span}, and ${why === undefined ? 'may fail again' : `cannot start (${why})`}.`
   const hint = failedStartAt === undefined ? '' : ': its last start failed'
   const known = [lastCauseText(state, broker) ?? [], crashLoopPodText(state, broker, firstAt) ?? []].flat()
   const look = known.join(' ') || `Look for the cause in the logs of broker ${broker} and its host${hint}.`

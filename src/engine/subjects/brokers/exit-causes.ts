@@ -28,8 +28,8 @@ export interface BrokerExit {
   readonly failedStartAt?: number | undefined
 }
 
-/** The causes that can only end a start, and that a successful start therefore disproves. */
-export const startupCauses: readonly ExitCause[] = [
+/** The causes that can only end a start. The other causes can also end a running broker. */
+const startupCauses: readonly ExitCause[] = [
   'port_taken',
   'wrong_disk',
   'no_rights',
@@ -42,6 +42,17 @@ export const startupCauses: readonly ExitCause[] = [
 
 export function isFailedStart(cause: ExitCause, { failedStartAt }: Pick<BrokerExit, 'failedStartAt'>): boolean {
   return failedStartAt !== undefined || startupCauses.includes(cause)
+}
+
+/**
+ * Whether a start that succeeds disproves the cause of a failed one. A start that died without a line may have lacked
+ * memory. A disk can fail again, but a damaged checkpoint file has been replaced.
+ */
+export function isDisprovedByStart(cause: ExitCause | undefined, error: string | undefined): boolean {
+  if (cause === undefined || error === undefined) return false
+  return (
+    startupCauses.includes(cause) || (cause === 'disk_failed' && error.includes('Malformed line in checkpoint file'))
+  )
 }
 
 /** If a log directory fails a start, its path does not say what to repair. The error does. */

@@ -6,7 +6,7 @@ import { isSameInput } from '../../../model/helpers/memoize.ts'
 import { eachOf, fieldsOf, fixed, time } from '../../../model/time/time-shift.ts'
 import type { Situation } from '../../situation.ts'
 import type { LostMember, FailureRun } from '../../records/failovers.ts'
-import { startupCauses } from '../../subjects/brokers/exit-causes.ts'
+import { isDisprovedByStart } from '../../subjects/brokers/exit-causes.ts'
 import { isMember } from '../../subjects/brokers/standing.ts'
 
 /** A second failure may be an operator's attempt at a repair. */
@@ -54,12 +54,10 @@ export function nextFailureRuns(
     } = runs.get(broker) ?? {}
     if (kind !== 'broker' || failedStartAt === undefined || failedStartAt === counted || backAt !== undefined) continue
     const isNew = at.wall - lastAt > sameStartMs
-    // A start that died without a line may have lacked memory.
-    const isDisprovable = startError !== undefined && startupCauses.some((cause) => cause === reason)
     runs.set(broker, {
       broker,
       failures: failures + Number(isNew),
-      disprovable: isDisprovable ? disprovable + Number(isNew) : 0,
+      disprovable: isDisprovedByStart(reason, startError) ? disprovable + Number(isNew) : 0,
       firstAt,
       lastAt: isNew ? at.wall : lastAt,
       failedStartAt,

@@ -21,6 +21,9 @@ const failure = (error: string): string =>
   `ERROR [KafkaServer id=1] Fatal error during KafkaServer startup. Prepare to shutdown (kafka.server.KafkaServer)\n${error}`
 const wrongSetting = failure('org.apache.kafka.common.config.ConfigException: No security protocol defined')
 const locked = failure('org.apache.kafka.common.KafkaException: Failed to acquire lock on file .lock')
+const damagedCheckpoint = `ERROR Error while reading checkpoint file /data/c (kafka.server.LogDirFailureChannel)
+java.io.IOException: Malformed line in checkpoint file [/data/c]: x`
+const allDirsFailed = 'ERROR Shutdown broker because all log dirs in /data have failed (kafka.log.LogManager)'
 const attempting = { ...stopped, silent: { 1: 'hung' } } as const
 
 /** Appends to the log of a host, or to a local one. */
@@ -47,7 +50,12 @@ const actionsOf = (cluster: Restarts) => statusIn(cluster).nextSteps.map(({ acti
 const mayStopText = (cluster: Restarts) => cluster.requests().mayStop(new URLSearchParams('broker=2'))?.text
 
 function failsStarts(cluster: Restarts, line: string): Restarts {
-  for (let i = 0; i < 4; i++) logs(cluster.poll(5_000, attempting), [starting, line]).poll(500, stopped)
+  for (let i = 0; i < 4; i++)
+    logs(cluster.poll(5_000, attempting), [
+      starting,
+      line,
+      ...(line === damagedCheckpoint ? [allDirsFailed] : []),
+    ]).poll(500, stopped)
   return cluster
 }
 
@@ -62,14 +70,22 @@ describe.each(['zookeeper', 'kraft'] as const)('a failed start with %s', (mode) 
     expect(mayStopText(cluster)).toMatch(/^Not .*Broker 1 cannot start: No security protocol defined\./)
   })
 
+  it('is not interrupted by the advice if the next attempt lasts', () => {
+    const cluster = logs(failing().poll(1_000, attempting), [starting])
+    expect(statusIn(cluster).advice).not.toContain('let the current start finish')
+    expect(statusIn(cluster.poll(60_000, attempting)).advice).toContain('let the current start finish')
+  })
+
   it('holds if its lines are gone, as when its pod is replaced', () => {
     expect(rowOf(failing().receives('logs', logsOf()))).toMatch(/^cannot start: No security/)
   })
 
   it.each([
     ['a wrong setting is disproved', wrongSetting, []],
+    ['a damaged checkpoint file is disproved', damagedCheckpoint, []],
     ['too little memory is not disproved', failure('java.lang.OutOfMemoryError: Java heap space'), [{ failures: 4 }]],
   ])('%s by a start that succeeds', (_, line, runs) => {
+    expect(failing(line).state.failovers.runs).toMatchObject([{ failures: 4 }])
     expect(failing(line).poll(5_000).poll().state.failovers.runs).toMatchObject(runs)
   })
 
@@ -162,7 +178,7 @@ describe('six minutes after a clean stop in a turn of 30 minutes', () => {
   it('the broker is in maintenance, and the status says where to look', async () => {
     const cluster = (await stopsWith('')).poll(360_000, stopped)
     expect(cluster.maintenance).toEqual([1])
-    expect(statusIn(cluster).advice).toMatch(/Broker 1 has been down for 6 min.*service's output/)
+    expect(statusIn(cluster).advice).toMatch(/Broker 1 has been down for over 6 min.*service's output/)
   })
 
   it.each<[string, (cluster: Restarts) => Restarts, number[]]>([
