@@ -12,7 +12,7 @@ import { keepDisks } from './shared-cautions.ts'
 import { lifeOf, hasStartBegun } from '../../engine/questions/servers/exits.ts'
 import { missingStartText } from './life-text.ts'
 import type { ServerName } from '../../model/records/turns.ts'
-import { lossesOf } from '../../engine/questions/servers/processes.ts'
+import { allProcesses, lossesOf } from '../../engine/questions/servers/processes.ts'
 
 export function copyFirstText(starts: readonly Step[], state: Situation): readonly Caution[] {
   const holders = [...new Set(starts.flatMap(idsOf))]
@@ -97,7 +97,9 @@ export function earlierStartText(steps: readonly Step[], situation: Situation): 
   )
   const isRetried = servers.some((server) => hasLastingAttempt(situation, server))
   if (isRetried) return ['If you have fixed the cause, let the current start finish.']
-  return [missingStartText(situation, servers) ?? []].flat()
+  // With several servers down, the hint would push further steps out of an alert.
+  const isOnlyOne = allProcesses(situation).filter(({ state }) => state === 'down').length <= 1
+  return isOnlyOne ? [missingStartText(situation, servers) ?? []].flat() : []
 }
 
 export function keepDiskText(starts: readonly Step[]): readonly Caution[] {
