@@ -106,7 +106,7 @@ const kinds = {
   ),
   maintenance_failed: warn(
     'server failed in its turn: no maintenance',
-    (facts: OfTurn) => `${facts.servers} failed during its turn (not counted as maintenance)`,
+    (facts: OfTurn) => `${facts.servers} failed during its turn, or did not start in time (not counted as maintenance)`,
   ),
 
   partitions_moving: info(

@@ -327,7 +327,8 @@ function timesOf(query: URLSearchParams): Pick<Request, 'durationMs' | 'startWit
     const given = query.get(key)
     return given === null ? undefined : (parseDuration(given) ?? Infinity)
   })
-  return Math.max(durationMs, startWithinMs ?? 0) <= maxTurnMs ? { durationMs, startWithinMs } : undefined
+  const areValid = startWithinMs !== 0 && Math.max(durationMs, startWithinMs ?? 0) <= maxTurnMs
+  return areValid ? { durationMs, startWithinMs } : undefined
 }
 
 function namesIn(query: URLSearchParams): readonly (readonly [kind: string, value: string])[] {

@@ -186,6 +186,8 @@ function queryOf(servers: readonly string[], values: Values): URLSearchParams {
     if (value === undefined) continue
     if ((parseDuration(value) ?? Infinity) > maxTurnMs)
       throw new Error(`--${name}=${value}: write a number and a unit, as in 30m; a week at most`)
+    if (name === 'start-within' && parseDuration(value) === 0)
+      throw new Error(`--${name}=${value} would alert at once: for no limit, leave the flag out`)
     query.append(name, value)
   }
   if (reason !== undefined) query.append('reason', reason)

@@ -163,7 +163,7 @@ describe('what is shown of turns', () => {
         "Broker 1 shut down cleanly during its turn (planned maintenance)",
         "Turn for broker 1 completed",
         "Turn for broker 1 taken by ops@admin-1",
-        "Broker 1 failed during its turn (not counted as maintenance)",
+        "Broker 1 failed during its turn, or did not start in time (not counted as maintenance)",
         "Turn for broker 1 expired (held by ops@admin-1)",
         "Turn for broker 2 released by oncall@laptop",
       ]

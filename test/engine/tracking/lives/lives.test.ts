@@ -196,7 +196,8 @@ describe('six minutes after a clean stop in a turn of 30 minutes', () => {
     const { state, now } = await stopsWith('&start-within=5m')
     const saved = state.turns.map((turn) => restoreTurn(savedTurn.parse(saveTurn(turn, state)), now.wall, now))
     expect(saved).toMatchObject([{ startWithinMs: 300_000 }])
-    expect(await running().requests().take('broker=1&start-within=soon')).toBeUndefined()
+    for (const time of ['soon', '0s'])
+      expect(await running().requests().take(`broker=1&start-within=${time}`)).toBeUndefined()
   })
 })
 
