@@ -91,7 +91,7 @@ describe('a peak', () => {
       { after: 6, do: 'kill', broker: 1 },
       { after: 26, do: 'wait' },
     ])
-    expect(incident?.worst?.text).toMatch(/^1 to 4 partitions without writes for 2\d s \(3 to 4 of them for [3-6]/)
+    expect(incident?.worst?.text).toMatch(/^1 to 4 partitions without writes for 2\d s \(4 of them for [3-6]/)
     expect(incident?.summary.impact).toMatch(
       /: logs \(1 partition\) took no writes with acks=all for 2\d s, and partitions of orders for [3-6]/,
     )
