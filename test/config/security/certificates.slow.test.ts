@@ -145,7 +145,8 @@ describe('certificate file formats', () => {
 
   it('a file without a currently valid certificate causes a warning', () => {
     openssl('req', '-x509', '-key', server.key, '-subj', '/CN=long', '-days', '3650', '-out', 'long.pem')
-    const [short, long] = [files.ca, join(files.directory, 'long.pem')]
+    openssl('req', '-x509', '-key', server.key, '-subj', '/CN=ca', '-days', '2', '-out', 'short.pem')
+    const [short, long] = [join(files.directory, 'short.pem'), join(files.directory, 'long.pem')]
     const both = writeFile('mixed.pem', readFileSync(short, 'utf8') + readFileSync(long, 'utf8'))
     const at = (days: number, path: string) => {
       vi.setSystemTime(Date.now() + days * 86_400_000)
@@ -158,8 +159,8 @@ describe('certificate file formats', () => {
     }
     const day = (days: number) => new Date(Date.now() + days * 86_400_000).toISOString().slice(0, 10)
     expect(at(0, short)).toBe('')
-    expect(at(9, short)).toBe(`--tls.ca-file: the certificate of "CN=ca" in "ca.pem" expired on ${day(2)}`)
-    expect(at(-9, short)).toBe(`--tls.ca-file: the certificate of "CN=ca" in "ca.pem" is not valid before ${day(0)}`)
+    expect(at(9, short)).toBe(`--tls.ca-file: the certificate of "CN=ca" in "short.pem" expired on ${day(2)}`)
+    expect(at(-9, short)).toBe(`--tls.ca-file: the certificate of "CN=ca" in "short.pem" is not valid before ${day(0)}`)
     expect(at(9, both)).toBe('')
   })
 })
