@@ -1,5 +1,5 @@
 /** The words for the state of a server that is down. The status, the alerts and may-stop share them. */
-import { hasStartBegun, lifeOf, outageOf } from '../../engine/questions/servers/exits.ts'
+import { withoutStartMs, lifeOf } from '../../engine/questions/servers/exits.ts'
 import type { Situation } from '../../engine/situation.ts'
 import { serverText, type ServerName } from '../../model/records/turns.ts'
 import { capitalize, durationText } from '../../model/text/text.ts'
@@ -20,20 +20,17 @@ export function failureClause(situation: Situation, server: ServerName): string 
   return state === 'down' ? `exited: ${why}` : undefined
 }
 
-/** A restart usually shows its new process within this time. */
-const usualPauseMs = 60_000
+export function silentStartAdvice(server: ServerName): string {
+  return `If ${serverText(server)} was started and its log shows no start, read the service's output (journalctl, kubectl logs).`
+}
 
-/** For the first of these servers that stopped cleanly a while ago, and has shown no start since. */
-export function missingStartText(situation: Situation, servers: readonly ServerName[]): string | undefined {
+/** For the first of these servers that has shown no start for a minute. The text changes, so it is not for alerts. */
+export function missingStartText(situation: Situation, servers: readonly ServerName[]) {
   for (const server of servers) {
-    const { kind, id } = server
-    const outage = outageOf(situation, kind, id)
-    if (outage?.stop !== 'clean' || outage.cause !== undefined || lifeOf(situation, kind, id)?.state !== 'down')
-      continue
-    const downMs = situation.at.mono - outage.since
-    if (downMs < usualPauseMs || hasStartBegun(situation, kind, id)) continue
-    const duration = `over ${durationText(60 * Math.floor(downMs / 60_000))}`
-    return `${capitalize(serverText(server))} has been down for ${duration}. If it was started and its log shows no start, read the service's output (journalctl, kubectl logs).`
+    const minutes = Math.floor((withoutStartMs(situation, server) ?? 0) / 60_000)
+    if (minutes === 0) continue
+    const text = `${capitalize(serverText(server))} has been down for over ${durationText(60 * minutes)}.`
+    return { text, advice: silentStartAdvice(server) }
   }
   return undefined
 }

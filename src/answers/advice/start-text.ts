@@ -9,10 +9,10 @@ import { idsOf, type Step } from './recovery.ts'
 import { caution, type Caution, type Line } from './sentences.ts'
 import { targetsText } from './step-words.ts'
 import { keepDisks } from './shared-cautions.ts'
-import { lifeOf, hasStartBegun } from '../../engine/questions/servers/exits.ts'
-import { missingStartText } from './life-text.ts'
+import { withoutStartMs, lifeOf, hasStartBegun } from '../../engine/questions/servers/exits.ts'
+import { silentStartAdvice } from './life-text.ts'
 import type { ServerName } from '../../model/records/turns.ts'
-import { allProcesses, lossesOf } from '../../engine/questions/servers/processes.ts'
+import { lossesOf } from '../../engine/questions/servers/processes.ts'
 
 export function copyFirstText(starts: readonly Step[], state: Situation): readonly Caution[] {
   const holders = [...new Set(starts.flatMap(idsOf))]
@@ -97,9 +97,11 @@ export function earlierStartText(steps: readonly Step[], situation: Situation): 
   )
   const isRetried = servers.some((server) => hasLastingAttempt(situation, server))
   if (isRetried) return ['If you have fixed the cause, let the current start finish.']
-  // With several servers down, the hint would push further steps out of an alert.
-  const isOnlyOne = allProcesses(situation).filter(({ state }) => state === 'down').length <= 1
-  return isOnlyOne ? [missingStartText(situation, servers) ?? []].flat() : []
+  const promised = situation.turns.flatMap((turn) => (turn.startWithinMs === undefined ? [] : turn.servers))
+  const isPromised = ({ kind, id }: ServerName): boolean =>
+    promised.some((each) => lifeOf(situation, each.kind, each.id) === lifeOf(situation, kind, id))
+  const late = servers.find((server) => withoutStartMs(situation, server) !== undefined && isPromised(server))
+  return late === undefined ? [] : [silentStartAdvice(late)]
 }
 
 export function keepDiskText(starts: readonly Step[]): readonly Caution[] {

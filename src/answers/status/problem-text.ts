@@ -281,7 +281,8 @@ const problemTexts: Readonly<Record<ProblemKind, ProblemText>> = {
   maintenance: (situation, { steps, serves }) => {
     const maintained = serversIn(serversInMaintenance(situation))
     const servers = serverListText(maintained)
-    const missingStart = missingStartText(situation, maintained)
+    const late = missingStartText(situation, maintained)
+    const missingStart = late && `${late.text} ${late.advice}`
     const are = steps.flatMap(({ targets }) => targets).length === 1 ? 'is' : 'are'
     if (!serves) return { text: `${capitalize(servers)} ${are} in maintenance.`, advice: missingStart ?? '' }
     const text = `Serving, with ${servers} in maintenance.${replicaLagSuffix(situation)}${marginSuffix(situation)}`

@@ -16,9 +16,13 @@ import { toolsFor } from '../advice/commands.ts'
 import { leftoversOf } from '../risks/leftovers.ts'
 import { areRegistrationsHidden } from '../../engine/questions/risks/leftovers.ts'
 import { grantAdvice } from '../../model/text/acl-advice.ts'
+import { missingStartText } from '../advice/life-text.ts'
+import { allProcesses } from '../../engine/questions/servers/processes.ts'
+import { maintainedServers } from '../../engine/tracking/turn-phases.ts'
 
 export function remarksOf(state: State): readonly TypedFinding[] {
   const all = [
+    missingStart,
     reassignments,
     unbalancedLeaders,
     decommissioned,
@@ -35,6 +39,13 @@ export function remarksOf(state: State): readonly TypedFinding[] {
 
 function note(text: string, advice = ''): TypedFinding {
   return { kind: 'remark', severity: 'note', text, advice }
+}
+
+/** The advice for maintenance has the same sentences. */
+function missingStart(state: State): readonly TypedFinding[] {
+  if (state.judgement.service.isManaged || maintainedServers(state).length > 0) return []
+  const late = missingStartText(state, allProcesses(state))
+  return late === undefined ? [] : [note(late.text, late.advice)]
 }
 
 function reassignments({ judgement: { moves } }: State): readonly TypedFinding[] {

@@ -34,3 +34,10 @@ export function hasStartBegun(known: Known, kind: Life['kind'], id: string | num
   if (phase === 'starting' || (phase === 'started' && cause === undefined)) return true
   return lifeOf(known, kind, id)?.state === 'starting' || (port === 'reopened' && cause?.cause !== 'port_taken')
 }
+
+/** How long a server that was seen to stop cleanly has shown no start. undefined for any other server. */
+export function withoutStartMs(situation: Situation, { kind, id }: Pick<Life, 'kind' | 'id'>): number | undefined {
+  const { state, outage } = lifeOf(situation, kind, id) ?? {}
+  if (state !== 'down' || outage?.stop !== 'clean' || !outage.isDated || outage.cause !== undefined) return undefined
+  return hasStartBegun(situation, kind, id) ? undefined : situation.at.mono - outage.since
+}

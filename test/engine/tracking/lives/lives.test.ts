@@ -192,6 +192,12 @@ describe('six minutes after a clean stop in a turn of 30 minutes', () => {
     expect(happens(await stopsWith('&start-within=5m')).maintenance).toEqual(maintenance)
   })
 
+  it('the step after start-within says where to look, and a note how long the broker has been down', async () => {
+    const { advice, findings } = statusIn((await stopsWith('&start-within=5m')).poll(360_000, stopped))
+    expect(advice).toMatch(/^Start broker 1\. If broker 1 was started .* service's output/)
+    expect(findings.map(({ text }) => text)).toContain('Broker 1 has been down for over 6 min.')
+  })
+
   it('start-within is saved with the turn, and must be a time', async () => {
     const { state, now } = await stopsWith('&start-within=5m')
     const saved = state.turns.map((turn) => restoreTurn(savedTurn.parse(saveTurn(turn, state)), now.wall, now))
