@@ -120,7 +120,10 @@ export interface RunningDrill {
   readonly hasCanary: boolean
 }
 
-export type Finding = { readonly ok: boolean; readonly detail: string }
+export interface Finding {
+  readonly ok: boolean
+  readonly detail: string
+}
 
 /** A check of a settled cluster: /metrics agrees with Kafka's own tools on every partition, and shows the claimed values. */
 export interface Stage {
