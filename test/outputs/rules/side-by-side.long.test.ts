@@ -102,36 +102,32 @@ async function expectMessages(recording: string, scrapes: Scrapes, hasAlerts: bo
 }
 
 describe('side by side', () => {
-  it.each(recordings)(
-    '%s',
-    async (recording) => {
-      const watched = await watch(recording)
-      const [input, seconds] = [inputOf(watched), (watched.first.length - 1) * intervalSeconds]
-      const [released, current] = [releasedRuleFiles['9b366c2'] ?? '', ruleFile].map((file) =>
-        firingsOf(rulesIn(file), input, seconds),
-      )
-      const rows = jobs.flatMap((job) => {
-        const [before, now] = [released?.get(job), current?.get(job)]
-        const names = new Set([...(before?.keys() ?? []), ...(now?.keys() ?? []), ...watched.direct.keys()])
-        return [...names].sort().map((name) => ({ job, name, before: before?.get(name), now: now?.get(name) }))
-      })
-      const lines = rows.map(({ job, name, before, now }) => {
-        const direct = job === 'one' ? `  direct ${watched.direct.get(name) ?? '-'}` : ''
-        return `${job.padEnd(8)}${name.padEnd(62)} 9b366c2 ${firingText(before).padEnd(16)} now ${firingText(now).padEnd(16)}${direct}`
-      })
-      const plain = firingsOf(plainRules, input, seconds)
-      lines.push(...comparePlain(current, plain))
-      await expect(`${lines.map((line) => line.trimEnd()).join('\n')}\n`).toMatchFileSnapshot(
-        `__snapshots__/side-by-side/${recording}.txt`,
-      )
-      expect(lines.filter((line) => line.endsWith('UNEXPLAINED'))).toEqual([])
-      expect(firingsOf(withRulerLabel(plainRules), input, seconds)).toEqual(plain)
-      const late = rows.filter(({ before, now }) => before && (now?.from ?? Infinity) > before.from + intervalSeconds)
-      expect(late).toEqual([])
-      expect(watched.longestLabel).toBeLessThanOrEqual(200)
-      // The messages are checked here, because the replay costs more than their rendering.
-      await expectMessages(recording, watched.first, current?.has('one') === true)
-    },
-    300_000,
-  )
+  it.each(recordings)('%s', async (recording) => {
+    const watched = await watch(recording)
+    const [input, seconds] = [inputOf(watched), (watched.first.length - 1) * intervalSeconds]
+    const [released, current] = [releasedRuleFiles['9b366c2'] ?? '', ruleFile].map((file) =>
+      firingsOf(rulesIn(file), input, seconds),
+    )
+    const rows = jobs.flatMap((job) => {
+      const [before, now] = [released?.get(job), current?.get(job)]
+      const names = new Set([...(before?.keys() ?? []), ...(now?.keys() ?? []), ...watched.direct.keys()])
+      return [...names].sort().map((name) => ({ job, name, before: before?.get(name), now: now?.get(name) }))
+    })
+    const lines = rows.map(({ job, name, before, now }) => {
+      const direct = job === 'one' ? `  direct ${watched.direct.get(name) ?? '-'}` : ''
+      return `${job.padEnd(8)}${name.padEnd(62)} 9b366c2 ${firingText(before).padEnd(16)} now ${firingText(now).padEnd(16)}${direct}`
+    })
+    const plain = firingsOf(plainRules, input, seconds)
+    lines.push(...comparePlain(current, plain))
+    await expect(`${lines.map((line) => line.trimEnd()).join('\n')}\n`).toMatchFileSnapshot(
+      `__snapshots__/side-by-side/${recording}.txt`,
+    )
+    expect(lines.filter((line) => line.endsWith('UNEXPLAINED'))).toEqual([])
+    expect(firingsOf(withRulerLabel(plainRules), input, seconds)).toEqual(plain)
+    const late = rows.filter(({ before, now }) => before && (now?.from ?? Infinity) > before.from + intervalSeconds)
+    expect(late).toEqual([])
+    expect(watched.longestLabel).toBeLessThanOrEqual(200)
+    // The messages are checked here, because the replay costs more than their rendering.
+    await expectMessages(recording, watched.first, current?.has('one') === true)
+  })
 })
