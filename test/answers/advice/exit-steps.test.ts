@@ -284,9 +284,7 @@ describe('a crash loop', () => {
 
   it('names the cause of the last failure', () => {
     const store = logged(without3(), { 'server.log': failedStart('java.io.IOException: No space left on device') })
-    expect(crashLoopText(run, store.state).advice).toMatch(
-      /^Check that the cause of its last failure is fixed: disk full/,
-    )
+    expect(crashLoopText(run, store.state).text).toMatch(/, and cannot start \(disk full/)
   })
 
   it('points to the logs if no cause is known', () => {

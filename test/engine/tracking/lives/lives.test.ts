@@ -89,6 +89,13 @@ describe.each(['zookeeper', 'kraft'] as const)('a failed start with %s', (mode) 
     expect(failing(line).poll(5_000).poll().state.failovers.runs).toMatchObject(runs)
   })
 
+  it('that is not disproved stays in the advice after the next start', () => {
+    const cluster = failing(failure('java.lang.OutOfMemoryError: Java heap space')).poll(5_000).poll()
+    expect(JSON.stringify(statusIn(cluster).findings)).toContain(
+      'the cause of its last failure is fixed: out of memory',
+    )
+  })
+
   it('does not explain a kill just after the next start', () => {
     expect(exitOfServer(failing().poll(3_000).poll(500, killed).state, 'broker', 1)).toBeUndefined()
   })
