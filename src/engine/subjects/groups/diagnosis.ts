@@ -109,7 +109,7 @@ export interface Activity {
   readonly rebalancingMs: number
   /** For too long to be a deployment, and without a commit. */
   readonly isRebalancing: boolean
-  /** The most recent time, in which Kafka may have refused the group's commits. */
+  /** The length of an outage, up to now, in which Kafka may have refused the group's commits. See `excusedMsOf`. */
   readonly excusedMs: number
   readonly hasOffsets: boolean
   readonly hadMembers: boolean
@@ -119,7 +119,11 @@ export interface Activity {
   readonly hasNoConsumers: boolean
   /** Nothing has shown consumers for a while. Those that use assign() commit nothing while their topic is quiet. */
   readonly isInactive: boolean
-  /** The group is idle, and has come back from such a pause before. */
+  /**
+   * The group looks like a batch job that waits for its next run. Example: it was idle for 60 min, ran for under 20 min
+   * (a third), and has now been idle for at most 90 min (1.5 times). Larger factors would excuse a service that has
+   * died twice. Smaller ones would report a job that runs long or starts late as gone.
+   */
   readonly isBetweenRuns: boolean
   readonly trend: LagTrend | undefined
 }

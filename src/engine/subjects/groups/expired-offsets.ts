@@ -20,6 +20,10 @@ export const positionsIn = (rows: PastRows): readonly Position[] => [...commitsI
 /**
  * The offsets that have expired one by one while records were waiting. That of a quiet partition also expires under a
  * running consumer that uses assign(), which keeps its position and skips nothing.
+ *
+ * Example: with offsets kept for 7 days, a missing offset counts if it was seen unmoved for 3.5 days and its next
+ * record was a minute old. The full 7 days would miss a commit that predates the first poll. Much less would count
+ * offsets that were deleted on purpose.
  */
 export function vanishedPositions(before: PastRows, now: PastRows, offsetsRetentionMs: number): readonly Position[] {
   const commits = commitsIn(now)
@@ -52,6 +56,9 @@ export interface Resumption {
  * A consumer that reads the whole log again before its first commit looks the same as one that skips it. So a skip is
  * only inferred: not where no record was waiting, and not after a gap that is longer than any batch, which hides the
  * first commit. `unseenMs` is the time since a poll last showed the offsets missing.
+ *
+ * Example: offset 1,000 has expired, and the log ended at 5,000 before the consumers returned. A first commit of 5,020
+ * counts as a skip of 4,020 records. One of 3,000 shows that the consumers read the old records.
  */
 export function resumptionOf(
   topic: string,
@@ -78,7 +85,11 @@ export function resumptionOf(
   return { pending, skip, readsOldRecords: false }
 }
 
-/** Takes out the partitions whose commit has returned into the skipped range. undefined if no partition is left. */
+/**
+ * Takes out the partitions whose commit has returned into the skipped range. undefined if no partition is left.
+ *
+ * Example: after a skip from 1,000 to 5,000, a commit of 4,998 or less undoes it.
+ */
 export function withoutUndone<Run extends Skip>(skip: Run, rows: PastRows): Run | undefined {
   const commits = commitsIn(rows)
   const expired: Position[] = []

@@ -41,7 +41,9 @@ import {
   type Skipped,
 } from './use.ts'
 
+/** Bounds the memory where applications generate group ids. Further groups are forgotten, so their skips are missed. */
 const maxExpiredGroups = 1_000
+/** Kafka's default of offsets.retention.minutes. */
 const defaultOffsetsRetentionMinutes = 7 * 24 * 60
 
 interface Poll extends TopicFacts {
@@ -162,14 +164,16 @@ function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
   const { topics, hasAdvanced, intervalMs, skips, hasRewound } = moved
   const rebalances = nextRebalances(before, group, hasAdvanced, nowMs)
   const mustCommit = expectedGroups(poll.limits).has(group.id) || isEndless(rebalances)
-  // The members' last commit can be as old as the gap in which they left.
+  // The group had members 10 min ago, and after a gap it is empty with higher offsets. That commit is dated to the
+  // gap's start. Dated now, it would suggest that consumers still run.
   const hasLeftInGap = before.hadMembers && !before.isIdle && group.members === 0 && nowMs - before.seenAt >= pausedMs
   const committedAt = hasLeftInGap ? before.seenAt : nowMs
   const isUsed = members > 0 || (hasAdvanced && !hasLeftInGap)
   const idleMs = nowMs - (before.usedAt ?? nowMs)
   const hasResumed = isUsed && before.isIdle && (before.usedAt === undefined || idleMs >= pausedMs)
   const lost = topics.reduce((sum, { isDropped, totals }) => sum + (isDropped ? 0 : totals.lost), 0)
-  // A skip would pass for a fast consumer, and a stall for a slow one. But a group that catches up has queued partitions.
+  // The trend starts again after a skip, a rewind or a stall: a skip would pass for fast reading, and a stall for slow
+  // reading. While the lag shrinks, a late commit is no stall, because the partition was queued behind the others.
   const hasStalled = moved.hasResumed && lagTrendOf(before.marks)?.direction !== 'shrinking'
   const marks = skips.length > 0 || hasRewound || hasStalled ? undefined : overGap(before.marks, nowMs - before.seenAt)
   const notUndone = before.skipped.flatMap((run) => (run.expired ? (stillSkipped(run, before, moved) ?? []) : run))
@@ -201,7 +205,10 @@ function nextUse(before: GroupUse, polled: Polled, poll: Poll): GroupUse {
   }
 }
 
-/** Once the group's offsets in the topic are deleted, or the topic is recreated, the expired ones must not be restored. */
+/**
+ * What remains of a skip after expired offsets. undefined once a reset to those offsets would be wrong advice: the
+ * group's offsets in the topic are deleted, the topic is recreated, or the group reads the old records after all.
+ */
 function stillSkipped(run: Skipped, before: GroupUse, { topics, reread }: GroupMovement): Skipped | undefined {
   const { topic } = run
   const [earlier, now] = [before.topics, topics].map((uses) => uses.find((use) => use.topic === topic))
@@ -300,8 +307,9 @@ function followTopics(before: GroupUse, polled: Polled, excusedMs: number, poll:
 }
 
 /**
- * Whether the group's new offsets are not from its consumers. Those that use assign() never were members, and members
- * that came and left between two polls have given the group a protocol type.
+ * Whether a tool such as kafka-consumer-groups has set the new offsets of an empty group. Two other writers are ruled
+ * out: consumers that use assign(), because this group has had members, and members that came and left between two
+ * polls, because they would have given the group a protocol type.
  */
 function isSetByTool({ hadMembers, isIdle }: GroupUse, { members, protocolType = '' }: Group): boolean {
   return hadMembers && isIdle && members === 0 && protocolType === ''
@@ -326,12 +334,16 @@ function withBreaches(topics: readonly TopicUse[], facts: LimitFacts): readonly 
 }
 
 /**
- * Between the rounds of an endless rebalance, a group can be Stable for some polls. It is Empty while a consumer that
- * keeps crashing waits for its restart, for up to five minutes in Kubernetes.
+ * Joins rebalances without a commit between them into one run. Example: polls find the group rebalancing at 0 s, Stable
+ * at 15 and 30 s, and rebalancing at 45 s. That is one run of 45 s, which counts as endless from 40 s on (`isEndless`).
+ *
+ * The run ends with a commit, after 60 s of Stable, or if the group is Empty 10 min after its last rebalance. That is
+ * twice the 5 min for which Kubernetes may by default delay the restart of a consumer that keeps crashing.
  */
 function nextRebalances(use: GroupUse, group: Group, hasAdvanced: boolean, nowMs: number): Rebalances | undefined {
   const before = hasAdvanced ? undefined : use.rebalances
-  // Joining an empty group is a rebalance, too, but too short for the polls. A job with nothing to read commits nothing.
+  // Joining an empty group is a rebalance, too, but too short for the polls. It counts only if records are waiting,
+  // because a healthy job with nothing to read also joins and leaves without a commit.
   const hasRejoined = !hasAdvanced && use.isIdle && (group.members ?? 0) > 0 && use.topics.some(hasWaitingRecords)
   if (isUnsettled(group) || hasRejoined) return { since: before?.since ?? nowMs, lastAt: nowMs }
   const stableMs = before?.stableMs ?? 0

@@ -13,7 +13,11 @@ export interface LagMark {
   readonly passedAgeMs?: number | undefined
 }
 
-/** The trend runs from `oldest` to `newest`. `middle` takes the place of `oldest` once no evidence is lost by that. */
+/**
+ * A sliding window of three marks. The trend runs from `oldest` to `newest`. Example of a clear trend: at 105 s the
+ * marks are from 0, 60 and 105 s. At 120 s, the time since `middle` shows the trend by itself, so they become 60, 120
+ * and 120 s.
+ */
 export interface LagMarks {
   readonly oldest: LagMark
   readonly middle: LagMark
@@ -31,7 +35,7 @@ export interface LagTrend {
   readonly catchUpMs: number
 }
 
-/** With room for the jitter of polls. */
+/** The shortest time that gives a trend, 54 s: four polls, even if they come a little early. */
 const windowMs = 0.9 * settledMs
 
 export function nextMarks(before: LagMarks | undefined, mark: LagMark): LagMarks {
@@ -45,8 +49,8 @@ export function nextMarks(before: LagMarks | undefined, mark: LagMark): LagMarks
     !isRepaired(before, mark) &&
     (pauseMs <= Math.max(windowMs, 2 * before.pauseMs) || hasKeptPace(before, mark))
   if (!isContinued) return { oldest: mark, middle: mark, newest: mark, pauseMs }
-  // A weak trend shows only in a long window, and would come and go with the window's length. The margin
-  // keeps the next mark's jitter from undoing a trend that the shorter window only just shows.
+  // The window slides after 54 s only if its newer part shows a trend at twice the usual thresholds, and otherwise
+  // after 5 min. A weak trend shows only in a long window, so it would vanish each time the window became short.
   const spanMs = mark.at - before.middle.at
   const isEnough = spanMs >= (directionOf(before.middle, mark, 2) === 'steady' ? maxBatchMs : windowMs)
   return isEnough
@@ -54,7 +58,12 @@ export function nextMarks(before: LagMarks | undefined, mark: LagMark): LagMarks
     : { oldest: before.oldest, middle: before.middle, newest: mark, pauseMs }
 }
 
-/** A group that was falling behind before a gap in the polls need not have stalled in it. */
+/**
+ * Keeps the trend of a group that was falling behind through a gap in the polls. Example: with marks 15 s apart,
+ * `nextMarks` may take a pause of over 54 s for a stall and start again. A gap of 90 s raises that to 2 * (15 + 90) =
+ * 210 s. A lag that has grown by over half also counts as falling behind, because the window may be too short for a
+ * trend.
+ */
 export function overGap(marks: LagMarks | undefined, gapMs: number): LagMarks | undefined {
   if (marks === undefined || gapMs <= 1.5 * pollMs) return marks
   const wasFallingBehind = lagTrendOf(marks)?.direction === 'growing' || marks.newest.lag > 1.5 * marks.oldest.lag
@@ -63,12 +72,20 @@ export function overGap(marks: LagMarks | undefined, gapMs: number): LagMarks | 
 
 const paceOf = (from: LagMark, to: LagMark): number => (to.committed - from.committed) / (to.at - from.at)
 
-/** Distinguishes a gap in the polls from a stall of the consumers. */
+/**
+ * Distinguishes a gap in the polls from a stall of the consumers. Example: at 100 records/s, 120 s without a mark
+ * should bring 12,000 records. Between 9,000 and 15,000, the trend continues. A wider band would count a stall as slow
+ * reading, and a narrower one would drop the trend at each small change of pace.
+ */
 function hasKeptPace({ oldest, newest }: LagMarks, mark: LagMark): boolean {
   return Math.abs(paceOf(newest, mark) / paceOf(oldest, newest) - 1) < 0.25
 }
 
-/** The lag had grown, and now falls because the consumers are much faster. */
+/**
+ * The lag had grown, and now falls because the consumers are over twice as fast, as from 100 to 250 records/s after
+ * scaling out. The old marks would still say `growing`. With a smaller factor, one extra commit would pass for a
+ * repair.
+ */
 function isRepaired({ oldest, newest, pauseMs }: LagMarks, mark: LagMark): boolean {
   const hasTurned = newest.lag > oldest.lag && mark.lag < newest.lag
   // The last commit may have been seen late, as after a failover, which would make the next one look fast.
@@ -76,14 +93,23 @@ function isRepaired({ oldest, newest, pauseMs }: LagMarks, mark: LagMark): boole
   return hasTurned && paceOf(newest, { ...mark, at }) > 2 * paceOf(oldest, newest)
 }
 
+/**
+ * The lag has a direction only if its change exceeds the noise. `margin` multiplies the thresholds.
+ *
+ * Example: a group consumes 6,000 records while its lag grows from 10,000 to 12,000. `jitter` is 600 and `chance` is
+ * 355, so the lag is growing. A growth of 500 would be steady. Lower thresholds would flip the diagnosis between
+ * `too_slow` and `catching_up`, and higher ones would leave it at `behind`.
+ */
 function directionOf(from: LagMark, to: LagMark, margin = 1): LagTrend['direction'] {
   const consumed = to.committed - from.committed
   const growth = to.lag - from.lag
-  // A mark can be one commit interval late.
+  // A poll sees a commit up to one commit interval late. Kafka's default of 5 s is about a tenth of `windowMs`.
   const jitter = Math.min(consumed, to.lag) / 10
-  // Three standard deviations, if records arrive at random. So a few records are no trend.
+  // Three standard deviations, if records come and go at random: the variance is the consumed plus the produced
+  // records.
   const chance = 3 * Math.sqrt(Math.max(0, 2 * consumed + growth))
-  // Under a steady delay, the number of waiting records follows the producers, and says nothing about the consumers.
+  // A consumer that holds each record for 10 min has twice the lag when the producers double their rate, but is no
+  // further behind. So the age of the records that it commits must have changed, too, by over 22.5 s.
   const hasSameDelay =
     Math.abs((to.passedAgeMs ?? Number.NaN) - (from.passedAgeMs ?? Number.NaN)) <= margin * 1.5 * pollMs
   if (hasSameDelay || Math.abs(growth) <= margin * Math.max(jitter, chance)) return 'steady'

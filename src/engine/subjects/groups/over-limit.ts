@@ -23,16 +23,22 @@ export interface TopicMeasure {
 
 export interface LimitFacts {
   readonly nowMs: number
-  /** The most recent time, in which Kafka may have refused the group's commits. */
+  /** The length of an outage, up to now, in which Kafka may have refused the group's commits. See `excusedMsOf`. */
   readonly excusedMs: number
-  /** The group is expected, or rebalances without end. Otherwise, one without any commit may not need commits. */
+  /**
+   * A missing first commit counts as lag, because the group is expected or keeps rebalancing. Others may never commit.
+   */
   readonly mustCommit: boolean
   readonly limitOf: (topic: string) => GroupLimit
 }
 
 type Draft = { -readonly [Key in keyof TopicMeasure]: TopicMeasure[Key] } & { diagnosis: undefined; findings: [] }
 
-/** Parallel to `topics`. */
+/**
+ * Returns one measure for each topic, in order. A limit in records applies to the sum of its topics, and marks those
+ * with more than an equal share. Example: with a limit of 1,000, lags of 900 and 200 exceed it, and only the first is
+ * over 500.
+ */
 export function measureTopics(topics: readonly TopicUse[], facts: LimitFacts): readonly Draft[] {
   const measures = topics.map((use) => measureAge(use, facts))
   if (!measures.some(countsRecords)) return measures
@@ -59,8 +65,12 @@ function measureAge(use: TopicUse, { nowMs, excusedMs, mustCommit, limitOf }: Li
   const ageMs = Math.max(0, nowMs - Math.min(oldestAt, uncommittedSince(use, limit, mustCommit)))
   const counts = !isAbandoned && !limit.isIgnored
   const isTooOld = counts && ageMs > limit.maxLagMs
-  // At first an age rests on the producer's timestamps alone. A group that keeps up passes them in two polls.
+  // At first an age rests on the producer's timestamps alone, so a replay of last week's events looks a week behind.
+  // The group gets 22.5 s to commit past them. The alert's wait counts toward that: a wait of 10 s leaves 12.5 s, and
+  // the default wait leaves nothing.
   const isUnverified = nowMs - use.observedSince + (limit.waitMs ?? Infinity) < 1.5 * pollMs
+  // An outage starts no breach and resolves none. With a limit of 60 s, an age of 80 s with 30 s excused is only in
+  // doubt.
   const isOverLimit = isTooOld && (use.wasOverLimit || (!isUnverified && ageMs - excusedMs > limit.maxLagMs))
   const isAgeInDoubt = isTooOld ? !isOverLimit : counts && totals.trailing > 0 && use.movedAfter === undefined
   return {

@@ -76,7 +76,9 @@ export class Partition {
     return this.#judge.poll.isUnwritable?.(this.#row) === true
   }
 
-  /** A limit in records applies to the partitions that have at least their share of the lag. */
+  /**
+   * A limit in records applies to the partitions with at least the average lag: of 900, 200 and 100, only to the first.
+   */
   get isOverLimit(): boolean {
     const { isOverLimit, limit, totals } = this.#topic
     const hasTooMany = limit.maxRecords !== undefined && this.lag * totals.known >= Math.max(1, totals.readable)
@@ -97,14 +99,18 @@ export class Partition {
     return this.past.mayTrail || (!this.isOverLimit && (!isOld || isNew || this.past.mayHaveLost))
   }
 
-  /** Consumers that use assign() are no members. Once they have shown by their commits, only the limit counts. */
+  /**
+   * A batch job between its runs has lost its consumers only once it is over its limit. A group that has committed
+   * without ever having members uses assign(). Kafka does not show its consumers, so it must be both over its limit and
+   * late.
+   */
   get hasLostConsumers(): boolean {
     const { hasNoConsumers, hadMembers, hasAdvanced, isBetweenRuns } = this.#judge.activity
     if (!hasNoConsumers) return false
     return hadMembers || !hasAdvanced ? this.isOverLimit || !isBetweenRuns : this.isOverLimit && this.isLate
   }
 
-  /** The commit can be before the marker of the previous transaction. */
+  /** A transaction that starts at 101 also blocks a commit of 100, which may be the previous transaction's marker. */
   get isAtOpenTransaction(): boolean {
     const { blocked, commits } = this.#judge.poll
     const { offset, partition } = this.past
@@ -119,14 +125,22 @@ export class Partition {
     return assigned.length < this.#topic.totals.known && !assigned.includes(this.past.partition)
   }
 
-  /** If recent commits have left old records behind, the pauses are not what causes the lag. */
+  /**
+   * Whether rare commits alone explain the lag. Example: a sink that commits every 5 min may pause for up to 10 min.
+   * But if its member has left a backlog or committed late in the last 12.5 min (`isLaterThan`), the lag has another
+   * cause.
+   */
   get isInUsualPause(): boolean {
     if (this.#judge.activity.isBetweenRuns) return true
     const isUsual = this.past.isUsualPause(this.#waitedMs) && !isLaterThan(this.#intervalMs, this.#waitedMs)
     return isUsual && isLaterThan(this.past.usualWaitMs, this.#work.sinceBusyMs)
   }
 
-  /** The member works off a backlog. It may take one partition at a time, and then its others are queued. */
+  /**
+   * The member works off a backlog. It may take one partition at a time, and then its others are queued.
+   *
+   * Example: in a group that commits every 60 s, this holds for 150 s after a commit of the member that left a backlog.
+   */
   get isInBacklog(): boolean {
     return !isLaterThan(this.#judge.use.intervalMs ?? 0, this.#work.sinceBusyMs)
   }
@@ -135,12 +149,19 @@ export class Partition {
   get isLate(): boolean {
     const hasOutlastedLimit = this.isOverLimit && this.#waitedMs >= Math.min(this.#topic.limit.maxLagMs, maxBatchMs)
     if (Number.isNaN(this.#intervalMs)) return hasOutlastedLimit
-    // The consumer of a retry topic leaves each record until it is due, however irregularly the records arrive.
+    // The consumer of a retry topic holds each record until it is due, so its commits are as irregular as the records.
+    // If it last committed a record at an age of 600 s, the next record is overdue at 640 s.
     const isDue = !(this.ageMs < this.past.dueAgeMs + pausedMs)
     return isLaterThan(this.#intervalMs, this.#waitedMs) && (isDue || hasOutlastedLimit)
   }
 
-  /** Other partitions have advanced long after this one stopped. */
+  /**
+   * Other partitions have advanced long after this one stopped.
+   *
+   * Example: a sink commits each partition every 5 min, at different times. An advance elsewhere 4 min into this pause
+   * is normal, even if the whole sink has stopped since. It takes one after 315 s, or after 40 s with a commit at every
+   * poll.
+   */
   get isLeftBehind(): boolean {
     const { activity, poll } = this.#judge
     const { waitedMs, usualWaitMs, intervalMs } = this.past
@@ -156,6 +177,10 @@ export class Partition {
   /**
    * No slow batch explains the pause: it is longer than any batch, or it breaks the limit while
    * the same member commits elsewhere.
+   *
+   * Example: a consumer that commits at every poll is blocked after 5 min. With a limit of 60 s, a pause of 75 s is
+   * enough if the member has committed another partition in the last 35 s. One that commits rarely needs both 5 min and
+   * the limit.
    */
   get isBlocked(): boolean {
     const isPrompt = this.past.expectedIntervalMs(this.#judge.use.intervalMs) < pausedMs

@@ -1,4 +1,11 @@
-/** What the engine remembers of each committed offset, and its storage in typed arrays. progress.ts updates it. */
+/**
+ * What the engine remembers of each committed offset, and its storage in typed arrays. progress.ts updates it.
+ *
+ * Example of the terms: the offset last moved 30 s ago (`unmovedMs`).
+ * - If the next record is 100 s old (`ageMs`), it has waited for a commit for all 30 s (`waitedMs`). It was already
+ *   70 s old when the last commit left it unread (`backlogMs`), so the consumer is behind.
+ * - If the next record is 10 s old, the partition was quiet for 20 s. `waitedMs` is 10 s, and `backlogMs` is 0.
+ */
 import { pausedMs, pollMs } from './times.ts'
 
 /** One group in one partition. Durations are as of the last poll that showed the group. NaN: not known. */
@@ -9,7 +16,9 @@ export class Past {
   leader = -1
   /** Since the offset was seen to change, or was first seen. */
   unmovedMs = 0
-  /** The gap in the polls before that change was seen. It proves neither a wait nor a backlog. */
+  /**
+   * If that change was first seen after a gap in the polls, the gap's length. The commit came at any time within it.
+   */
   unseenMs = 0
   /** The age of the first record after the commit, even if Kafka has deleted it since. 0: there is none. */
   ageMs = Number.NaN
@@ -33,7 +42,10 @@ export class Past {
   wasLate = false
   /** A usual pause has been long enough to put the partition behind, and no prompt commit has followed. */
   isPeriodic = false
-  /** The lag may consist of records that the consumer has processed, and that it will not commit. */
+  /**
+   * The lag may consist of records that the consumer has processed and will not commit. See `followTrail` in
+   * progress.ts.
+   */
   mayTrail = false
   /** The facts show that the deleted records were not read. */
   isLost = false
@@ -54,7 +66,11 @@ export class Past {
     return !Number.isNaN(this.usualWaitMs)
   }
 
-  /** A rare commit takes its time, and the records of that time are no backlog. */
+  /**
+   * Whether the last commit left records unread that were over 40 s old. A consumer that commits rarely gets a third of
+   * its usual wait if that is more, because records arrive while it flushes. Example: a sink that commits every 10 min
+   * may leave 200 s. A smaller share would call a slow flush a backlog, and a larger one would hide a real backlog.
+   */
   get leftBacklog(): boolean {
     return this.hasMoved && this.backlogMs > Math.max(pausedMs, this.intervalMs >= pausedMs ? this.usualWaitMs / 3 : 0)
   }
@@ -79,7 +95,9 @@ export class Past {
     return Math.abs(this.sinceFailoverMs - this.waitedMs) <= 1.5 * pollMs
   }
 
-  /** Whether the partition takes long pauses, and this one is like them. */
+  /**
+   * Whether the partition usually pauses for 40 s or more, and this pause is at most twice as long as usual.
+   */
   isUsualPause(pauseMs: number): boolean {
     return this.usualWaitMs >= pausedMs && pauseMs <= 2 * this.usualWaitMs
   }

@@ -43,7 +43,11 @@ type Draft<T> = { -readonly [Key in keyof T]: T[Key] }
 type MovementDraft = Draft<Movement> & { readonly jumps: Jump[]; readonly skips: Skip[] }
 
 export const noProgress: TopicProgress = { pasts: noPasts, firstRow: 0, endRow: 0, commitsExactly: false, jumps: [] }
-/** What remains of a usual pause after a shorter one. An extra commit, as before a rebalance, must not erase a rhythm. */
+/**
+ * The share of the usual pause that remains after a shorter pause. Example: a sink commits every 300 s, and once after
+ * 15 s because of a rebalance. Its interval falls to 240 s, so the next pause of 300 s is not late. At 0.4 or less,
+ * 300 s would be late. Nearer to 1, a consumer that has become faster would keep its long allowance for more commits.
+ */
 const decay = 0.8
 
 export class Progress {
@@ -106,7 +110,8 @@ export class Progress {
     if (step !== 0) past.unseenMs = step > 0 && facts.elapsedMs > 1.5 * pollMs ? facts.elapsedMs : 0
     past.unmovedMs = step === 0 ? past.unmovedMs + facts.elapsedMs : 0
     if (step !== 0 || !Number.isNaN(lag)) followTrail(past, step, lag, movement, facts)
-    // A consumer that wakes up first commits the batch that it had fetched. The rest is still lost.
+    // A consumer that wakes up first commits the batch that it had fetched. If that is 500 of 10,000 deleted records,
+    // the other 9,500 are still lost.
     past.isLost &&= step >= 0 && step < past.deleted
     this.#countDeleted(past, row, step, facts)
     this.#date(past, row, step, facts)
@@ -125,7 +130,7 @@ export class Progress {
   #advance(past: Past, row: number, step: number, movement: MovementDraft, facts: ProgressFacts): void {
     const jump = jumpOf(past, step, facts)
     const hasSkipped = jump !== undefined && this.#settle(jump, row, movement, facts)
-    // The log start offset may be older than the commit.
+    // The polled log start may predate the deletion. So records that were older than the retention count as deleted.
     const hasJumpedAtRetention = jump !== undefined && past.ageMs >= (facts.retentionMs ?? Infinity)
     const isPassed = hasJumpedAtRetention || (this.#polled.start[row] ?? 0) > past.offset
     const mayHaveSkipped = hasBacklog(past, facts) && isPassed
@@ -142,7 +147,10 @@ export class Progress {
     movement.commitsExactly ||= this.#polled.lag[row] === 0
   }
 
-  /** Returns whether the jump was a skip. */
+  /**
+   * Returns whether the jump was a skip. If not, the log start may be outdated, so the jump is checked again at the
+   * next poll. The last check is the first one after 7.5 s, or after 5 min while the log start is unknown.
+   */
   #settle(jump: Jump, row: number, movement: MovementDraft, { group, topic, nowMs }: ProgressFacts): boolean {
     if (isPurgedBy(group.id, topic)) return false
     const logStart = this.#polled.start[row] ?? Number.NaN
@@ -156,6 +164,10 @@ export class Progress {
   /**
    * Transaction markers and aborted records that the poller has not seen look like deleted records. So a single offset
    * does not count, nor does an empty log at whose end a consumer may have been waiting all along.
+   *
+   * Example: the commit is 100. A log start of 101 counts as 0 deleted records, and one of 150 as 50. But if the log
+   * also ends at 150, the 50 count only with a sign that they were real records (`hadRecords`), such as a lag that has
+   * grown.
    */
   #countDeleted(past: Past, row: number, step: number, { group, topic }: ProgressFacts): void {
     const { lost, lag, start, end } = this.#polled
@@ -172,8 +184,11 @@ export class Progress {
   }
 
   /**
-   * Unless the group rewinds, its oldest unread record ages no faster than time passes. That refutes the old timestamps
-   * of a producer, which are all that a new poller has.
+   * Sets the age of the oldest unread record. Unless the group rewinds, that age grows no faster than time passes.
+   * After a restart the poller has only the producer's timestamps, which can be far older than the write.
+   *
+   * Example: the age was 85 s at the poll 15 s ago, so it is at most 100 s now. A reported age of up to 135 s (1.2 *
+   * 100 + 15) is accepted. One of 3 days is corrected to 100 s.
    */
   #date(past: Past, row: number, step: number, { nowMs, elapsedMs }: ProgressFacts): void {
     const lag = this.#polled.lag[row] ?? Number.NaN
@@ -183,7 +198,7 @@ export class Progress {
     const polledMs = lag <= 0 ? 0 : Math.max(0, nowMs - (this.#polled.writtenAt[row] ?? Number.NaN))
     const reportedMs = past.mayTrail ? grownMs : polledMs
     const isSameRecord = step === 0 && past.isDated && past.ageMs > 0
-    // The earlier age may have been an estimate.
+    // The earlier age may have been an estimate. Without the margin, one that was too low could never be corrected.
     const isRefuted = reportedMs > 1.2 * boundMs + pollMs
     const isUnknown = Number.isNaN(reportedMs)
     const isDeleted = step === 0 && (past.deleted > 0 || (isSameRecord && (this.#polled.lost[row] ?? 0) > 0))
@@ -209,17 +224,26 @@ export class Progress {
   }
 }
 
-/** Decides whether the lag may consist of processed records. `past` still has the lag and the age of the last poll. */
+/**
+ * Decides whether the commit may trail the consumer, so that the lag consists of processed records. `past` still has
+ * the lag and the age of the last poll.
+ *
+ * Example: a client processes the last record, 99, and commits 99 instead of 100. On a quiet topic, its lag of 1 ages
+ * for ever and must not alert. A lag of 2 is real. So is a lag of 1 once a commit in this topic has reached a log end.
+ */
 function followTrail(past: Past, step: number, lag: number, movement: Movement, { group }: ProgressFacts): void {
   const maxTrail = group.maxTrail ?? (movement.commitsExactly ? 0 : 1)
-  // A small step does not finish a backlog.
+  // A real lag that is a minute old stays real after a step that leaves more than it took, as from 100 records to 90.
   const isStillBehind = !past.mayTrail && past.ageMs >= settledMs && step > 0 && lag > step
   const growsUnread = past.mayTrail && step === 0 && group.members === 0 && lag > past.lag
   if (growsUnread) past.ageMs = 0
   past.mayTrail = (step !== 0 || past.mayTrail) && lag !== 0 && !(lag > maxTrail) && !isStillBehind && !growsUnread
 }
 
-/** An average over about one calm poll, because faster polls see whole commits or none. */
+/**
+ * Averages the pace over about 15 s, because faster polls see whole commits or none. Example: at 100 records/s, a step
+ * of 600 records in 3 s (200/s) has the weight 3/15, and gives 120/s. A step after 15 s or more replaces the pace.
+ */
 function learnPace(past: Past, step: number, elapsedMs: number): void {
   const sinceLastMs = past.unmovedMs + elapsedMs
   if (!(sinceLastMs > 0)) return
@@ -227,13 +251,24 @@ function learnPace(past: Past, step: number, elapsedMs: number): void {
   past.pace = (1 - weight) * (past.pace || 0) + (weight * step) / sinceLastMs
 }
 
-/** It takes more to become periodic than to stay so. Otherwise, a rhythm near the threshold would flip the diagnosis. */
+/**
+ * A partition becomes periodic when its records reach an age of 60 s in a usual pause, and stays so while its usual
+ * pauses last 40 s. With one threshold, a sink whose records reach 55 s and 65 s in turn would flip its diagnosis.
+ */
 function learnPeriod(past: Past, { elapsedMs }: ProgressFacts): void {
   const isLongPause = past.unmovedMs + past.unseenMs + elapsedMs >= pausedMs && past.isUsualPause(past.waitedMs)
   const wasBehind = past.ageMs >= settledMs && !past.leftBacklog && !past.wasLate
   past.isPeriodic = isLongPause && (past.isPeriodic || wasBehind)
 }
 
+/**
+ * Updates `usualWaitMs` and `intervalMs` at a commit. Both rise at once and fall slowly (`decay`).
+ *
+ * Example: every poll shows a commit, so both are 15 s. Then a commit comes after 300 s. It is late, so `usualWaitMs`
+ * stays at 15 s, while `intervalMs` rises to 300 s. The next commit decides:
+ * - If it comes after 15 s, the pause was a hang, and `intervalMs` returns to 15 s.
+ * - If it comes after 300 s again, that is the new rhythm, and `usualWaitMs` rises to 300 s.
+ */
 function learnRhythm(past: Past, { elapsedMs, excusedMs }: ProgressFacts): void {
   // A gap can hide any number of commits, and shows nothing about their rhythm.
   const isGap = elapsedMs > 1.5 * pollMs || past.unseenMs > 0 || excusedMs > 0
@@ -256,6 +291,6 @@ function learnRhythm(past: Past, { elapsedMs, excusedMs }: ProgressFacts): void 
   // A time without records does not lengthen the interval.
   const intervalMs = Math.min(past.intervalMs, Math.max(sinceLastMs, kept * past.intervalMs))
   const firstMs = Math.max(shownMs, past.backlogMs < pausedMs ? past.usualWaitMs : 0)
-  // Nor does a time in which Kafka refused commits.
+  // Only a wait with unread records lengthens the interval, less the time in which Kafka may have refused commits.
   past.intervalMs = Math.max(waitMs - excusedMs, Number.isNaN(intervalMs) ? firstMs : intervalMs)
 }

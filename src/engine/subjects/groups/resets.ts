@@ -42,8 +42,11 @@ function isNews({ topic, kind, former, at }: Reset, topics: Topics, nowMs: numbe
 }
 
 /**
- * The partitions of one reset can show in different polls. Of two resets of a partition, the larger explains more, unless
- * the group had caught up between them.
+ * Merges two resets in one topic. Those of different partitions add up, because one reset can show in several polls.
+ *
+ * If they share a partition, one is kept. Example: a rewind from 9,000 to 1,000, and then one from 2,000 to 1,500. The
+ * first is larger and still explains the lag, so it stays. Had the group returned to 9,000 in between, the second
+ * would.
  */
 function joined(earlier: Reset | undefined, later: Reset, topics: Topics): Reset {
   const moved = new Map(later.former.map(({ partition, offset }) => [partition, offset]))

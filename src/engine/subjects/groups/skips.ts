@@ -59,7 +59,7 @@ export interface LossFacts {
   readonly nowMs: number
   /** Since the last poll that showed the group. */
   readonly elapsedMs: number
-  /** The most recent time, in which Kafka may have refused the group's commits. */
+  /** The length of an outage, up to now, in which Kafka may have refused the group's commits. See `excusedMsOf`. */
   readonly excusedMs: number
   readonly groupIntervalMs: number
   readonly haveMembersLeft: boolean
@@ -68,19 +68,33 @@ export interface LossFacts {
   readonly retentionMs: number | undefined
 }
 
-/** Whether the consumer has not read the records that are deleted beyond its commit. */
+/**
+ * Whether the consumer has not read the records that are deleted beyond its commit: it has left, has stopped, or is too
+ * slow to have reached the log start.
+ *
+ * Example: a consumer with a backlog reads 100 records/s, commits every 15 s, and last did so 15 s ago. It may be 3,000
+ * records past its commit, so more than 6,000 deleted ones are a loss. Without the factor 2, a burst of speed would
+ * raise a false alarm. A larger factor reports a real loss later.
+ */
 export function isUnread(past: Past, facts: LossFacts): boolean {
   if (facts.haveMembersLeft || hasStopped(past, past.waitedMs, facts)) return true
   return hasBacklog(past, facts) && past.deleted > 2 * past.pace * (past.unmovedMs + past.intervalMs)
 }
 
+/**
+ * Whether the pause is so long that the consumer is not just reading on without a commit.
+ *
+ * Example: with a commit every 60 s, that takes 150 s. With no commit seen yet, it takes 40 s, and the oldest record
+ * must be older than 15 min or than the group's limit.
+ */
 function hasStopped(past: Past, waitedMs: number, { groupIntervalMs, excusedMs, maxLagMs }: LossFacts): boolean {
   const expectedMs = past.expectedIntervalMs(groupIntervalMs)
-  // The user's limit is longer than any pause that the group may take. Retention can be shorter than that limit, so a
-  // group that has shown no rhythm gets less time.
+  // Without a known rhythm, only the limit (2 h by default) says which pause is too long. But a retention of 1 h
+  // deletes records before that, so an age of 15 min is enough, unless the one wait that was seen explains it.
   const isTooOld = Number.isNaN(expectedMs) && past.ageMs > brieflyMs && isLaterThan(past.usualWaitMs || 0, past.ageMs)
   const usualMs = isTooOld || (past.ageMs > maxLagMs && !past.hasRhythm) ? 0 : expectedMs
-  // If a commit is missed after a gap, too, the age of the waiting records shows when the pause began.
+  // A commit that was first seen after a gap may date from the gap's start. Once the next commit is due and missing,
+  // the gap counts toward the pause, as far back as the oldest unread record has existed.
   const unseenMs =
     past.unmovedMs >= 0.9 * Math.max(pollMs, past.intervalMs)
       ? Math.min(past.unseenMs, past.ageMs - past.waitedMs || 0)
@@ -88,14 +102,26 @@ function hasStopped(past: Past, waitedMs: number, { groupIntervalMs, excusedMs, 
   return isLaterThan(Math.min(usualMs, maxLagMs), waitedMs + unseenMs - excusedMs)
 }
 
-/** A consumer whose last commit left no old records behind keeps up, however rarely it commits. */
+/**
+ * Whether the last commit left old records unread. If not, the consumer keeps up, however rarely it commits.
+ *
+ * Example: with a commit every 15 s, "old" is 40 s. Under a retention of 60 s it is half of that, 30 s, so that the
+ * backlog shows before it is deleted. With a commit every 10 min, it is half of the interval, 5 min.
+ */
 export function hasBacklog({ backlogMs, intervalMs }: Past, { retentionMs = Infinity }: LossFacts): boolean {
   // Ages are no more exact than the polls, however short the retention is.
   if (backlogMs < pollMs) return false
   return backlogMs >= (intervalMs < pausedMs ? Math.min(pausedMs, retentionMs / 2) : Math.max(pausedMs, intervalMs / 2))
 }
 
-/** `past` is from before the commit, which has advanced by `step` records. */
+/**
+ * `past` is from before the commit, which has advanced by `step` records.
+ *
+ * - A stopped consumer: 5,000 records after its commit were deleted. A step of 5,000 or more has jumped over them.
+ * - A slow consumer with a backlog: at 100 records/s, a step of 1,500 is expected after 15 s. A step of over 3,000 is a
+ *   jump. If the consumer was already at the log start, where a skip is likely, over 2,250 is enough. Smaller margins
+ *   would take an extra commit between two polls for a jump, and larger ones would miss small skips.
+ */
 export function jumpOf(past: Past, step: number, facts: LossFacts): Jump | undefined {
   const { elapsedMs, retentionMs = 0, nowMs } = facts
   const wasOvertaken = past.deleted > 0
@@ -116,7 +142,8 @@ export function jumpOf(past: Past, step: number, facts: LossFacts): Jump | undef
   const excess = Math.round(step - expected)
   const wasAtLogStart = wasOvertaken || (retentionMs > 0 && past.ageMs >= retentionMs)
   const isJump = excess > Math.max(1, expected * (wasAtLogStart ? 0.5 : 1))
-  // The reset may have come just before the last poll, when the log was a little shorter.
+  // A step of 7,500 from a lag of 10,000 counts as a reset to the log end, which may have come before the last poll,
+  // when the log was shorter. A smaller share would take more resets to the log start for resets to its end.
   return isJump ? jumpFrom(past, excess, step >= 0.75 * past.lag, nowMs) : undefined
 }
 
@@ -124,7 +151,12 @@ function jumpFrom({ partition, offset, isLossCertain }: Past, excess: number, is
   return { partition, from: offset, excess, isToEnd, isInferred: !isLossCertain, at }
 }
 
-/** undefined unless the log start has passed the jump's origin. A single offset is usually a transaction marker. */
+/**
+ * undefined unless the log start has passed the jump's origin. A single offset is usually a transaction marker.
+ *
+ * Example: a jump from 1,000 has an excess of 8,000, and the log starts at 4,000. The group has skipped the 3,000
+ * deleted records, or all 8,000 if it jumped to the log end.
+ */
 export function skipOf(jump: Jump, topic: string, logStart: number): Skip | undefined {
   const { partition, from, excess, isToEnd, isInferred } = jump
   const deleted = logStart - from

@@ -27,7 +27,11 @@ export interface StalledGroup {
 type KnownGroups = Pick<Groups, 'knownIds' | 'unlistedPartitions' | 'unloaded' | 'askedAt' | 'loadingCoordinators'> &
   Partial<Pick<Groups, 'groups'>>
 
-/** At every move of a coordinator, both brokers refuse its groups for a moment. Clients just retry. */
+/**
+ * At every move of a coordinator, both brokers refuse its groups for a moment, and clients just retry. So a refusal is
+ * a stall only if a poll at least this much later is refused, too. Without the wait, a planned restart was reported as
+ * critical although the consumer saw no pause. A longer wait delays the report of a real stall.
+ */
 const coordinatorMoveMs = 1_000
 
 /**

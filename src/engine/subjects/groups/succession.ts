@@ -16,7 +16,10 @@ const generatedPart = new RegExp(
   'gi',
 )
 
-/** The id without its generated parts. undefined if it has none. */
+/**
+ * The id without its generated parts: `billing-1700000000` gives `billing-*`. undefined if it has none, as
+ * `billing-42`.
+ */
 export function stemOf(id: string): string | undefined {
   const stem = id.replace(generatedPart, '*')
   return stem === id ? undefined : stem
@@ -40,7 +43,8 @@ export function linkSuccessors(byId: Map<string, GroupUse>, nowMs: number): void
       .find((candidate) => candidate !== undefined && replaces(candidate.use, use))
     if (next === undefined) continue
     byId.set(id, { ...use, successor: next.id })
-    // A release that crashes after a minute is still an application in regular use.
+    // The successor inherits the creation time. Otherwise, a release that crashes after a minute would fail
+    // `isRegular`.
     const successor = byId.get(next.id) ?? next.use
     if (use.usedAt !== undefined && (use.createdAt ?? -Infinity) < (successor.createdAt ?? -Infinity))
       byId.set(next.id, { ...successor, createdAt: use.createdAt })
@@ -51,7 +55,14 @@ function keysOf({ stem = '', topics }: GroupUse): readonly string[] {
   return topics.filter(({ partitions }) => partitions > 0).map(({ topic }) => `${topic} ${stem}`)
 }
 
-/** A group that has run beside the other one for long, or for most of that one's life, is another instance. */
+/**
+ * Whether `next` has taken over from the stopped group, and is not a second instance beside it. Their overlap may be at
+ * most 15 min, and at most half of the stopped group's life.
+ *
+ * Example: a group that ran for a day and stopped 2 min after `next` appeared is replaced. One that ran for 3 min, 2 of
+ * them beside `next`, is not. A larger allowance would hide a dead instance, and a smaller one would alert after
+ * deployments.
+ */
 function replaces(next: GroupUse, { usedAt, createdAt = -Infinity, observedSince }: GroupUse): boolean {
   const isNewer = next.observedSince > observedSince || (next.createdAt ?? -Infinity) > createdAt
   if (!isNewer || usedAt === undefined) return isNewer

@@ -1,23 +1,44 @@
-/** Every duration that the verdicts on consumer groups depend on, with its reason. */
+/**
+ * The durations that the verdicts on consumer groups share. Each duration and factor in this folder is a choice, not a
+ * measurement, unless its comment names a source. The examples assume a poll every 15 s.
+ *
+ * Two multiples of `pollMs` recur. Both leave room for a poll that comes a little early or late:
+ * - 0.9 (13.5 s): a whole poll interval has passed. With 1, a poll after 14.9 s would not count.
+ * - 1.5 (22.5 s): midway between one interval and two. A longer time between two polls is a gap: a poll was missed.
+ */
 
-/** Offsets are read this often in calm times, so a commit is seen up to this late. */
+/** The `calmMs` of the source `groups` (model/sources.ts). A commit is seen up to this late. */
 export const pollMs = 15_000
-/** The shortest time without progress that means something: three polls, with room for their jitter. */
+/**
+ * The shortest time without progress that counts as a pause: three polls (45 s), less room for their jitter. With two
+ * polls, a consumer that commits every 35 s would seem to pause. A larger value delays the diagnosis of a hang.
+ */
 export const pausedMs = 40_000
 /** Four polls. A younger lag is normal, a shorter trend is noise, and a longer gap can hide a change of pace. */
 export const settledMs = 60_000
 /** The default of max.poll.interval.ms. No batch excuses a longer pause. */
 export const maxBatchMs = 300_000
-/** A look at a topic is shorter than this, and so is the overlap of two releases in a deployment. */
+/**
+ * Separates brief use, such as a person who inspects a topic or two releases that overlap, from regular use. With less,
+ * the group that such a person leaves behind would alert. With more, a new service could die without an alert for
+ * longer.
+ */
 export const brieflyMs = 15 * 60_000
 /** Skipped records do not come back, so no fact ends their alert. This is long enough for it to be delivered. */
 export const keepSkippedMs = 3_600_000
 /** A dropped topic, a loss that no longer grows, or a skip that can be undone is shown until a working day has passed. */
 export const newsMs = 86_400_000
-/** A group that has been idle for longer than a weekend starts no alert. */
+/** A group that has been idle for this long, plus its lag limit, starts no alert. Three days cover a weekend. */
 export const groupAbandonedAfterMs = 3 * 86_400_000
-/** Bounds the memory of groups whose offsets have expired, and that never return. */
+/**
+ * How long expired offsets are remembered. It bounds the memory, but a skip by a group that returns later is missed.
+ */
 export const keepExpiredMs = 30 * 86_400_000
 
-/** One commit may fail. A pause is late once the commit after that is overdue, too. False if the usual pause is NaN. */
+/**
+ * Whether a pause is too long for a consumer that usually pauses for `usualMs`. False if that is NaN. One failed commit
+ * doubles a pause and is tolerated, two triple it and are not: hence 2.5.
+ *
+ * Example: with a commit every 60 s, a pause is late from 150 s. With one every 5 s, it is late from 40 s (`pausedMs`).
+ */
 export const isLaterThan = (usualMs: number, pauseMs: number): boolean => pauseMs >= Math.max(pausedMs, 2.5 * usualMs)

@@ -56,7 +56,10 @@ export interface TopicFacts {
   readonly nowMs: number
 }
 
-/** Enough to show the fault. Thousands of groups may each read one partition of a large topic. */
+/**
+ * The most partitions without a commit that are followed for a group in one topic. A fault in a further one is missed.
+ * More would cost memory, because thousands of groups may each read one partition of a large topic.
+ */
 export const maxUncommitted = 16
 const noneUncommitted: readonly Uncommitted[] = []
 
@@ -122,7 +125,8 @@ function nextUncommitted(before: TopicUse | undefined, totals: TopicTotals, fact
   const earlier = (before?.uncommitted ?? []).filter(({ partition }) => !withCommit.has(partition))
   const topic = offsets && topicsByName(offsets.layout).get(totals.topic)
   if (offsets === undefined || topic === undefined) return earlier
-  // Without members, each partition's offset expires by itself. Its unread records are no younger for that.
+  // Offsets can expire one by one. If one vanishes when the lag is 6 days old, its partition keeps that age, or the
+  // expiry would pass for a recovery. Under half of the retention (3.5 of 7 days), it counts as deleted on purpose.
   const { oldestAt = nowMs, partitions: hadCommits = 0 } = before ?? {}
   const hasExpired = hadCommits > withCommit.size && nowMs - oldestAt >= facts.offsetsRetentionMs / 2
   const found: Uncommitted[] = []
@@ -142,6 +146,9 @@ function nextUncommitted(before: TopicUse | undefined, totals: TopicTotals, fact
 /**
  * For a topic in which the group has no offsets any more. Kafka expires them after `offsets.retention.minutes`, except
  * those of share groups. If they are gone sooner, they were deleted on purpose, and the result is undefined.
+ *
+ * Example: a classic group with unread records became empty on day 0, and the retention is 7 days. Offsets that vanish
+ * on day 2 were deleted. From one poll before day 7, they have expired.
  */
 export function ifExpired(before: TopicUse, type: GroupType, facts: TopicFacts): TopicUse | undefined {
   const { commits, offsetsRetentionMs, nowMs } = facts

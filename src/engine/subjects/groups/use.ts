@@ -15,7 +15,7 @@ export interface Skipped extends Skip {
   readonly at: number
 }
 
-/** The first and the last poll of something. */
+/** The times of the first and the last poll that showed a condition. */
 export interface Period {
   readonly since: number
   readonly lastAt: number
@@ -86,7 +86,13 @@ export const neverUsed: GroupUse = {
   lost: 0,
 }
 
-/** After a gap, consumers have until the next calm poll to find their coordinator. Until then, the gap proves nothing. */
+/**
+ * How much of a pause or of a lag's age may be Kafka's fault. After a gap, consumers have until the next calm poll to
+ * find their coordinator and commit.
+ *
+ * Example: the group was last seen at 0 s, and is seen again at 60 s. That poll excuses 60 s, and one at 62 s excuses
+ * 62 s. From 73.5 s on, nothing is excused.
+ */
 export function excusedMsOf(gap: Period | undefined, nowMs: number): number {
   return gap !== undefined && nowMs - gap.lastAt < 0.9 * pollMs ? nowMs - gap.since : 0
 }
@@ -99,12 +105,17 @@ export function idleMsOf({ advancedAt = -Infinity, resumedAt = -Infinity, observ
 export const isEndless = (rebalances: Rebalances | undefined): boolean =>
   rebalances !== undefined && rebalances.lastAt - rebalances.since >= pausedMs
 
+/**
+ * Consumers that use assign() are not members, and show only by their commits. So a group that never had members counts
+ * as without consumers once a commit is late: after 150 s if it commits every 60 s, after 37.5 min (2.5 * `brieflyMs`)
+ * if its interval is not known yet, and after 40 s if no commit was seen.
+ */
 export function hasNoConsumers(use: GroupUse, nowMs: number): boolean {
   const { isIdle, hadMembers, advancedAt, intervalMs = brieflyMs } = use
   if (!isIdle) return false
   // In an endless rebalance, one poll can find all members evicted.
   if (isEndless(use.rebalances) && nowMs - (use.usedAt ?? -Infinity) < 1.5 * pollMs) return false
-  // Consumers that use assign() are no members, and show only by their commits.
+  // A new commit in an empty group may be from a consumer that uses assign(). Half an interval waits for a later poll.
   if (hadMembers) return nowMs - (advancedAt ?? -Infinity) >= pollMs / 2
   return isLaterThan(advancedAt === undefined ? 0 : intervalMs, idleMsOf(use, nowMs))
 }
@@ -130,6 +141,11 @@ export function isMissed(id: string, use: GroupUse, limit: GroupLimit, nowMs: nu
   return isRegular(use, limit) || nowMs - use.usedAt < limit.maxLagMs
 }
 
+/**
+ * Whether the group belongs to an application: a limit selects it by name or pattern, it predates the first poll and
+ * was seen in use, or it was still in use 15 min after its creation (sooner with a shorter limit). Example: under the
+ * default limit, a group that a person creates to read a topic for 5 min is not regular.
+ */
 export function isRegular({ usedAt = -Infinity, createdAt = -Infinity }: GroupUse, limit: GroupLimit): boolean {
   const isSelected = limit.groups.some((pattern) => pattern !== '*')
   return isSelected || usedAt - createdAt >= Math.min(brieflyMs, limit.maxLagMs)

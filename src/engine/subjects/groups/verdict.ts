@@ -86,7 +86,7 @@ const rules: readonly Rule[] = [
     unknown('rebalance'),
     (group, { rebalancingMs }, { readable }) => isUnsettled(group) || (rebalancingMs > 0 && readable > 0),
   ],
-  // 6. Also just after a commit, or the diagnosis would change with each one.
+  // 6. A group that commits rarely stays `periodic` just after a commit, or each commit would flip it to `keeping_up`.
   [
     { kind: 'periodic' },
     (_, { isBetweenRuns, isInactive }, { periodic }) => (isInactive ? isBetweenRuns : periodic > 0),
@@ -223,7 +223,11 @@ function diagnoseTopic(
   return [...diagnoseUncommitted(measure, judge), ...found]
 }
 
-/** For a topic without another fault. In a group that catches up, partitions without a commit are queued. */
+/**
+ * Reports the partitions that get records but no first commit, in a topic without another fault. Example: the group
+ * commits every 60 s. A partition that has had new records since 0 s is reported once another one advances at 150 s or
+ * later, or once its wait exceeds the limit. While the group catches up, such partitions are only queued.
+ */
 function diagnoseUncommitted({ topic, use, limit, isOverLimit }: TopicMeasure, judge: PartitionJudge): Diagnosis[] {
   const { activity, poll } = judge
   const isLate = (since: number): boolean =>
@@ -262,7 +266,7 @@ function diagnosePartitions(measure: TopicMeasure, judge: PartitionJudge): reado
 /** What the group has skipped recently, and what it is bound to skip. A loss that has not grown for a day is old news. */
 function recordLossesOf(facts: GroupFacts, topics: readonly TopicVerdict[], nowMs: number): readonly Loss[] {
   const { use, group, expectedBy, limitOf } = facts
-  // A group that was never seen in use starts no alert, so it need not get the benefit of the doubt.
+  // If the group was never seen in use, every deleted record counts as lost. No proof is needed, as it starts no alert.
   const isUnused = use.isIdle && use.usedAt === undefined && expectedBy === undefined
   const isNews = nowMs - (use.lostAt ?? use.observedSince) < newsMs
   // Running consumers may have fetched the records before the deletion.
