@@ -6,7 +6,11 @@ import { countedEvents } from '../rules/all.ts'
 import { OriginLogs } from './origin-logs.ts'
 import type { LogsUpdate } from './origin.ts'
 
-/** The origins have equal shares, so that one host's flood pushes out nothing of another. */
+/**
+ * The recent events that are kept. The origins have equal shares, so that one host's flood pushes out nothing of
+ * another: 3 origins keep 1,000 each, and 150 or more keep 20 each. Both numbers are choices. Larger ones cost memory,
+ * and with smaller ones a burst is cut before the engine has seen it.
+ */
 const maxEvents = 3_000
 const minShare = 20
 
@@ -14,7 +18,7 @@ export class MergedLogs {
   readonly #origins = new Set<OriginLogs>()
   readonly #events = new Map<string, EventTally>()
   readonly #lines = new Map<string, LineTally>()
-  /** The news since the last snapshot. */
+  /** The events that arrived since `logs` was last read, and that the engine must treat as new. */
   #fresh = new WeakSet<LogEvent>()
   #totalEvents = 0
   #newest: readonly LogEvent[] | undefined
@@ -61,7 +65,9 @@ export class MergedLogs {
         lastAt: Math.max(lastAt, tally.lastAt ?? 0) || undefined,
       })
     }
-    // The news come last in the fact, so nothing that precedes this past may stay among them.
+    // New events move to the end of the list (`#withNewsLast`), which must not reorder one origin's events. Example: a
+    // shutdown at 10:00 is still marked as new when a restarted sidecar delivers the start at 10:01 as past. The list
+    // would read "start, shutdown", as if the server were down. So the origin's earlier events lose their mark.
     if (isPast) for (const event of from.events) this.#fresh.delete(event)
     else for (const event of newest) this.#fresh.add(event)
     if (newest.length > 0) this.#newest = undefined
@@ -97,6 +103,10 @@ export class MergedLogs {
     })
   }
 
+  /**
+   * Puts the new events last, because the engine finds them by counting (tracking/transitions.ts): if `totalEvents` has
+   * risen from 40 to 42, it takes the last 2.
+   */
   #withNewsLast(events: readonly LogEvent[]): readonly LogEvent[] {
     const [known, news] = [
       events.filter((each) => !this.#fresh.has(each)),

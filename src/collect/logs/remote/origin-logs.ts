@@ -8,7 +8,11 @@ import { quarterMs } from '../parse/zone-mismatch.ts'
 import type { LogsUpdate } from './origin.ts'
 
 const fileCounters = ['bytes', 'rotations', 'truncations', 'cutLines'] as const
-/** One process may follow the files of many servers. */
+/**
+ * How many events that can explain an exit are kept beyond the recent ones (`retained`). A choice: ten times a
+ * sidecar's limit, because the local files may be those of many servers. With too few, a flood pushes out a server's
+ * exit cause.
+ */
 const maxOlderOfLocal = 1_000
 
 export class OriginLogs {
@@ -25,7 +29,12 @@ export class OriginLogs {
     this.origin = origin
   }
 
-  /** Returns the update with its origin, and with the increase of each counter in place of its value. */
+  /**
+   * Returns the update with its origin, and with the increase of each counter in place of its value.
+   *
+   * Example: a counter that was 7 and is now 10 gives 3. In a new run, which counts from 0, it gives 10. In an update
+   * that `isPast` it gives 0, and later increases count from 10.
+   */
   take(update: LogsUpdate, maxEvents: number, now: number): LogsUpdate {
     const before = update.run === this.run ? this.#counts : undefined
     this.run = update.run
@@ -62,7 +71,8 @@ export class OriginLogs {
       for (const error of [...this.errors, ...errors.map((each) => this.#placed(each))]) {
         const key = `${error.file} ${error.kind}`
         const known = newestOfKind.get(key)
-        // A restarted sidecar reads the same line again, without the correction of its time zone.
+        // A restarted sidecar reads the same line again, without correcting its time zone. Zones differ by multiples of
+        // 15 min. So with an equal count, 12:00:07 is the error that is known as 10:00:07, and the known time stays.
         const isSame = known?.count === error.count && (known.lastAt - error.lastAt) % quarterMs === 0
         if (!isSame) newestOfKind.set(key, error)
       }

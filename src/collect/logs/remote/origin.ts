@@ -5,7 +5,10 @@ import type { Logs } from '../../../model/facts/logs.ts'
 export interface LogsUpdate extends Pick<Logs, 'files' | 'lines' | 'events' | 'newest' | 'errors'> {
   /** The counters start again when this changes. */
   readonly run: string
-  /** This happened before the exporter looked, or has been counted already. It can explain an exit, but is no news. */
+  /**
+   * The update's lines predate the exporter's first request, or may have been counted already. They can explain an
+   * exit, but raise no counter and are not reported as new events.
+   */
   readonly isPast: boolean
 }
 
@@ -15,5 +18,7 @@ export interface OriginSink {
   fail(reason: string): void
 }
 
-/** For sidecars, and for pods. */
+/**
+ * The most sidecars that are read, and the most pods. A choice that bounds connections and memory. Others go unread.
+ */
 export const maxOrigins = 500

@@ -9,22 +9,28 @@ import { printable } from '../parse/owned.ts'
 import { allRules } from '../rules/all.ts'
 
 const rules = new Map(allRules.map((rule) => [rule.event, rule]))
-/** Several times what a full page has. */
+/**
+ * Bounds the work of JSON.parse, since 1 MiB can hold 500,000 values. A choice: several times a full page, whose 200
+ * events of up to about 30 values make 6,000. Commas inside strings count too, so a tight limit would reject valid
+ * pages.
+ */
 const maxValues = 50_000
 
 const text = z.string().transform((given) => printable(given, 500))
 const count = z.int().min(0)
 const time = z.number().min(0).max(Date.UTC(9000, 0))
-/** A line can have any timestamp, and one such line must not cost the page. */
+/**
+ * A line can have any timestamp. One that is out of range is dropped, so that the rest of the page is still accepted.
+ */
 const loggedTime = time.optional().catch(undefined)
 const component = z.enum(['kafka', 'zookeeper', 'controller'])
 const level = z.enum(logLevels)
 const number = z.number().exactOptional()
 const words = text.exactOptional()
 const ids = z.array(z.number()).max(256).exactOptional()
-/** The length comes first, because each wrong item costs an error. */
+/** Checks the length before the items. Otherwise, 40,000 invalid items would make Zod build 40,000 errors. */
 const listOf = <Item extends z.ZodType>(item: Item, max: number) => z.array(z.any()).max(max).pipe(z.array(item))
-/** A later release may send more, which must not cost the page. */
+/** A later release may send more than `maxCauses`. The list is then dropped, and the rest of the page is accepted. */
 const causes = listOf(text, maxCauses).optional().catch(undefined)
 
 const fields = z.object({

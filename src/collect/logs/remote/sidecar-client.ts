@@ -19,9 +19,17 @@ export interface SidecarAccess {
   readonly tls: https.RequestOptions
 }
 
+/**
+ * A sidecar without new events holds a request for 5 s. The further 3 s for connecting and sending are a choice: less
+ * would report a busy sidecar as hung, and more would delay the report of a hung one.
+ */
 const timeoutMs = maxHoldMs + 3_000
-/** Between two requests. With `pageLimits`, this bounds what a flood of lines costs the exporter. */
+/**
+ * Between two requests. In a flood of lines, a sidecar then costs at most 2.5 pages of 1 MiB (`pageLimits`) per second.
+ * A choice: a shorter pause costs more CPU, and a longer one delays the next event.
+ */
 const pauseMs = 400
+/** After a failure. A choice: less sends more requests to a dead host, and more notices its return later. */
 const retryMs = 2_000
 
 const statusTexts: Readonly<Record<number, string>> = {

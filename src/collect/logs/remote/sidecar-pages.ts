@@ -5,11 +5,25 @@ import type { Instant } from '../../../model/time/instant.ts'
 import { quarterMs } from '../parse/zone-mismatch.ts'
 import type { LogsUpdate } from './origin.ts'
 
-/** A response can take this long, so a smaller difference between the clocks cannot be measured. */
+/**
+ * The time that a response takes looks like a difference between the clocks, so differences and changes of up to this
+ * size are ignored. Example: a sidecar is 30 s ahead, so 30 s are subtracted from its times. A later reading of 29 s
+ * changes nothing, and one of 1 s ends the correction.
+ *
+ * The value is a choice. With less, a slow response would shift the times. With more, the events of two hosts could be
+ * further out of order.
+ */
 const minSkewMs = 2_000
+/**
+ * Bounds `#lastEvents` when file names keep changing. A choice: twice the files of a page. With too few, the map would
+ * be cleared all the time, and a restarted sidecar's repeats would count as new.
+ */
 const maxFiles = 200
 
-/** A sidecar corrects the time zone of a new line, but not of one that it reads again. */
+/**
+ * A sidecar corrects the time zone of a new line, but not of one that it reads again. Zones differ by multiples of
+ * 15 min, so only the remainder is compared: 10:00:07 and 12:00:07 both give 7 s.
+ */
 const identityOf = ({ at = 0, event, text }: LogEvent): string => `${at % quarterMs} ${event} ${text}`
 
 export class SidecarPages {
@@ -18,7 +32,7 @@ export class SidecarPages {
   readonly #since: number
   /** By file, the identity of the last event that was passed on. */
   readonly #lastEvents = new Map<string, string>()
-  /** By event, how many this run has read again. */
+  /** By event name, how much of this run's count is taken to repeat the run before. It is subtracted on every page. */
   #repeats = new Map<string, number>()
   #skewMs = 0
 
@@ -39,6 +53,8 @@ export class SidecarPages {
     for (const event of unseen) this.#lastEvents.set(event.file, identityOf(event))
     return {
       run,
+      // If the exporter has asked for 60 s, the first page of a sidecar that has run for an hour is history. That of
+      // one that started 10 s ago is new, unless that sidecar reads its files from their beginning.
       isPast: isNewRun && (rereads || uptimeMs > now.mono - this.#since),
       files,
       lines,
@@ -56,13 +72,17 @@ export class SidecarPages {
     }
   }
 
-  /** A sidecar that was killed resumes at its last saved position. */
+  /**
+   * A sidecar that was killed resumes at its last saved position, and so reads some lines again. Example: the last
+   * event passed on from a file was B, and the new run's first page has A, B and C. Only C is new.
+   */
   #withoutRepeats({ newest: events, events: tallies }: SidecarPage): readonly LogEvent[] {
     const seenUpTo = new Map<string, number>()
     for (const [index, event] of events.entries())
       if (this.#lastEvents.get(event.file) === identityOf(event)) seenUpTo.set(event.file, index)
     const unseen = events.filter(({ file }, index) => index > (seenUpTo.get(file) ?? -1))
-    // The page is too short to list every repeat, so only what it shows to be new is counted.
+    // A page may list only the last 100 events. If its tally is 250 and it shows 3 to be new, all other 247 count as
+    // repeats. If it shows no known event, nothing does.
     const repeated = seenUpTo.size === 0 ? [] : tallies
     this.#repeats = new Map(
       repeated.map(({ event, count }) => [event, count - unseen.filter((each) => each.event === event).length]),
