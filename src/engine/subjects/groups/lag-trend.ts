@@ -103,7 +103,8 @@ function isRepaired({ oldest, newest, pauseMs }: LagMarks, mark: LagMark): boole
 function directionOf(from: LagMark, to: LagMark, margin = 1): LagTrend['direction'] {
   const consumed = to.committed - from.committed
   const growth = to.lag - from.lag
-  // A poll sees a commit up to one commit interval late. Kafka's default of 5 s is about a tenth of `windowMs`.
+  // A poll sees a commit late, when the lag has grown again. With a commit every 5 s, that is up to about a tenth of
+  // what the group consumes in a window of 54 s.
   const jitter = Math.min(consumed, to.lag) / 10
   // Three standard deviations, if records come and go at random: the variance is the consumed plus the produced
   // records.

@@ -262,7 +262,7 @@ function learnPeriod(past: Past, { elapsedMs }: ProgressFacts): void {
 }
 
 /**
- * Updates `usualWaitMs` and `intervalMs` at a commit. Both rise at once and fall slowly (`decay`).
+ * Updates `usualWaitMs` and `intervalMs` at a commit. Shorter pauses lower them only slowly (`decay`).
  *
  * Example: every poll shows a commit, so both are 15 s. Then a commit comes after 300 s. It is late, so `usualWaitMs`
  * stays at 15 s, while `intervalMs` rises to 300 s. The next commit decides:

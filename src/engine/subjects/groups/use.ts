@@ -115,7 +115,7 @@ export function hasNoConsumers(use: GroupUse, nowMs: number): boolean {
   if (!isIdle) return false
   // In an endless rebalance, one poll can find all members evicted.
   if (isEndless(use.rebalances) && nowMs - (use.usedAt ?? -Infinity) < 1.5 * pollMs) return false
-  // A new commit in an empty group may be from a consumer that uses assign(). Half an interval waits for a later poll.
+  // An empty group that has committed in the last 7.5 s may have a consumer that uses assign(). A later poll decides.
   if (hadMembers) return nowMs - (advancedAt ?? -Infinity) >= pollMs / 2
   return isLaterThan(advancedAt === undefined ? 0 : intervalMs, idleMsOf(use, nowMs))
 }
