@@ -47,7 +47,10 @@ export interface SavedAvailability {
 
 const dayOf = (time: number): number => Math.floor(time / dayMs)
 
-/** If the system clock was behind the calendar and has caught up with it, it was set, and that is no absence. */
+/**
+ * For how long the exporter was not running. It stops at 12:00 on the calendar, with a system clock that says 11:00. A
+ * start at 11:05 means 5 minutes. So does a start at 12:05, because the clock was probably corrected meanwhile.
+ */
 function absenceMs(before: Calendar, wall: number): number {
   return Math.max(0, wall - (wall >= before.now ? Math.max(before.now, before.wall) : before.wall))
 }
@@ -74,6 +77,7 @@ export class AvailabilityRecorder {
     if (this.#judgedAt === undefined) this.#ledger = this.#posted = { ...ledger, booked: undefined }
     const doubt = confirmation === 'probable' || confirmation === 'improbable' ? confirmation : undefined
     const doubtBefore = this.#calendar?.doubt
+    // Book the time so far when a doubt begins or its topics change, so that earlier time keeps its certainty.
     if (doubt !== undefined && (doubtBefore === undefined || !hasSameNames(undoubted, this.#undoubted))) this.#post()
     if (doubt !== undefined) this.#undoubted = undoubted
     const calendar = this.#advance(at)
@@ -181,7 +185,8 @@ export class AvailabilityRecorder {
     const now = before.now + (this.#judgedAt === undefined ? absenceMs(before, wall) : mono - this.#judgedAt)
     this.#judgedAt = mono
     if (dayOf(now) === before.days.at(-1)?.[0]) return this.#withoutFalseAbsence({ ...before, now, wall })
-    // Days expire by their number and not by their age, because the system clock may have been wrong at the start.
+    // Keep the last 30 days on which the exporter ran, whatever their age: a wrong clock at a start must not erase
+    // them.
     const days = [...before.days, [dayOf(now), before.observedMs] as const].slice(-windowDays)
     const oldest = days[0]?.[0] ?? 0
     this.#rewrite((own) => own.filter(([day]) => day >= oldest))
@@ -189,7 +194,10 @@ export class AvailabilityRecorder {
     return { ...before, now, wall, days }
   }
 
-  /** A calendar that is days ahead of the system clock has taken a wrong clock at a restart for an absence. */
+  /**
+   * Undoes an absence that was only a wrong clock. The exporter restarts on day 100 with a clock that says day 110, so
+   * the calendar skips 9 days. Once the clock is corrected, the calendar is 10 days ahead, and day 110 becomes day 101.
+   */
   #withoutFalseAbsence(calendar: Calendar): Calendar {
     const { now, wall, days } = calendar
     const aheadDays = Math.round((now - wall) / dayMs)
@@ -233,7 +241,10 @@ export class AvailabilityRecorder {
     for (const [name, topic] of this.#topics) this.#topics.set(name, changed(topic))
   }
 
-  /** A topic that lost no writes is kept for the rest of the day, because a starting broker can list too few topics. */
+  /**
+   * Chooses the deleted topics to keep, first those that had time without writes. The others stay only for the rest of
+   * the day, in case they are not really deleted: a starting broker can list too few topics.
+   */
   #keepDeleted(names: readonly string[], maxUnaffected = maxTopics): void {
     const byLoss = groupBy(names, (name) => {
       const topic = this.#topics.get(name)

@@ -9,7 +9,10 @@ import { briefMs, isConfirmed, isPlanned, lengthOf, type RecordFacts } from './r
 import { simultaneousWithinMs } from './story.ts'
 import { isOfDisk, shareServer, traitsOf, type Suspect } from './suspects.ts'
 
-/** Replication takes up to this long to resume once a broker or the controller is back. */
+/**
+ * Replication takes up to this long to resume once a broker or the controller is back. The value is a choice: less
+ * would list the tail of a recovery as a cause, and more would hide a fault that follows it.
+ */
 const resumeMs = 20_000
 
 const isBrief = ({ from, seenUntil }: Suspect): boolean => seenUntil - from < briefMs
@@ -19,12 +22,18 @@ const symptomRules = {
   /** Leaders and ISRs change in any fault, and brokers look degraded for a moment while they do. */
   brief: isBrief,
 
-  /** Almost any fault brings these about, until its server is in sync again. */
+  /**
+   * Almost any fault brings about an unspecific symptom, such as throttled replicas that are out of sync. If a crashed
+   * broker is in sync again at 90 s, the crash explains such a symptom that is gone by 110 s.
+   */
   unspecific: (symptom, { until, loss }) =>
     traitsOf(symptom).evidence === 'unspecific' &&
     symptom.seenUntil <= (loss === undefined ? until : (loss.overAt ?? Infinity)) + resumeMs,
 
-  /** A server with a fault replicates nothing and misses its heartbeats. What lasts well beyond that is a new fault. */
+  /**
+   * A server with a fault replicates nothing and misses its heartbeats. What lasts well beyond that is a new fault. If
+   * broker 2 hangs until 60 s, the hang explains "broker 2 was not replicating" if that is over by 80 s.
+   */
   sameServer: (symptom, fault) =>
     shareServer(symptom, fault) &&
     traitsOf(symptom).evidence !== 'diagnosis' &&
@@ -35,7 +44,10 @@ const symptomRules = {
   stillStarting: (symptom, fault) =>
     symptom.kind === 'session_expired' && fault.loss !== undefined && shareServer(symptom, fault),
 
-  /** Writes wait for a lost follower until Kafka drops it, but not for one that only the exporter misses. */
+  /**
+   * Writes wait for a lost follower until Kafka drops it, but not for one that only the exporter misses. If the
+   * follower's session expires at 18 s, its loss explains a stall that is over by 23 s.
+   */
   waitsForLostBroker: (symptom, { kind, loss, until }) =>
     loss?.kind === 'broker' &&
     kind !== 'unconfirmed' &&
@@ -46,7 +58,7 @@ const symptomRules = {
   waitsForController: (symptom, { kind, until }) =>
     (kind === 'quorum_lost' || kind === 'controller_down') && symptom.seenUntil <= until + resumeMs,
 
-  /** A quorum is its voters. The story reports its loss beside theirs. */
+  /** If 2 of 3 voters crash, the crashes are the causes. The story names the lost quorum as their consequence. */
   lacksVoters: ({ kind, fault }, { servers }) =>
     kind === 'quorum_lost' &&
     servers.some((server) => server.kind !== 'broker' || fault?.brokers.includes(Number(server.id)) === true),
@@ -76,17 +88,27 @@ function failsProbes(suspect: Suspect, fault: Suspect): boolean {
   return isAlive && shareServer(suspect, fault) && (isOfCertificate(fault) || isSessionOf(suspect, fault))
 }
 
-/** Every start and stop leaves a broker unlisted for a moment. */
+/**
+ * Whether the broker was unlisted when it was lost, and for over 2 s more. Any start or stop unlists it for a moment.
+ */
 const isSessionOf = (loss: Suspect, { kind, from, until }: Suspect): boolean =>
   kind === 'session_expired' && from <= loss.from && until > loss.from + simultaneousWithinMs
 
-/** A symptom may be dated a poll too early. A lost broker's fault lasts while it gets in sync, and leaders return after that. */
+/**
+ * Example: a broker crashes at 100 s, responds at 160 s and is in sync at 170 s. Its symptoms may begin:
+ * - after 95 s, because a symptom can be dated one poll too early;
+ * - until 170 s, or until 180 s (`resumeMs` after its return) if it takes longer to catch up;
+ * - 10 s later still if they are brief, because leaders move back once it is in sync.
+ */
 function beganDuring(suspect: Suspect, { earliest, until, loss }: Suspect): boolean {
   const overAt = loss === undefined ? until : Math.min(loss.overAt ?? Infinity, until + resumeMs)
   return suspect.from > earliest - minOutageMs && suspect.from <= overAt + (isBrief(suspect) ? briefMs : 0)
 }
 
-/** The replicas on a failed disk are offline, so from then on no leader waits for them. */
+/**
+ * Until when a fault explains a symptom: usually its end. A failed disk explains stuck replication only until the
+ * failure is reported, because its replicas are offline from then on, and no leader waits for them.
+ */
 const expectedUntil = (symptom: Suspect, fault: Suspect): number =>
   isOfDisk(fault) && traitsOf(symptom).about === 'replication' ? fault.from : fault.until
 
@@ -94,7 +116,10 @@ const isStall = ({ degraded, kind }: Suspect): boolean => degraded !== undefined
 
 const rankOf = (suspect: Suspect): number => evidenceRanks.indexOf(traitsOf(suspect).evidence)
 
-/** Keeps two suspects from hiding each other. Of two symptoms the earlier one stays or, if they began together, the more specific. */
+/**
+ * Keeps two suspects from hiding each other. Of two symptoms the earlier one stays or, within 5 s, the one of higher
+ * rank. A broken link at 0 s comes after a degraded broker at 3 s, but before one at 8 s.
+ */
 function comesBefore(fault: Suspect, symptom: Suspect): boolean {
   if (traitsOf(fault).evidence === 'observed') return !failsProbes(fault, symptom)
   const areTogether = Math.abs(fault.from - symptom.from) <= minOutageMs
@@ -114,13 +139,19 @@ const bystanderRules = {
     loss !== undefined &&
     (loss.isSpare === true || (loss.isRemoved === true && isPlanned(loss) && (loss.leaderless ?? 0) === 0)),
 
-  /** The cluster was seen healthy in spite of it, until the incident began with the loss of another server. */
+  /**
+   * The fault predates the incident and did no harm. An empty log directory of broker 1 has been offline for a day, and
+   * the incident begins with a crash of broker 2: only the crash is a cause.
+   */
   older: (suspect, all, { from, isStartSeen }) =>
     isStartSeen &&
     suspect.fault?.isOlder === true &&
     all.some((other) => other.loss !== undefined && other.from - from < briefMs && !shareServer(suspect, other)),
 
-  /** A restart was over before anything failed, and shares the incident only because the two were close in time. */
+  /**
+   * A restart was over before anything failed, and shares the incident only because the two were close in time. Broker
+   * 1 is in sync again at 30 s, and a crash of broker 2 at 40 s reopens the incident: only the crash is a cause.
+   */
   finishedRestart: (suspect, all, { impact: { periods = [] } }) => {
     // The exit of a quorum server may be the next step of the work.
     const failure = all.find((other) => !isStop(other))

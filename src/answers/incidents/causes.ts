@@ -1,6 +1,9 @@
 /**
  * Lists the faults of an incident in the order in which they were seen. The first one is its cause. No fault is said to
  * have led to another: the rules in cause-rules.ts only leave out what is no fault of its own.
+ *
+ * Example: broker 2 crashes at 0 s, broker 1 looks degraded from 3 s to 9 s, and a disk of broker 3 fails at 40 s. All
+ * three are suspects. The second is only a sign of the crash, so the roots are the crash and the disk.
  */
 import { memoize } from '../../model/helpers/memoize.ts'
 import { sources } from '../../model/sources.ts'
@@ -19,7 +22,7 @@ export interface Diagnosis {
   readonly unexplainedFrom: number | undefined
 }
 
-/** In a calm cluster, disks and configs are polled so rarely that a fault shows up to this long after its effects. */
+/** In a calm cluster, disks are polled so rarely that a fault shows up to this long (70 s) after its effects. */
 const slowPollMs = sources.disks.pace.calmMs + sources.disks.pace.deadlineMs
 
 export const diagnose = memoize((record: RecordFacts): Diagnosis => {
@@ -35,6 +38,10 @@ function unlessAll(suspects: readonly Suspect[], isLeftOut: (suspect: Suspect) =
   return kept.length > 0 ? kept : suspects
 }
 
+/**
+ * Writes stop at 0 s, and the first root is a crash at 40 s. At least 10 s of impact precede the crash, so the first
+ * cause is unknown. A failed disk that is found at 40 s does explain the impact, because its poll can be 70 s late.
+ */
 function unexplainedFrom(first: Suspect | undefined, { from, impact }: RecordFacts): number | undefined {
   const seenAt = first?.from ?? Infinity
   // Only the time of a loss is exact. Any other fault may be older than its first sign.
@@ -59,7 +66,11 @@ function orderOf({ kind, at, servers }: Cause): number {
 
 type Group = readonly [Suspect, ...Suspect[]]
 
-/** Servers that fail alike at the same time share a clause, and so do the repeats of one fault. */
+/**
+ * Servers that fail alike at the same time share a clause, and so do the repeats of one fault. Crashes of brokers 1 and
+ * 2 that are 1 s apart give "brokers 1 and 2 crashed". Crashes of brokers 1, 1 and 2, each a minute apart, give "broker
+ * 1 crashed 2 times" and "broker 2 crashed". In the order 1, 2, 1 they give three clauses.
+ */
 function grouped(roots: readonly Suspect[]): readonly Group[] {
   const groups: Group[] = []
   for (const root of roots) {

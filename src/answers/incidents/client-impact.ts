@@ -27,13 +27,16 @@ import { affectsClients, type Sample } from './sample.ts'
 import { unionOf } from './story.ts'
 
 /**
- * A fault that is seen before and after a gap of at most this length is taken to have lasted through it. Kafka needs
- * about as long to recover from one failure and run into the next.
+ * A fault that is seen before and after a gap of at most this length is taken to have lasted through it. The value is a
+ * choice: with less, a restart of the exporter would split an outage. With more, a recovery could hide in the gap.
  */
 export const maxBridgedGapMs = 60_000
-/** A gap in which the cluster changed is bridged only if it is too short for a failover to finish. */
+/**
+ * A gap in which the cluster changed is bridged only if it is too short for a failover to finish. The value is a choice
+ * below Kafka's default session timeouts (9 s with KRaft, 18 s with ZooKeeper).
+ */
 const maxEventfulGapMs = 5_000
-/** After a gap, a stall that still lasts is dated to the first poll of the offsets, which comes within this time. */
+/** After a gap, a stall that still lasts is dated to the first poll of the offsets. This is their calm interval. */
 const firstPollMs = 5_000
 /** Bounds memory if topics or groups are created without end during an incident. */
 const maxNames = 200_000
@@ -84,7 +87,13 @@ export interface Dating {
   readonly closed?: Readonly<Partial<Record<'unwritable' | 'groups', Periods['closed'] | undefined>>>
 }
 
-/** From when a fault counts. `since` is its start in the ledger, and `countedUntil` the end of its previous period. */
+/**
+ * From when a fault counts. `since` is its start in the ledger, and `countedUntil` the end of its previous period.
+ *
+ * Example: a topic takes no writes when a gap begins at 100 s. The gap ends at 130 s, and the ledger has the fault
+ * again since 132 s. It counts from 100 s. If a leader changed meanwhile, it may be another fault, and counts from
+ * 132 s.
+ */
 function startOf(since: number, countedUntil: number | undefined, dating: Dating): number {
   const { from, lastGap, hasClusterChanged } = dating
   if (lastGap !== undefined && countedUntil === lastGap.from) {
@@ -331,6 +340,11 @@ export class ClientImpact {
     }
   }
 
+  /**
+   * Cuts the time without writes wherever the number of partitions doubles or halves. The counts 40, 30 and 2 give one
+   * stretch of 30 to 40 partitions and one of 2. The factor is a choice: a smaller one fills the list with small
+   * changes, and a larger one blurs how long the peak lasted.
+   */
   #followStretches({ at, counts: { unwritable: count } }: Sample): void {
     const run = this.latestRun('unwritable')
     const wasRunning = (this.#last?.counts.unwritable ?? 0) > 0

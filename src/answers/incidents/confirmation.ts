@@ -1,6 +1,11 @@
 /**
  * Decides whether unreachable brokers are an outage, or a fault between the exporter and the cluster. The two look the
  * same at first. So the impact is counted with reservation, and taken back if Kafka never confirms a failure.
+ *
+ * Example: the probes of broker 2 time out from 0 s on, while other brokers respond. Its failure is `probable`.
+ * - If its session expires at 18 s, or it leaves an ISR, the failure is `confirmed`.
+ * - If Kafka has not reacted by 30 s, the failure is `improbable`, and the impact is hidden.
+ * - If it responds at 50 s and Kafka never reacted, the failure is `refuted`, and the 50 s are not counted.
  */
 import { listLength, listOf } from '../../model/helpers/int-lists.ts'
 import { writeStates } from '../../engine/subjects/partitions/health.ts'
@@ -26,12 +31,18 @@ export interface Doubt {
  */
 export type Confirmation = 'confirmed' | 'refuted' | 'probable' | 'improbable'
 
-/** An ordinary failure is confirmed within this time: the default session timeout of 18 s, and a poll of the metadata. */
+/**
+ * An ordinary failure is confirmed within this time. It is a margin over the 18 to 25.5 s that failovers took on real
+ * clusters with the default zookeeper.session.timeout.ms of 18 s. More would show a false outage for longer.
+ */
 const confirmedWithinMs = 30_000
 
 const isOnlySilent = ({ hasEnded, lastReason }: Loss): boolean => !hasEnded && lastReason !== 'hung'
 
-/** A broker that exits or hangs says nothing about those that have only been silent since `from`, nor they about it. */
+/**
+ * Whether a loss is separate from the doubt that began at `from`. Broker 1 times out from 0 s on, and broker 2 crashes
+ * at 10 s. The crash does not confirm that broker 1 failed, and it still counts if broker 1 proves to have worked.
+ */
 export function isOwnFailure(loss: Loss, from: number, losses: readonly Loss[]): boolean {
   return !isOnlySilent(loss) && beganWithSilence(from, losses)
 }
@@ -79,8 +90,9 @@ export function confirmationOf(doubt: Doubt, losses: readonly Loss[], sample: Sa
 }
 
 /**
- * A proxy or a firewall can refuse connections too. A broker that has restarted leads no partition that another replica
- * could take over. That proves nothing after a restart of the whole cluster, so another broker must have been up.
+ * Whether a broker that is back still leads a partition with other in-sync replicas. A restart would have moved that
+ * leadership, so a proxy or a firewall had refused the connections. After a restart of the whole cluster any broker may
+ * lead, so this needs `neededAt`, which shows that Kafka was running during the loss.
  */
 function hasKeptLeadership({ id, neededAt }: Loss, { judgement }: Observed): boolean {
   if (neededAt === undefined || !judgement.hasMetadata || judgement.partitions === undefined) return false

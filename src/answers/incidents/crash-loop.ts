@@ -1,4 +1,9 @@
-/** Finds the records that belong to one crash loop, although the cluster recovered between the failures. */
+/**
+ * Finds the records that belong to one crash loop, although the cluster recovered between the failures.
+ *
+ * Example: broker 2 crashes at 0, 3 and 6 minutes. The first two crashes are separate incidents, until the third
+ * (`minLoopFailures`) joins all three. After 10 minutes of uptime (`stableAfterMs`), the count would have begun anew.
+ */
 import { isFailedBroker, minLoopFailures, stableAfterMs } from '../../engine/tracking/failovers/failure-runs.ts'
 import type { LostMember } from '../../engine/records/failovers.ts'
 import type { IncidentRecord, RecordFacts } from './record.ts'

@@ -53,7 +53,8 @@ export function describeIncident(
     from: period.from,
     until: until === undefined && period.until >= now ? undefined : period.until,
   })
-  // The time in which the impact of another fault was counted is no gap.
+  // An unconfirmed period is shown as a gap, unless an earlier impact was counted through over half of it. One from
+  // 20 s to 60 s is no gap if another fault affected clients from 0 s to 50 s.
   const isCounted = (doubted: Period): boolean =>
     periods.some((period) => period.from < doubted.from && period.until > doubted.from + lengthOf(doubted) / 2)
   const gaps = unionOf([...record.gaps, ...record.unconfirmed.filter((doubted) => !isCounted(doubted))])
@@ -164,7 +165,10 @@ function sharedElections(record: IncidentRecord): readonly Event[] {
   )
 }
 
-/** Advice that merely returns after a brief interruption is folded away with it. */
+/**
+ * Marks the advice that a report folds away: what held for under 10 s, and what repeats the last advice shown. Of A for
+ * 60 s, B for 4 s and A again, only the first A is shown.
+ */
 function adviceOf({ advice, until: end = Infinity }: IncidentRecord): readonly Event[] {
   let shown: string | undefined
   return advice.map(({ at, text, until }, index) => {
@@ -183,7 +187,8 @@ function lossEpisode(loss: Loss, record: IncidentRecord): ServerEpisode {
   const isOwnElection =
     hasElection(loss, record) &&
     !record.losses.some((other) => other !== loss && other.electedAt === loss.electedAt && hasElection(other, record))
-  // A server can start and fail again in such a gap. One that has just come back is seen with the first polls after it.
+  // The gaps of at least 5 s after which the server was still down: it may have started and failed again in them. A
+  // server that is seen back within 2 s of a gap was not still down, because the first probes take that long.
   const gaps = record.gaps.filter(
     (gap) =>
       lengthOf(gap) >= minOutageMs &&

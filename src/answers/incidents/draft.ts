@@ -41,15 +41,15 @@ export interface DraftFacts extends Omit<
 > {
   /** The state of the check for lost records now. `dataLoss.check` holds the obstacles that are final. */
   readonly lossCheck: LossCheck
-  /** A condition was overdue although it was no accepted effect of maintenance. */
+  /** A condition outlasted its waiting time, and maintenance did not excuse it. */
   readonly wasOverdue: boolean
   /** When a server was last lost, or the impact on clients last began or ended. */
   readonly changedAt: number
   /** The first failure of a lost broker's crash loop. The incidents since then are one. */
   readonly crashLoopFrom?: number | undefined
-  /** Of the last sample that knew the partitions. */
+  /** The hash of leaders, ISRs and exits (fingerprint.ts) in the last sample that knew the partitions. */
   readonly fingerprint?: number | undefined
-  /** The draft is more than a blip. Once listed it stays, because its address may have been passed on. */
+  /** The draft is more than a blip. Once listed it stays, because a link to its report may have been shared. */
   readonly isListed: boolean
 }
 
@@ -65,7 +65,10 @@ interface Refuted {
   readonly remainingRuns: readonly Run[]
 }
 
-/** Any sign that lasts this long is an incident. Replicas drop out of an ISR for a few seconds in a healthy cluster. */
+/**
+ * Any sign that lasts this long is an incident. Replicas drop out of an ISR for a few seconds in a healthy cluster. The
+ * value is a choice: less would list those, and more would hide real under-replication.
+ */
 const minSignMs = 30_000
 
 const lateIsrNote =
@@ -138,7 +141,7 @@ export class Draft {
     return this.#impact.latestRuns
   }
 
-  /** Whether partitions have taken no writes since the last change. */
+  /** Whether partitions were without writes at any time after `changedAt`. */
   get isStillUnwritable(): boolean {
     return (this.#impact.latestRun('unwritable')?.until ?? 0) > this.#facts.changedAt
   }
@@ -289,7 +292,10 @@ export class Draft {
     return { facts: this.#facts, impact: this.#impact.save(), doubt: this.#doubt }
   }
 
-  /** Kafka ends an outage by an election or an ISR change, and an operator by starting a server. */
+  /**
+   * Notes whether a leader, an ISR or a server has changed since the last gap began. Such changes end outages, so the
+   * outage after the gap may then be a new one: see `startOf` in client-impact.ts.
+   */
   #followChanges({ judgement: { partitions } }: Observed, gap: Period | undefined): void {
     const { losses, fingerprint: before } = this.#facts
     const fingerprint = partitions === undefined ? before : fingerprintOf(partitions, losses)
@@ -311,6 +317,7 @@ export class Draft {
     if (isDemoted) this.change({ demotions: keepEnds([...(this.#facts.demotions ?? []), at.wall], maxItems.events) })
   }
 
+  /** Saves the impact so far, to return to it if the lost brokers prove to have been working: see confirmation.ts. */
   #beginDoubt(from: number, before: Observed): void {
     if (this.#doubt !== undefined || this.#overlap !== undefined) return
     const doubt = { from, underReplicated: before.judgement.underReplicated ?? 0, wasAlive: false }
@@ -365,7 +372,11 @@ export class Draft {
     return period
   }
 
-  /** Leaves out what a healthy cluster does, such as electing the leaders of a new topic. */
+  /**
+   * Leaves out what a healthy cluster does, such as electing the leaders of a new topic. Partitions that are leaderless
+   * for 3 s are not listed, because an impact must last 5 s. With a confirmed broker failure, or a leader that stalls
+   * or rejects writes, 1 s is enough. Under-replication alone must last 30 s.
+   */
   #isWorthListing(state: Observed, before: Observed): boolean {
     const now = state.at.wall
     const { from, losses, degraded, gaps } = this.#facts
@@ -381,7 +392,8 @@ export class Draft {
       (observedMs >= minSignMs || losses.some((loss) => isStillLost(loss) && now - loss.lostAt >= minSignMs))
     const { runs } = this.#impact
     const hasLostQuorum = runs.some((run) => run.severity === 'quorum_lost' && lengthOf(run) >= minOutageMs)
-    // The counters include what a brief fault cost. Its last sample adds time, but no longer shows the fault.
+    // The metrics count even a brief fault, so the list must show it too. `before` is needed because the sample that
+    // takes the impact over 1 s may be the one in which the fault is gone.
     const isFault = this.#confirmation === 'confirmed' || [before, state].some(failsAtLeader)
     const minMs = isFault ? minImpactMs : minOutageMs
     const isSerious = this.doubtedSince === undefined && (hasImpact(runs, minMs) || hasLostQuorum)

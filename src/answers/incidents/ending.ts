@@ -1,6 +1,9 @@
 /**
- * Says what was seen to happen when an incident's impact on clients ended. Each ending is a recorded change at that time.
- * Without one, the ending is not known.
+ * Says what was seen to happen when an incident's impact on clients ended. Each ending is a recorded change at that
+ * time. Without one, the ending is not known.
+ *
+ * Example: broker 2 crashes at 0 s, its session expires at 18 s, writes resume at 19 s, and it is back at 60 s. The
+ * ending is the failover. If writes resume only at 61 s, because it has the only replica, the ending is its return.
  */
 import type { Ending } from '../../model/records/incident.ts'
 import { minOutageMs } from '../../engine/tracking/failovers/server-loss.ts'
@@ -12,12 +15,13 @@ import { howLost, shareServer, traitsOf, type Suspect } from './suspects.ts'
 
 type Change = Omit<Ending, 'at'>
 
-/** Planned work ends with its last server, and not with its last pause. */
+/** `isRestart`: planned work ends when its last server has recovered, so the pauses of clients are ignored. */
 export function endingOf(record: RecordFacts, now: number, isRestart: boolean): Ending {
   const { until, losses } = record
   const periods = isRestart ? [] : (record.impact.periods ?? [])
   if (until === undefined && (periods.at(-1)?.until ?? now) >= now) return ongoing
-  // A leader change after the recovery can add a moment.
+  // Explain the last period of at least 5 s, or else the longest. After an outage of 19 s, the return of the preferred
+  // leaders may pause writes for 1 s more, but the reader asks what ended the 19 s.
   const period =
     periods.findLast((each) => lengthOf(each) >= minOutageMs) ??
     periods.toSorted((a, b) => lengthOf(b) - lengthOf(a))[0]
@@ -30,7 +34,7 @@ export function endingOf(record: RecordFacts, now: number, isRestart: boolean): 
   return { kind: change?.kind ?? 'unknown', at, text: change?.text ?? '' }
 }
 
-/** An impact that is only no longer seen has not ended. */
+/** If the impact stops where the exporter lost sight of the cluster, it may have gone on, so no change is named. */
 function unseenEnding(record: RecordFacts, period: Period | undefined, at: number, now: number): Ending | undefined {
   const isOpen = record.until === undefined
   const ending = (mayLast: boolean, text: string): Ending => ({
@@ -72,7 +76,10 @@ function clearingOf(suspect: Suspect): Change {
 
 // The end of an impact
 
-/** A change is seen up to this long after the end of the impact that it relieves. */
+/**
+ * A change is seen up to this long after the impact that it ends, because different polls show the two. The value is a
+ * choice: less would leave endings unknown, and more would credit changes that came after the recovery.
+ */
 const seenLateMs = 3_000
 
 /** Whether a change was seen during the impact, and at most `beforeMs` before its end. */
@@ -125,7 +132,8 @@ type DatedChange = Change & { readonly at: number }
 
 /** The return of servers or the failover from them, whichever is closer to the end. */
 function serverChange(record: RecordFacts, period: Period, beforeMs: number): Change | undefined {
-  // A change can be seen after its effect, but that is the less likely order.
+  // A change can be seen after its effect, but that is less likely, so such a distance counts three times (a choice).
+  // If the impact ends at 20 s, a failover at 18 s (distance 2) wins over a return at 21 s (distance 3).
   const distanceOf = ({ at }: DatedChange): number => (at <= period.until ? period.until - at : 3 * (at - period.until))
   return [failoverOf(record, period), returnOf(record, period)]
     .flatMap((change) => (isAtEnd(period, change?.at, beforeMs) ? (change ?? []) : []))
@@ -139,13 +147,13 @@ function realLosses(record: RecordFacts, { until }: Period): readonly Loss[] {
     .filter((loss) => isConfirmed(loss) && loss.lostAt < until + seenLateMs)
 }
 
-/** The servers that came back during the impact, unless it went on long after their recovery. */
+/** The servers that came back during the impact. One that was in sync over 10 s before its end did not end it. */
 function returnOf(record: RecordFacts, period: Period): DatedChange | undefined {
   const all = realLosses(record, period).filter(
     ({ lostAt, backAt, overAt = Infinity }) =>
       lostAt < period.until && isAtEnd(period, backAt, Infinity) && period.until - overAt <= briefMs,
   )
-  // A return that was seen after the end counts only if none came just before it.
+  // The impact ends at 60 s, and broker 2 is back at 62 s. It is left out if another server returned from 55 s to 60 s.
   const before = all.filter(({ backAt = 0 }) => backAt <= period.until)
   const back = before.some(({ backAt }) => isAtEnd(period, backAt, minOutageMs)) ? before : all
   if (back.length === 0) return undefined
@@ -164,7 +172,8 @@ function failoverOf(record: RecordFacts, period: Period): DatedChange | undefine
   )
   if (dropped.length === 0) return undefined
   const at = Math.max(...dropped.map(({ givenUpAt = 0 }) => givenUpAt))
-  // If the impact began with a running broker's fault, it took the broker's exit to end it.
+  // A disk hangs at 0 s, and its broker is killed at 90 s. No server was lost in the first 10 s of the impact, so the
+  // ending is the exit: Kafka did not fail over by itself.
   const beganWithLoss = losses.some(({ lostAt }) => lostAt - period.from < briefMs)
   if (beganWithLoss || !dropped.every(({ hasEnded }) => hasEnded))
     return {
@@ -182,7 +191,10 @@ function replicasDemoted({ demotions = [] }: RecordFacts, period: Period): Chang
   return isDemoted ? { kind: 'failover', text: 'Kafka moved leaders or removed replicas from the ISR' } : undefined
 }
 
-/** A symptom takes a few polls to clear. It also disappears when its broker goes down, which is no recovery. */
+/**
+ * A fault other than a loss that cleared within 10 s of the impact's end, since a symptom takes a few polls to clear. A
+ * symptom that disappeared because its broker went down is no recovery.
+ */
 function faultGone(record: RecordFacts, period: Period): Change | undefined {
   const { roots, suspects } = diagnose(record)
   const endsInLoss = (fault: Suspect): boolean =>

@@ -88,7 +88,8 @@ function isInMaintenance({ kind, id }: LostMember, maintenance: Stop, state: Obs
 
 /**
  * A new reason usually refines the diagnosis of the same fault. But the canary shows a hung disk within seconds, so
- * replication that failed long before had another cause.
+ * replication that failed long before had another cause. A broker is `not_replicating` from 0 s on. `not_writing` at
+ * 4 s renames that period. From 10 s on, it begins a second one.
  */
 function isFurtherFault({ reason, from }: DegradedPeriod, next: DegradedReason, now: number): boolean {
   return next === 'not_writing' && causeKinds[reason].about === 'replication' && now - from >= briefMs

@@ -16,7 +16,10 @@ const rangeOf = (runs: readonly Run[]): Extent => ({
   max: runs.reduce((most, { max }) => Math.max(most, max), 0),
 })
 
-/** The partitions of one failure recover a poll apart, which is no change of its extent. */
+/**
+ * The partitions of one failure recover a poll apart, so a stretch of under 1 s does not lower the minimum. 8
+ * partitions for 19 s and then 2 for 0.5 s are "8 partitions", not "2 to 8 partitions".
+ */
 export function extentOf(stretches: readonly Run[]): Extent | undefined {
   if (stretches.length === 0) return undefined
   const lasting = stretches.filter((run) => lengthOf(run) >= minImpactMs)

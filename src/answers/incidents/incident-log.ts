@@ -8,7 +8,10 @@ import { IncidentRecorder } from './recorder.ts'
 import { ClockFollower } from '../../model/time/time-shift.ts'
 import type { State, Store } from '../../engine/store.ts'
 
-/** Working out the advice visits every partition. Advice that holds for a shorter time is not followed anyway. */
+/**
+ * Working out the advice visits every partition. Advice that holds for a shorter time is not followed anyway. The value
+ * is a choice: less costs CPU during an outage, and more dates the advice too late.
+ */
 const adviceIntervalMs = 2_000
 const maxAdviceLength = 1_000
 /** The same interval as for the alerts that are sent. */

@@ -2,6 +2,10 @@
  * A doubt about unreachable brokers while another fault affects clients. Not all of the impact can be taken back then,
  * so this keeps a second account, of what does not depend on these brokers. It is not saved: after a restart of the
  * exporter, all of the impact stays counted.
+ *
+ * Example: topic A is offline from 0 s to 100 s. From 20 s to 60 s the exporter cannot reach the leader of topic B. If
+ * that broker proves to have worked, the second account replaces the first: A keeps its 100 s, and B's 40 s are
+ * dropped.
  */
 import { memoize } from '../../model/helpers/memoize.ts'
 import { offsetsTopic } from '../../model/facts/groups.ts'
@@ -58,7 +62,10 @@ export class OverlappingDoubt {
     for (const run of this.impactIfRefuted.latestRuns) this.#runs.set(`${run.severity} ${run.from}`, run)
   }
 
-  /** A second failure is likely in a cluster that is failing, so only a Kafka that was seen to work refutes it. */
+  /**
+   * A second failure is likely in a cluster that is failing, so the impact stays shown until it is refuted. Without a
+   * quorum or any broker, Kafka cannot react to a failure and its silence proves nothing, so the failure is confirmed.
+   */
   judge(losses: readonly Loss[], sample: Sample, state: Observed): Exclude<Confirmation, 'improbable'> {
     if (sample.counts.quorum_lost > 0 || sample.counts.all_brokers_down > 0) return 'confirmed'
     this.#doubt = nextDoubt(this.#doubt, losses, state)

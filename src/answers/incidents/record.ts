@@ -133,7 +133,7 @@ export interface IncidentRecord {
   readonly degraded: readonly DegradedPeriod[]
   readonly faults?: readonly FaultPeriod[] | undefined
   readonly test?: TestPeriod | undefined
-  /** The times at which a broker lost leaderships or left ISRs. */
+  /** The times of demotions, in which any broker lost leaderships or left ISRs. */
   readonly demotions?: readonly number[] | undefined
   /** The time of the last unclean leader election. */
   readonly uncleanAt?: number | undefined
@@ -162,7 +162,11 @@ export type RecordFacts = Omit<IncidentRecord, 'lanes'>
 
 /** The exporter's metadata is up to a second old, so a shorter impact may be an orderly leader change. */
 export const minImpactMs = 1_000
-/** A broker that waits for another can look degraded for this long. Nobody acts on advice that is gone so soon. */
+/**
+ * A broker that waits for another can look degraded for this long. Nobody acts on advice that is gone so soon. It is
+ * also the general limit for "brief" and "at about that time". The value is a choice: less would list the side effects
+ * of a failover as causes, and more would hide short faults.
+ */
 export const briefMs = 10_000
 
 /** The length of each list in a record. They keep a record of the largest incident at a few hundred kilobytes. */

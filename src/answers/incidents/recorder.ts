@@ -1,6 +1,11 @@
 /**
  * Records incidents: decides when one begins and ends, notices the gaps in the exporter's own observation, and keeps 30
  * days of records. There is one incident at a time, so everything that overlaps belongs to the same one.
+ *
+ * Example: a broker crashes at 0 s and is in sync again at 60 s, which closes the incident. A fault at 70 s reopens it,
+ * and one at 80 s begins the next. Without either, it stays a draft until 180 s, in case lost records are found.
+ *
+ * The limits below are choices, not measurements.
  */
 import type { AlertEvent, Incident, Lane } from '../../model/records/incident.ts'
 import type { Instant } from '../../model/time/instant.ts'
@@ -27,18 +32,28 @@ export const retentionMs = 30 * 86_400_000
 export const maxIncidentRecords = 300
 const maxRecordBytes = 4 * 1024 * 1024
 
-/** A new sign within this time after the recovery continues the incident, so that a flapping fault is one entry. */
+/**
+ * A new sign within this time after the recovery continues the incident, so that a flapping fault is one entry. A
+ * longer time would merge unrelated failures.
+ */
 const relapseMs = 15_000
-/** Lost records that are found within this time after the recovery belong to the incident. */
+/**
+ * Lost records that are found within this time after the recovery belong to the incident. With less, a slow check would
+ * report them as an incident of their own.
+ */
 const aftermathMs = 120_000
 /**
- * A new failure in an incident that has not changed for `chronicMs` is a new incident. While partitions take no writes,
- * this longer time applies: a long outage stays one incident, but a forgotten topic must not hide all others.
+ * A new failure in an incident that has not changed for `chronicMs` (1 hour) is a new incident. While partitions take
+ * no writes, this longer time applies. So a second crash 3 hours into an outage belongs to that outage, but a topic
+ * that has been offline for 2 days does not absorb every later failure.
  */
 const chronicOutageMs = 86_400_000
 /** After a longer gap, the list of incidents no longer counts as complete for the days before. */
 const maxUnrecordedMs = 86_400_000
-/** The recovery is proven within this time after a gap, if the cluster has recovered during the gap. */
+/**
+ * The time that the first polls after a gap get to prove a recovery: three polls of the metadata at the calm pace. With
+ * less, an incident that ended in the gap would include all of it. With more, later recoveries would be backdated.
+ */
 const firstProofMs = 15_000
 /** While the cluster is calm and nothing changes, the lanes are extended this often. */
 const calmIntervalMs = 900
@@ -236,11 +251,13 @@ export class IncidentRecorder {
     this.#lastGap &&= shiftPeriod(this.#lastGap, step)
     this.#test &&= { ...this.#test, startedAt: time(this.#test.startedAt, step) }
     this.#unrecorded &&= { ...this.#unrecorded, ...shiftPeriod(this.#unrecorded, step) }
+    // If the gap is no longer than a day on the corrected clock, the list is complete for the time before it after all.
     if (this.#unrecorded === undefined || lengthOf(this.#unrecorded) > maxUnrecordedMs) return
     this.#recordedSince = this.#unrecorded.recordedSince
     this.#unrecorded = undefined
   }
 
+  /** Whether this state can be skipped: there is no draft, nothing has changed, and the last sample is recent. */
   #isCalm(state: Observed, before: Observed): boolean {
     const isRecent = this.#isRunning && state.at.wall - (this.#sampledAt ?? 0) < calmIntervalMs
     const isSame =
@@ -308,7 +325,11 @@ export class IncidentRecorder {
     if (sample.isRecovered) this.#close(draft, at)
   }
 
-  /** The first sign of the faults that this sample shows, and the start that it gives an incident. */
+  /**
+   * The first sign of the faults that this sample shows, and the start that it gives an incident. A sample at 100 s
+   * shows a broker that has been degraded since 60 s. The incident starts at 70 s, because `maxBackdatingMs` is 30 s.
+   * It never starts before the end of the last gap or of the previous incident.
+   */
   #startOf({ at, unwritable }: Sample, { failovers, judgement }: Observed): { firstSign: number; from: number } {
     const signs = [
       ...failovers.records.flatMap(({ members }) => members.filter(isStillLost)).map(({ lostAt }) => lostAt),
@@ -324,7 +345,8 @@ export class IncidentRecorder {
     const down = state.failovers.records.flatMap(({ members }) => members.filter(isStillLost))
     const { firstSign, from } = this.#startOf(sample, state)
     const observedSince = this.#observedSince ?? sample.at
-    // A fault that shows in the first polls after a gap may be older, unless a server of a healthy cluster went down.
+    // Observation resumes at 0 s. A fault that is dated to 3 s may be older, because the first polls take time. Its
+    // start counts as seen only after 5 s, or if the cluster was proven healthy first and a server then went down.
     const wasHealthy = down.length > 0 && this.#provenAt !== undefined && firstSign >= this.#provenAt
     const isStartSeen =
       (wasHealthy || from - observedSince > maxJudgementGapMs) && !down.some(({ isFoundLost }) => isFoundLost)
@@ -339,6 +361,10 @@ export class IncidentRecorder {
     this.#draft?.addGap({ from: Math.max(gap.from, endedAt), until: gap.until })
   }
 
+  /**
+   * The exporter is away from 100 s to 700 s, and finds the cluster healthy at 705 s. The incident ends at 100 s, when
+   * it was last seen. After a gap of up to 60 s, or with a recovery after 715 s, it ends at `now`.
+   */
   #close(draft: Draft, now: number): void {
     const gap = this.#lastGap
     const isEndUnseen =
@@ -369,7 +395,10 @@ export class IncidentRecorder {
     this.#prunedAt = -Infinity
   }
 
-  /** The finished records and the draft. The draft joins a rolling restart only for as long as it is a restart. */
+  /**
+   * The finished records and the draft, which is joined to the earlier records of its rolling restart or crash loop.
+   * Each call decides that anew: a stop that proves to be no restart becomes an incident of its own again.
+   */
   #records(): readonly IncidentRecord[] {
     const now = this.#sampledAt ?? 0
     if (this.#draft?.facts.isListed !== true) return this.#finished
@@ -402,7 +431,10 @@ export class IncidentRecorder {
     return this.#timeline.lanes(period, from === undefined ? undefined : { from, until: Infinity })
   }
 
-  /** The system clock may be wrong, so nothing counts as older than the time for which it was seen to run steadily. */
+  /**
+   * A system clock that is wrongly a year ahead would make every record look expired. So records are deleted for their
+   * age only after this process has seen 30 days without a clock step, and lanes after 1 day. Size limits always apply.
+   */
   #prune({ wall: now, mono }: Instant): void {
     this.#prunedAt = now
     const steadyMs = mono - (this.#steadySince ?? mono)
@@ -432,7 +464,7 @@ function withAlert(
   const known = find(event.state, event.at)
   if (known !== undefined) {
     const isNewlyDelivered = event.isDelivered === true && known.isDelivered !== true
-    // The first reason explains the delay. Only a receiver's failure matters more.
+    // Keep the first reason why the alert was not delivered. Only `not_accepted`, a receiver's failure, replaces it.
     const [before, reason] = [known.undeliveredReason, event.undeliveredReason]
     const isExplained =
       known.isDelivered === false && reason !== before && (before === undefined || reason === 'not_accepted')
@@ -449,7 +481,10 @@ function withAlert(
 
 const isExpired = ({ until = Infinity }: IncidentRecord, now: number): boolean => now - until > retentionMs
 
-/** Drops the oldest records. Within the 30 days outages stay longest, so that a flapping replica cannot push them out. */
+/**
+ * Drops the oldest records. Within the 30 days outages stay longest, so that a flapping replica cannot push them out.
+ * Of 301 records, it drops the first among the oldest 150 that is expired or no outage, or else the oldest of all.
+ */
 function withinLimits(
   records: readonly IncidentRecord[],
   now: number,

@@ -1,4 +1,12 @@
-/** Decides which records are planned work, and joins the restarts of a rolling restart into one record. */
+/**
+ * Decides which records are planned work, and joins the restarts of a rolling restart into one record.
+ *
+ * Example: brokers 1, 2 and 3 stop cleanly 4 minutes apart, each for 30 s. The cluster recovers in between, which gives
+ * three records, and they are joined. A crash of broker 3, or a second stop of broker 1, is an incident of its own.
+ *
+ * The three time limits are choices. Smaller ones would split slow restarts or report them as failures. Larger ones
+ * would join unrelated work, or report failures as restarts.
+ */
 import { groupBy } from '../../model/helpers/group-by.ts'
 import type { GroupImpact, TopicImpact } from '../../model/records/incident.ts'
 import { diagnose } from './causes.ts'
@@ -24,14 +32,26 @@ import type { AlertName } from '../../engine/tracking/faults/alerts.ts'
 
 type Record = Omit<IncidentRecord, 'lanes'>
 
-/** Tools pause between two servers, often until the preferred leaders are back, which takes up to five minutes. */
+/**
+ * Tools pause between two servers, often until the preferred leaders are back. This is twice the interval at which
+ * Kafka moves them back (leader.imbalance.check.interval.seconds, 300 by default).
+ */
 const maxPauseMs = 600_000
 /** A server that was stopped without a turn, and stays down for longer than this, is not being restarted. */
 const maxRestartMs = 900_000
 /** A quorum server does not show whether it stopped cleanly. It counts as restarted if it is back within this time. */
 const maxQuorumRestartMs = 120_000
+/** The smallest quorum that tolerates a failure. */
 const minQuorumServers = 3
 
+/**
+ * Whether a loss can be a step of planned work. For a quorum server that exits, only the circumstances show that.
+ * Example: ZooKeeper on host A is down from 100 s to 130 s. That is a restart, unless one of these holds:
+ * - Another server goes down between 105 s and 130 s (`isLeftDown`).
+ * - A server on host B went down before 95 s, and is still down at 100 s (`isOtherNodeDown`).
+ * - A broker on host B is stopped between 95 s and 105 s, and none on host A is (`stops`).
+ * - Servers are stopped in turns, but none on host A at that time (`isOnStoppedNode` is false).
+ */
 function isRestart(loss: Loss, all: readonly Loss[], now: number): boolean {
   const downMs = (loss.backAt ?? loss.overAt ?? now) - loss.lostAt
   if (isPlanned(loss)) return loss.isInTurn === true || downMs <= maxRestartMs
@@ -59,7 +79,10 @@ function isRestart(loss: Loss, all: readonly Loss[], now: number): boolean {
   return !isLeftDown && !isOtherNodeDown && (inTurns.length === 0 || isOnStoppedNode)
 }
 
-/** A restart may cost a quorum of one or two voters. No plan stops several voters at once so that it is lost. */
+/**
+ * Whether the quorum was lost with several voters down outside a plan, such as 2 of 3. One voter does not count,
+ * because a quorum of only one or two voters is lost in every restart.
+ */
 function hasLostMajority({ losses, faults = [] }: Record, now: number): boolean {
   const voters = losses.filter((loss) => loss.kind !== 'broker' && !isPlanned(loss))
   const downAt = (at: number): number =>
@@ -103,8 +126,8 @@ function isHarmlessTest(record: Record, now: number): boolean {
 }
 
 /**
- * Quorum servers that exit may have crashed. They are part of a plan only if their node's broker was stopped too, or if
- * as many as a whole quorum has exit one after another.
+ * Whether the losses look deliberate. A quorum server that exits may have crashed, so it needs a planned stop on the
+ * same host. The exits of three different servers are enough too, as in a rolling restart of a ZooKeeper ensemble.
  */
 export function showsIntent(losses: readonly Loss[]): boolean {
   const stoppedHosts = new Set(losses.filter(isPlanned).map(({ host }) => host))
@@ -115,7 +138,10 @@ export function showsIntent(losses: readonly Loss[]): boolean {
 
 const stopAlerts: readonly AlertName[] = ['KafkaBrokerDown', 'KafkaQuorumNoFailureMargin', 'KafkaHaClusterUnreachable']
 
-/** A stop that raised an alert is no maintenance. While a stop without a turn lasts, its alert may be on its way. */
+/**
+ * A stop that raised an alert is no maintenance. In an open incident, a stop without a turn counts as alerting once it
+ * has lasted the 40 s of `broker_down`, because the alert may not be recorded yet.
+ */
 function hasAlertingStop({ losses, until, alerts }: Record, now: number): boolean {
   if (alerts.some(({ name, state }) => state === 'firing' && stopAlerts.some((each) => each === name))) return true
   const waitMs = faultKinds.broker_down.waitSeconds * 1_000

@@ -54,8 +54,9 @@ const withoutTopic = memoize((account: Account, topic: string): Pick<Account, 'o
 })
 
 /**
- * The canary stands in for idle clients where only a write shows a fault. What a lost broker costs them is known without
- * it, and its own partitions recover at other times than theirs.
+ * Leaves out the canary's topic once the incident has a lost broker. The canary is needed for faults that only a write
+ * shows, such as a hung disk in an idle cluster. After a crash it would distort the figures: if user topics recover
+ * after 19 s and the canary's after 22 s, clients were affected for 19 s.
  */
 function unwritableOf(
   { ledger: { unwritable }, judgement }: Observed,

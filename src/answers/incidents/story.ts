@@ -96,9 +96,16 @@ export function unionOf<T extends Span>(spans: readonly T[]): readonly Pick<T, '
   return result
 }
 
-/** Kafka's slowest ordinary failover: the removal of a silent follower from the ISR. */
+/**
+ * Kafka's slowest ordinary failover, 45 s: a silent follower leaves the ISR after replica.lag.time.max.ms (30 s by
+ * default), which the leader checks every 15 s.
+ */
 export const maxFailoverMs = faultKinds.unreachable_isr.waitSeconds * 1_000
 
+/**
+ * An outage is only a `failover` if Kafka handled it as designed: a broker crashes, and others take over after 19 s. It
+ * stays an `outage` if that takes over 45 s, if a second broker crashes 10 s later, or if records are lost.
+ */
 function categoryOf({
   kind,
   isTest,
@@ -126,7 +133,10 @@ function categoryOf({
 
 const maxCausesInTitle = 3
 
-/** The first causes. The last place goes to the fault that began the costliest impact, if that came later. */
+/**
+ * The first causes. The last place goes to the fault that began the costliest impact, if that came later. With faults
+ * at 0, 10, 20 and 300 s, a limit of 3 and the main outage from 300 s, those at 0, 10 and 300 s are named.
+ */
 function mainCauses({ causes, stretches = [], impactPeriods, now }: FactsWithImpact, limit: number): readonly Cause[] {
   const spans: readonly (Span & { readonly max?: number })[] = stretches.length > 0 ? stretches : impactPeriods
   const [worst] = spans
@@ -151,7 +161,10 @@ function titleOf(facts: FactsWithImpact): string {
   return capitalize([...clauses, ...more, ...(isTotal ? [consequenceTexts.all_brokers_down] : [])].join('; '))
 }
 
-/** Faults that are closer than this count as simultaneous, because polls cannot put them in order. */
+/**
+ * Faults that are closer than this count as simultaneous, because polls cannot put them in order. The value is a choice
+ * that covers one probe, which is due within 0.5 s and may take 1.5 s. More would hide a real order.
+ */
 export const simultaneousWithinMs = 2_000
 
 const isTogether = (a: Cause, b: Cause): boolean => b.at - a.at < simultaneousWithinMs
@@ -209,7 +222,10 @@ function availabilityClause(facts: FactsWithImpact): string {
 
 const maxNameLength = 80
 
-/** The effects of one failure end a few polls apart. */
+/**
+ * The effects of one failure end a few polls apart, so this share counts as the whole. Of an impact of 20 s, 18 s need
+ * no remark, 15 s are "most" and 10 s are "part". The value is a choice, and affects only the wording.
+ */
 const wholeShare = 0.9
 
 /** A share of the whole impact. A report's tables have the duration of each topic and group. */
@@ -250,7 +266,9 @@ function topicsWithDurations(topics: readonly TopicImpact[], { moreTopics, isLow
   return `${clauses.slice(0, -1).join(', ')}, and ${clauses.at(-1) ?? ''}`
 }
 
-/** An internal topic is named only if it was affected for longer than all user topics. */
+/**
+ * An internal topic is named only if it was affected clearly longer than all user topics: 20 s against 18 s or less.
+ */
 function namedTopics({ topics }: FactsWithImpact): readonly TopicImpact[] {
   const ofUsersMs = Math.max(0, ...topics.map(({ isInternal, unwritableMs }) => (isInternal ? 0 : unwritableMs)))
   return topics.filter(({ isInternal, unwritableMs }) => !isInternal || wholeShare * unwritableMs >= ofUsersMs)

@@ -52,11 +52,20 @@ export function suspectsOf(record: RecordFacts): readonly Suspect[] {
     .sort((a, b) => a.from - b.from)
 }
 
-/** A broker hands over its partitions for up to this long before its port closes. */
+/**
+ * A broker hands over its partitions for up to this long before its port closes. The value is a choice: less would list
+ * the symptoms of a slow shutdown as causes, and more would hide faults that preceded the stop.
+ */
 const shutdownMs = 30_000
-/** The first sign of any fault sets the fast pace, so a disk or a config is read within this time of it. */
+/** The first sign of any fault sets the fast pace, so a disk or a config is read within this time of it (25 s). */
 const pollMs = sources.disks.pace.alertMs + sources.disks.pace.deadlineMs
 
+/**
+ * When a fault may have begun, so that its first effects are not taken for its cause. For one that is seen at 100 s:
+ * - A clean stop began with the first demotion since 70 s, or at 90 s if there was none.
+ * - A disk failed with the first demotion since 75 s, or at 75 s if there was none.
+ * - A setting changed at 75 s at the earliest.
+ */
 function earliestOf(seen: Seen, { demotions = [] }: RecordFacts): number {
   const { from, loss } = seen
   // A shutdown and a failed disk both begin by taking replicas out of their ISRs.
@@ -74,7 +83,11 @@ export function shareServer(a: Suspect, b: Suspect): boolean {
   return a.servers.some((server) => b.servers.some((other) => isSameServer(nodeOf(server), nodeOf(other))))
 }
 
-/** The servers of a quorum become unreachable a little before or after the brokers, as their probes time out. */
+/**
+ * The servers of a quorum become unreachable a little before or after the brokers, as their probes time out. The value
+ * is a choice that covers a calm poll of the quorum (due within 5 s, and up to 1.5 s long). With less, a fault in the
+ * exporter's network would be reported as failed quorum servers.
+ */
 const probeTimeoutMs = 10_000
 
 export function isUnconfirmed(loss: Loss, { unconfirmed, losses }: RecordFacts): boolean {
@@ -94,7 +107,11 @@ export function mayHaveBeenKilled({ kind, id, cause, lostAt }: Loss, { degraded 
   return kind === 'broker' && cause === 'hung' && wasDegraded
 }
 
-/** A working controller would have dropped a dead broker, so a proxy or a firewall refused the probes. */
+/**
+ * Whether a seeming crash was only a proxy or a firewall that refused the probes. Example: a broker's port refuses
+ * connections for 40 s, yet its session does not end and no leader moves. Kafka would have dropped a dead broker. This
+ * proves nothing if the loss lasted under 10 s, or overlaps a gap or a time without a controller.
+ */
 function hasKeptSession(loss: Loss, { faults, gaps, demotions = [] }: RecordFacts): boolean {
   const { cause, lostAt, givenUpAt, backAt = lostAt, overAt = Infinity } = loss
   if (cause !== 'crash' || givenUpAt !== undefined || backAt - lostAt < briefMs || faults === undefined) return false

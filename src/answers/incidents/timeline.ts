@@ -114,7 +114,7 @@ function extend(segments: StoredSegment[], reading: Reading, now: number, previo
     segments[segments.length - 1] = { ...last, state, until: now, label }
     return
   }
-  // Only healthy time is corrected afterwards.
+  // A fault that is detected at 12 s and began at 10 s is drawn from 10 s, but only over a healthy segment.
   const from = isAdjacent && last.state === 'ok' ? Math.max(last.from, Math.min(since, now)) : now
   if (isAdjacent) segments[segments.length - 1] = { ...last, until: from }
   segments.push({ from, until: now, phase, state, label })
@@ -128,7 +128,7 @@ function withNewestFault(segments: readonly StoredSegment[], fault: StoredSegmen
   const after = segments.filter(
     ({ state, from, until }) => state !== 'critical' && (from >= fault.until || until > fault.until),
   )
-  // An end can be dated back. The state that followed the fault then began earlier too.
+  // If a fault was drawn until 22 s and its end is corrected to 20 s, the next segment must begin at 20 s too.
   const shownUntil = Math.max(fault.until, segments.findLast(({ state }) => state === 'critical')?.until ?? 0)
   const [next] = after
   if (next !== undefined && next.from <= shownUntil) after[0] = { ...next, from: fault.until }
@@ -139,7 +139,10 @@ function withNewestFault(segments: readonly StoredSegment[], fault: StoredSegmen
 
 const badness: readonly Segment['state'][] = ['ok', 'unknown', 'maintenance', 'warning', 'critical']
 
-/** Makes room in a lane that flaps. The joined segment has the worse state, so that no fault disappears. */
+/**
+ * Makes room in a lane that flaps. The joined segment has the worse state, so that no fault disappears. 2 s of "out of
+ * sync" and 3 healthy seconds become 5 s of "out of sync at times". The newest segment is never joined.
+ */
 function joinShortestPair(segments: StoredSegment[]): void {
   const lengths = segments.slice(1, -1).map(({ until }, i) => until - (segments[i]?.from ?? 0))
   const index = lengths.indexOf(Math.min(...lengths))

@@ -22,7 +22,9 @@ export function worstRun({ runs, stretches = [] }: ImpactRecord): Run | undefine
     return real.find((run) => ofClients.has(run.severity) || lengthOf(run) >= minOutageMs) ?? real[0]
   const shareOf = ({ from, until }: Run): number =>
     (Math.min(until, writes.until) - Math.max(from, writes.from)) / lengthOf(writes)
-  // A graver state names the moment only if it makes up most of it.
+  // A graver state names the moment only if it makes up most of it. Of 100 s without writes, all brokers must be down
+  // for 50 s, or as many partitions be offline for 90 s. The shares are choices: with smaller ones, a brief state would
+  // displace the long outage. With 100 %, the delay of one poll would hide the graver state.
   const [allDown, offline] = [runOf('all_brokers_down'), runOf('unreadable')]
   if (allDown !== undefined && shareOf(allDown) >= 0.5) return allDown
   const isOffline =
@@ -37,7 +39,12 @@ export function worstRun({ runs, stretches = [] }: ImpactRecord): Run | undefine
     : writes
 }
 
-/** The adjacent stretches that cost most. Only the partitions that were affected in all of them count. */
+/**
+ * The adjacent stretches that cost most. Only the partitions that were affected in all of them count.
+ *
+ * Example: 40 partitions take no writes for 20 s, which costs 40 × 20² = 16,000. If 2 of them stay so until 60 s, the
+ * whole costs 2 × 60² = 7,200, and the first 20 s are the worst. Until 100 s, the whole costs 20,000 and is the worst.
+ */
 function costliest(stretches: readonly Run[]): Run | undefined {
   let worst: { readonly run: Run; readonly cost: number } | undefined
   for (const [index, first] of stretches.entries()) {
