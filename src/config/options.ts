@@ -162,7 +162,7 @@ export const OPTIONS = {
 
   'state.file': state(
     text('PATH', checkOutputFile('state.json')),
-    'File that preserves the outage state and may-stop locks across restarts.',
+    'File that preserves the outage state and the turns of may-stop across restarts.',
   ),
   'state.directory': state(
     text('PATH', checkOutputDirectory),

@@ -1,5 +1,5 @@
 # deployment: the exporter runs in its own pod and monitors the whole cluster.
-# sidecar: the exporter runs in each Kafka pod and also follows that broker's logs. The chart installs the supporting
+# sidecar: a whole exporter runs in each Kafka pod and also follows that broker's logs. The chart installs the supporting
 #   resources, and prints the container that you add to those pods.
 mode: deployment
 
@@ -194,7 +194,7 @@ podSecurityContext:
   runAsGroup: 65532
   fsGroup: 65532
   seccompProfile: { type: RuntimeDefault }
-# For the container in both modes. A sidecar also gets the seccompProfile above.
+# For the container in both modes. With mode sidecar, it also gets the seccompProfile above.
 securityContext:
   runAsNonRoot: true
   runAsUser: 65532

@@ -72,7 +72,7 @@ export function diagnosisText(diagnosis: Diagnosis, verdict: GroupVerdict): Diag
   const { partitions } = outside
   return said(
     `${evidence} Its committed offset is before the log start in partition${partitions.length === 1 ? '' : 's'} ${truncate(ranges(partitions), 60)}.`,
-    `Consumers with auto.offset.reset=none or error fail until you reset that offset, which gives up the deleted records: see ${hasTool(verdict) ? "the group's page" : 'the runbook for KafkaRecordsLost'}. ${step}`,
+    `Consumers with auto.offset.reset=none or error fail until you reset that offset, which skips the deleted records: see ${hasTool(verdict) ? "the group's page" : 'the runbook for KafkaRecordsLost'}. ${step}`,
   )
 }
 

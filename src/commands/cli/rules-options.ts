@@ -10,10 +10,11 @@ import { defaultSettings, labelsUsedByAlerts, type Matcher, type Settings } from
 
 export const rulesHelp = `usage: kafka-ha-exporter rules [<flags>]
 
-Prints the Prometheus alert rules for your settings. It needs no cluster and no running exporter.
+Prints Prometheus alert rules for your settings. It needs no cluster and no running exporter.
+By default it prints the full rules, for several exporters on one cluster. If each cluster has one exporter, add --plain.
 
-  --plain                   The recommended rules, for one exporter with a state file for each cluster. They also suit
-                            Thanos, Mimir and vmalert. Without this flag you get the full rules, for several exporters.
+  --plain                   Print the plain rules, recommended for one exporter with a state file for each cluster.
+                            They also suit Thanos, Mimir and vmalert.
   --no-deprecated           Leave out the recording rules that no alert reads.
   --no-extra-annotations    Keep only the summary, the description and the links, which halves an alert's queries.
   --runbook-url=URL         Your copy of docs/runbooks.md, or an exporter's /runbook. Each alert links to it.
