@@ -14,9 +14,10 @@ export interface LagMark {
 }
 
 /**
- * A sliding window of three marks. The trend runs from `oldest` to `newest`. Example of a clear trend: at 105 s the
- * marks are from 0, 60 and 105 s. At 120 s, the time since `middle` shows the trend by itself, so they become 60, 120
- * and 120 s.
+ * A sliding window of three marks. The trend runs from `oldest` to `newest`, and `middle` is the next `oldest`.
+ *
+ * Example: the marks are from 0, 60 and 105 s, and a commit is seen at 120 s. If the time from 60 s to 120 s shows a
+ * clear trend, the window slides, and they become 60, 120 and 120 s. Otherwise they become 0, 60 and 120 s.
  */
 export interface LagMarks {
   readonly oldest: LagMark
@@ -59,10 +60,11 @@ export function nextMarks(before: LagMarks | undefined, mark: LagMark): LagMarks
 }
 
 /**
- * Keeps the trend of a group that was falling behind through a gap in the polls. Example: with marks 15 s apart,
- * `nextMarks` may take a pause of over 54 s for a stall and start again. A gap of 90 s raises that to 2 * (15 + 90) =
- * 210 s. A lag that has grown by over half also counts as falling behind, because the window may be too short for a
- * trend.
+ * Keeps the trend through a gap in the polls if the group was falling behind: its trend was `growing`, or its lag had
+ * grown by over half (the window may be too short for a trend).
+ *
+ * `nextMarks` accepts a pause of twice `pauseMs`, so the gap is added to that. Example: with marks 15 s apart and a gap
+ * of 90 s, the next mark may come 2 * (15 + 90) = 210 s after the last, instead of the usual 54 s.
  */
 export function overGap(marks: LagMarks | undefined, gapMs: number): LagMarks | undefined {
   if (marks === undefined || gapMs <= 1.5 * pollMs) return marks
@@ -96,9 +98,9 @@ function isRepaired({ oldest, newest, pauseMs }: LagMarks, mark: LagMark): boole
 /**
  * The lag has a direction only if its change exceeds the noise. `margin` multiplies the thresholds.
  *
- * Example: a group consumes 6,000 records while its lag grows from 10,000 to 12,000. `jitter` is 600 and `chance` is
- * 355, so the lag is growing. A growth of 500 would be steady. Lower thresholds would flip the diagnosis between
- * `too_slow` and `catching_up`, and higher ones would leave it at `behind`.
+ * Example: a group consumes 6,000 records while its lag grows from 10,000 to 12,000. The noise is the larger of
+ * `jitter` (600) and `chance` (355), so the lag is growing. A growth of 500 would be steady. Lower thresholds would
+ * flip the diagnosis between `too_slow` and `catching_up`, and higher ones would leave it at `behind`.
  */
 function directionOf(from: LagMark, to: LagMark, margin = 1): LagTrend['direction'] {
   const consumed = to.committed - from.committed

@@ -158,9 +158,9 @@ export class Partition {
   /**
    * Other partitions have advanced long after this one stopped.
    *
-   * Example: a sink commits each partition every 5 min, at different times. An advance elsewhere 4 min into this pause
-   * is normal, even if the whole sink has stopped since. It takes one after 315 s, or after 40 s with a commit at every
-   * poll.
+   * The advance must come a usual pause plus one poll after the stop, and at least 40 s after it. Example: a sink
+   * commits each partition every 300 s, at different times, and this one has waited since 0 s. An advance elsewhere at
+   * 240 s proves nothing, because this partition was not due yet. One at 315 s or later shows that it is left behind.
    */
   get isLeftBehind(): boolean {
     const { activity, poll } = this.#judge
@@ -178,9 +178,11 @@ export class Partition {
    * No slow batch explains the pause: it is longer than any batch, or it breaks the limit while
    * the same member commits elsewhere.
    *
-   * Example: a consumer that commits at every poll is blocked after 5 min. With a limit of 60 s, a pause of 75 s is
-   * enough if the member has committed another partition in the last 35 s. One that commits rarely needs both 5 min and
-   * the limit.
+   * A consumer that usually commits within 40 s is blocked after 5 min. Over its limit it is blocked sooner, once its
+   * member commits another partition 40 s or more into the pause. Example: with a limit of 60 s, a pause from 0 s to
+   * 75 s is enough if the member committed elsewhere at 45 s, but not if it last did so at 30 s.
+   *
+   * A consumer that commits less often must both pause for 5 min and be over its limit.
    */
   get isBlocked(): boolean {
     const isPrompt = this.past.expectedIntervalMs(this.#judge.use.intervalMs) < pausedMs

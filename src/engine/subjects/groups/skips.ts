@@ -72,9 +72,9 @@ export interface LossFacts {
  * Whether the consumer has not read the records that are deleted beyond its commit: it has left, has stopped, or is too
  * slow to have reached the log start.
  *
- * Example: a consumer with a backlog reads 100 records/s, commits every 15 s, and last did so 15 s ago. It may be 3,000
- * records past its commit, so more than 6,000 deleted ones are a loss. Without the factor 2, a burst of speed would
- * raise a false alarm. A larger factor reports a real loss later.
+ * Example: a consumer with a backlog reads 100 records/s, commits every 15 s, and last did so 30 s ago. In that time
+ * plus one interval it reads 4,500 records. More than twice as many deleted ones, 9,000, are a loss. Without the factor
+ * 2, a burst of speed would raise a false alarm. A larger factor reports a real loss later.
  */
 export function isUnread(past: Past, facts: LossFacts): boolean {
   if (facts.haveMembersLeft || hasStopped(past, past.waitedMs, facts)) return true
