@@ -48,8 +48,10 @@ export interface SavedAvailability {
 const dayOf = (time: number): number => Math.floor(time / dayMs)
 
 /**
- * For how long the exporter was not running. It stops at 12:00 on the calendar, with a system clock that says 11:00. A
- * start at 11:05 means 5 minutes. So does a start at 12:05, because the clock was probably corrected meanwhile.
+ * For how long the exporter was not running. Example: at its stop the calendar says 12:00, but the system clock has
+ * been set back and says 11:00. If the system clock at the next start says:
+ * - 11:05, it is still behind the calendar, and the absence counts from 11:00: 5 min.
+ * - 12:05, it was probably corrected, and the absence counts from 12:00: also 5 min.
  */
 function absenceMs(before: Calendar, wall: number): number {
   return Math.max(0, wall - (wall >= before.now ? Math.max(before.now, before.wall) : before.wall))
@@ -196,7 +198,8 @@ export class AvailabilityRecorder {
 
   /**
    * Undoes an absence that was only a wrong clock. The exporter restarts on day 100 with a clock that says day 110, so
-   * the calendar skips 9 days. Once the clock is corrected, the calendar is 10 days ahead, and day 110 becomes day 101.
+   * days 101 to 109 stay empty. Once the clock is corrected, these empty days are removed, and day 110 becomes day 101.
+   * It does not become day 100, which has figures of its own.
    */
   #withoutFalseAbsence(calendar: Calendar): Calendar {
     const { now, wall, days } = calendar

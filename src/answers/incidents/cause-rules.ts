@@ -89,16 +89,18 @@ function failsProbes(suspect: Suspect, fault: Suspect): boolean {
 }
 
 /**
- * Whether the broker was unlisted when it was lost, and for over 2 s more. Any start or stop unlists it for a moment.
+ * Whether an expired session explains the loss. For a broker that is lost at 100 s, the session must be missing from
+ * 100 s or earlier until after 102 s. A shorter time proves nothing: any start or stop unlists a broker for a moment.
  */
 const isSessionOf = (loss: Suspect, { kind, from, until }: Suspect): boolean =>
   kind === 'session_expired' && from <= loss.from && until > loss.from + simultaneousWithinMs
 
 /**
- * Example: a broker crashes at 100 s, responds at 160 s and is in sync at 170 s. Its symptoms may begin:
- * - after 95 s, because a symptom can be dated one poll too early;
- * - until 170 s, or until 180 s (`resumeMs` after its return) if it takes longer to catch up;
- * - 10 s later still if they are brief, because leaders move back once it is in sync.
+ * Whether the suspect began at a time at which the fault can explain it. Example: a broker crashes at 100 s and
+ * responds again at 160 s.
+ * - The window opens at 95 s, because a symptom can be dated one poll too early.
+ * - It closes when the broker is in sync, and at 180 s at the latest (`resumeMs` after its return).
+ * - For a brief symptom it closes 10 s later, because leaders move back once the broker is in sync.
  */
 function beganDuring(suspect: Suspect, { earliest, until, loss }: Suspect): boolean {
   const overAt = loss === undefined ? until : Math.min(loss.overAt ?? Infinity, until + resumeMs)

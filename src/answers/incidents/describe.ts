@@ -53,8 +53,8 @@ export function describeIncident(
     from: period.from,
     until: until === undefined && period.until >= now ? undefined : period.until,
   })
-  // An unconfirmed period is shown as a gap, unless an earlier impact was counted through over half of it. One from
-  // 20 s to 60 s is no gap if another fault affected clients from 0 s to 50 s.
+  // A time with unreachable brokers and no confirmed failure, say 20 s to 60 s, is shown as a gap in observation. It is
+  // not if clients were already affected before 20 s, and stayed so beyond its middle, 40 s.
   const isCounted = (doubted: Period): boolean =>
     periods.some((period) => period.from < doubted.from && period.until > doubted.from + lengthOf(doubted) / 2)
   const gaps = unionOf([...record.gaps, ...record.unconfirmed.filter((doubted) => !isCounted(doubted))])

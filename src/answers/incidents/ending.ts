@@ -153,7 +153,8 @@ function returnOf(record: RecordFacts, period: Period): DatedChange | undefined 
     ({ lostAt, backAt, overAt = Infinity }) =>
       lostAt < period.until && isAtEnd(period, backAt, Infinity) && period.until - overAt <= briefMs,
   )
-  // The impact ends at 60 s, and broker 2 is back at 62 s. It is left out if another server returned from 55 s to 60 s.
+  // A return in the last 5 s of the impact rules out those after its end. If the impact ends at 60 s, and brokers 1 and
+  // 2 are back at 57 s and 62 s, only broker 1 is named.
   const before = all.filter(({ backAt = 0 }) => backAt <= period.until)
   const back = before.some(({ backAt }) => isAtEnd(period, backAt, minOutageMs)) ? before : all
   if (back.length === 0) return undefined

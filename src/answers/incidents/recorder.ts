@@ -345,8 +345,8 @@ export class IncidentRecorder {
     const down = state.failovers.records.flatMap(({ members }) => members.filter(isStillLost))
     const { firstSign, from } = this.#startOf(sample, state)
     const observedSince = this.#observedSince ?? sample.at
-    // Observation resumes at 0 s. A fault that is dated to 3 s may be older, because the first polls take time. Its
-    // start counts as seen only after 5 s, or if the cluster was proven healthy first and a server then went down.
+    // A fault that is dated to the first 5 s of observation may be older, because the first polls take time. So its
+    // start counts as unseen, unless the cluster was proven healthy (say at 1 s) before a server went down (at 3 s).
     const wasHealthy = down.length > 0 && this.#provenAt !== undefined && firstSign >= this.#provenAt
     const isStartSeen =
       (wasHealthy || from - observedSince > maxJudgementGapMs) && !down.some(({ isFoundLost }) => isFoundLost)

@@ -81,8 +81,8 @@ export class SidecarPages {
     for (const [index, event] of events.entries())
       if (this.#lastEvents.get(event.file) === identityOf(event)) seenUpTo.set(event.file, index)
     const unseen = events.filter(({ file }, index) => index > (seenUpTo.get(file) ?? -1))
-    // A page may list only the last 100 events. If its tally is 250 and it shows 3 to be new, all other 247 count as
-    // repeats. If it shows no known event, nothing does.
+    // The counters include repeats that the page has no room to list. If an event's counter is 250, and 3 such events
+    // follow the last known one, the other 247 are repeats. If the page lists no known event, all 250 count as new.
     const repeated = seenUpTo.size === 0 ? [] : tallies
     this.#repeats = new Map(
       repeated.map(({ event, count }) => [event, count - unseen.filter((each) => each.event === event).length]),
