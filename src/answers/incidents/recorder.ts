@@ -24,6 +24,7 @@ import { chronicMs, maxBackdatingMs, maxJudgementGapMs } from '../../engine/trac
 import { lengthOf, maxItems, newId, type IncidentRecord, type Period } from './record.ts'
 import { awaitsNextRestart, continuesRollingRestart, joined } from './rolling-restart.ts'
 import { sampleOf, type Observed, type Sample } from './sample.ts'
+import { simultaneousWithinMs } from './story.ts'
 import { shiftPeriod, shiftProgress } from './time-shift.ts'
 import { readingsOf, Timeline, timelineMs, type StoredLane } from './timeline.ts'
 
@@ -363,7 +364,8 @@ export class IncidentRecorder {
 
   /**
    * The exporter is away from 100 s to 700 s, and finds the cluster healthy at 705 s. The incident ends at 100 s, when
-   * it was last seen. After a gap of up to 60 s, or with a recovery after 715 s, it ends at `now`.
+   * it was last seen. After a gap of up to 60 s, or with a recovery after 715 s, it ends at `now`. It also ends
+   * at `now` if a fault lasted beyond 702 s. Until then, a server may count as down only for lack of a first probe.
    */
   #close(draft: Draft, now: number): void {
     const gap = this.#lastGap
@@ -371,7 +373,8 @@ export class IncidentRecorder {
       gap !== undefined &&
       lengthOf(gap) > maxBridgedGapMs &&
       now - gap.until <= firstProofMs &&
-      gap.from > draft.facts.from
+      gap.from > draft.facts.from &&
+      draft.latestRuns.every(({ until }) => until <= gap.until + simultaneousWithinMs)
     if (!isEndUnseen) {
       draft.change({ until: now })
       return

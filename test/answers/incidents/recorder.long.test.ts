@@ -412,6 +412,24 @@ describe("the exporter's absence", () => {
     expect(cluster.secondsOf('orders')).toBe((cluster.truth.get('orders') ?? 0) - missedSeconds)
   })
 
+  describe.each<[how: string, away: (cluster: WatchedCluster, meanwhile: () => unknown) => unknown]>([
+    ['pause', (_, meanwhile) => meanwhile()],
+    ['restart', (c, meanwhile) => c.restartExporter(meanwhile)],
+  ])('the end after a long %s', (_how, away) => {
+    it.each<[why: string, meanwhile: Play, after: Play, seconds: number, isUnseen: boolean]>([
+      ['the broker recovered in the gap', (c) => c.start(2).pause(599), (c) => c.pass(20), 100, true],
+      ['the broker is still down', (c) => c.pause(599), (c) => c.pass(8).start(2).pass(20), 712, false],
+      ['the broker is still catching up', (c) => c.pause(599).start(2), (c) => c.pass(20), 704, false],
+    ])('%s', async (_, meanwhile, after, seconds, isUnseen) => {
+      const cluster = watchedCluster().kill(2).pass(101)
+      await away(cluster, () => meanwhile(cluster))
+      after(cluster)
+      const { from, until = Infinity, notes } = newest(cluster)
+      expect((until - from) / 1_000).toBe(seconds)
+      expect(notes.some((note) => note.includes('while the exporter was away'))).toBe(isUnseen)
+    })
+  })
+
   it('is not bridged if one outage may have ended in it and another begun', async () => {
     const cluster = watchedCluster().kill(1).pass(10)
     await cluster.restartExporter(() => cluster.pause(25).kill(2).pause(2))
