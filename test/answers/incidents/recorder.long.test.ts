@@ -430,6 +430,11 @@ describe("the exporter's absence", () => {
     })
   })
 
+  it('is not bridged if only leaders and ISRs changed in it', () => {
+    const cluster = watchedCluster().kill(1).kill(2).pass(10).pause(29).pass(20).start(1, 2).pass(20)
+    expect(cluster.secondsOf('orders')).toBe((cluster.truth.get('orders') ?? 0) - 30)
+  })
+
   it('is not bridged if one outage may have ended in it and another begun', async () => {
     const cluster = watchedCluster().kill(1).pass(10)
     await cluster.restartExporter(() => cluster.pause(25).kill(2).pause(2))
